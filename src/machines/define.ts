@@ -147,7 +147,7 @@ export function defineMachine<
       version: announced,
     }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
-      instanceOf(chart, definition as TaskType, handle, session) as unknown as InstanceHandle<
+      instanceOf(chart, definition, handle, session) as unknown as InstanceHandle<
         Machine,
         Input,
         Event,

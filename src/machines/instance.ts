@@ -33,7 +33,7 @@ import { firstUnknown } from './known.ts';
 import { restoredSnapshot } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';
-import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
 import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
 
 type ValueOf<Machine extends AnyStateMachine> =
@@ -306,15 +306,13 @@ function subscribe(
 function snapshotOf(chart: CompiledChart, stored: InstanceRecord): MachineInstanceSnapshot {
   const view = instanceView(stored);
   if (view === null) throw new ConclaveError('CONFLICT', `task ${stored.id} is no instance of a statechart`);
-  const { tags, sequence: _, ...fields } = view;
+  const { tags: _tags, sequence: _sequence, ...fields } = view;
   const state = stored.state as StoredMachine;
-  const { value, context } = state.snapshot;
-  const isKnown = (): boolean => statePaths(value).every((path) => chart.paths.has(path));
-  const live = () => chart.machine.resolveState({ value, context });
+  const { value } = state.snapshot;
   const methods: Pick<MachineInstanceSnapshot, 'matches' | 'hasTag' | 'can'> = {
     matches: (wanted) => matchesState(wanted, value),
     // Release 0.3.0 stored no tags.
-    hasTag: (tag) => (state.tags === undefined ? isKnown() && live().hasTag(tag) : tags.includes(tag)),
+    hasTag: (tag: string) => (state.tags ?? tagsOf(chart, value)).includes(tag),
     can: (event: AnyEventObject) =>
       !isOneOf(endStatuses, view.status) &&
       firstUnknown(chart, state) === null &&

@@ -113,16 +113,27 @@ export interface StoredMachine extends ReadableState {
 
 /** Adds what clients cannot work out without the machine's code. An instance without tags or drops stores nothing for them. */
 export function forReaders(
-  chart: { readonly paths: ReadonlyMap<string, AnyStateNode> },
+  chart: TaggedChart,
   stored: StoredMachine,
   dropped: readonly DroppedEvent[],
 ): StoredMachine {
-  const tags = new Set<string>();
-  for (const path of statePaths(stored.snapshot.value))
-    for (let node = chart.paths.get(path); node !== undefined; node = node.parent)
+  const tags = tagsOf(chart, stored.snapshot.value);
+  if (tags.length + dropped.length === 0 && stored.tags === undefined) return stored;
+  return { ...stored, tags, ...(dropped.length > 0 && { dropped }) };
+}
+
+interface TaggedChart {
+  readonly machine: { readonly root: AnyStateNode };
+  readonly paths: ReadonlyMap<string, AnyStateNode>;
+}
+
+/** The tags of the active states that the chart knows. */
+export function tagsOf({ machine, paths }: TaggedChart, value: StateValue): string[] {
+  const tags = new Set(machine.root.tags);
+  for (const path of statePaths(value))
+    for (let node = paths.get(path); node !== undefined; node = node.parent)
       for (const tag of node.tags) tags.add(tag);
-  if (tags.size + dropped.length === 0) return stored;
-  return { ...stored, ...(tags.size > 0 && { tags: [...tags] }), ...(dropped.length > 0 && { dropped }) };
+  return [...tags];
 }
 
 const earlierActorFields: ReadonlySet<string> = new Set([

@@ -122,6 +122,8 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   if (operation.id === 'createTask' && relatedOptions.test(body.toString('utf8'))) return 'open';
   if (operation.id === 'sendMessageByName' && /"(run_at|backoff|once)"\s*:/.test(body.toString('utf8')))
     return 'open';
+  // An agent may drop the event.
+  if (operation.id.startsWith('requestSnapshot')) return 'open';
   if (operation.id === 'retryTask' && /"from"\s*:/.test(body.toString('utf8'))) return 'open';
   return body.length <= SMALL_BODY_BYTES && isSendable(value, DEPTH_SOUND) ? 'valid' : 'open';
 }

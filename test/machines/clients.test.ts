@@ -201,7 +201,7 @@ describe('waitFor after send', () => {
     const slow = createMachine({
       initial: 'a',
       states: {
-        a: { on: { go: { target: 'b', actions: () => simulation.sleep(100) } } },
+        a: { on: { go: { target: 'b', actions: (): unknown => simulation.sleep(100) } } },
         b: { on: { go: 'c' } },
         c: {},
       },

@@ -59,6 +59,15 @@ test('an instance is typed', () => {
     const { value, context } = await instance.snapshot();
     expectTypeOf(context).toEqualTypeOf<{ host: string; found: number }>();
     expectTypeOf(value).toEqualTypeOf<'closed' | { open: 'scanning' | 'asking' }>();
+    const snapshot = await instance.request({ type: 'close' }, { orStart: { host: 'a' }, timeoutMs: 1 });
+    expectTypeOf(snapshot.output).toEqualTypeOf<{ found: number } | undefined>();
+    // @ts-expect-error The machine has no such event.
+    await instance.request({ type: 'alert' });
+    // @ts-expect-error The machine has no such state.
+    snapshot.matches('open.closed');
+    // @ts-expect-error The machine has no such event.
+    snapshot.can({ type: 'alert' });
+    instance.subscribe((each) => expectTypeOf(each.context).toEqualTypeOf(context));
     expectTypeOf(await instance.result()).toEqualTypeOf<{ found: number }>();
     expectTypeOf(await (await fleet.submit(incident, { host: 'a' })).result()).toEqualTypeOf<{
       found: number;

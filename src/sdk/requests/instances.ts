@@ -8,7 +8,6 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import type { Bus, Clock, Subscription, TimerHandle } from '../../ports.ts';
 import {
-  decoded,
   isLast,
   isReadableState,
   type MessageDelivery,
@@ -16,6 +15,7 @@ import {
   type SnapshotBatch,
   type InstanceRecord,
 } from '../../wire/messages/instances.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
 import type { RequestBody } from '../../wire/operations.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
@@ -152,6 +152,11 @@ export function followSnapshots(
 function isSame(last: InstanceRecord | undefined, next: InstanceRecord): boolean {
   const endOf = ({ status }: InstanceRecord): string | null => (isOneOf(endStatuses, status) ? status : null);
   return last !== undefined && last.state === next.state && endOf(last) === endOf(next);
+}
+
+/** Parses the values of a snapshot that has them in their stored form. */
+export function decoded(snapshot: InstanceRecord): InstanceRecord {
+  return { ...snapshot, state: unpacked(snapshot.state), result: unpacked(snapshot.result) };
 }
 
 interface Poller<Reply> {

@@ -4,7 +4,6 @@
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
-import { unpacked } from '../encoding/packed.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
   Closed,
@@ -56,11 +55,6 @@ const InstanceRecordSchema = Closed({
 });
 export type InstanceRecord = Shown<typeof InstanceRecordSchema>;
 
-/** Parses the values of a snapshot that has them in their stored form. */
-export function decoded(snapshot: InstanceRecord): InstanceRecord {
-  return { ...snapshot, state: unpacked(snapshot.state), result: unpacked(snapshot.result) };
-}
-
 /** Whether no snapshot can follow. A failed instance may be retried. */
 export function isLast({ status }: InstanceRecord): boolean {
   return status === 'completed' || status === 'cancelled';
@@ -111,7 +105,7 @@ export interface ReadableState {
   readonly version: number;
   readonly snapshot: { readonly value: unknown; readonly context: unknown };
   readonly timers: readonly { readonly label: string; readonly at: number }[];
-  /** Absent if there are none, or if release 0.3.0 stored it. */
+  /** May be absent if there are none, and always is if release 0.3.0 stored it. */
   readonly tags?: readonly string[];
   /** The latest ones, oldest first. */
   readonly dropped?: readonly DroppedEvent[];
