@@ -6,15 +6,15 @@ import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { until } from '../support/until.ts';
 
-interface Ground {
+interface Setup {
   readonly server: RawServer;
   readonly streams: JetStreamManager['streams'];
 }
 
 interface Fate {
   readonly what: string;
-  readonly strike: (ground: Ground) => Promise<unknown>;
-  readonly mend: (ground: Ground) => Promise<unknown>;
+  readonly strike: (setup: Setup) => Promise<unknown>;
+  readonly mend: (setup: Setup) => Promise<unknown>;
   /** The first reason of every status. */
   readonly says: RegExp;
   /** Also check the logs, which takes a few seconds because they omit brief faults. */
@@ -37,9 +37,9 @@ system_account: SYS`;
 
 const reloaded =
   (config: string) =>
-  ({ server }: Ground): Promise<void> =>
+  ({ server }: Setup): Promise<void> =>
     server.reload(config);
-const resized = ({ streams }: Ground, bytes: number): Promise<unknown> =>
+const resized = ({ streams }: Setup, bytes: number): Promise<unknown> =>
   streams.update(stream, { max_bytes: bytes });
 
 const fates: readonly Fate[] = [
@@ -64,8 +64,8 @@ const fates: readonly Fate[] = [
   },
   {
     what: 'its stream is nearly full',
-    strike: async (ground) => resized(ground, (await ground.streams.info(stream)).state.bytes + 10),
-    mend: (ground) => resized(ground, 1_073_741_824),
+    strike: async (setup) => resized(setup, (await setup.streams.info(stream)).state.bytes + 10),
+    mend: (setup) => resized(setup, 1_073_741_824),
     says: /^the ledger cannot be used: it is \d+ % full/,
   },
 ];

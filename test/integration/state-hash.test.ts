@@ -53,7 +53,7 @@ interface Sample {
 const hashOf = (state: FleetState): string => createHash('sha256').update(canonical(state)).digest('hex');
 
 /** The processes by id, and the states sampled from them. */
-class Crew {
+class AgentGroup {
   readonly agents = new Map<string, AgentProcess>();
   readonly samples: Sample[] = [];
 
@@ -91,26 +91,26 @@ function someTask(random: SeededRandom): TaskInput {
   return { type: 'echo', payload: 1, delayMs: 100, idempotencyKey: `key-${random.below(5)}` };
 }
 
-type Deed = (fleet: Fleet, crew: Crew, random: SeededRandom) => Promise<unknown>;
+type Action = (fleet: Fleet, group: AgentGroup, random: SeededRandom) => Promise<unknown>;
 
-const submit: Deed = async (fleet, _, random) => {
+const submit: Action = async (fleet, _, random) => {
   await fleet.submitMany(Array.from({ length: 1 + random.below(6) }, () => someTask(random)));
 };
 
-const kill = async (fleet: Fleet, crew: Crew, whom: string): Promise<void> => {
+const kill = async (fleet: Fleet, group: AgentGroup, whom: string): Promise<void> => {
   const priority = { a: 3, b: 2, c: 1 }[whom] ?? 0;
   await fleet.submitMany(Array.from({ length: 6 }, () => ({ type: 'slow', payload: { ms: 300 } })));
-  await crew.end(whom, 'SIGKILL');
+  await group.end(whom, 'SIGKILL');
   await untilDead(fleet, whom);
-  await crew.start(whom, priority);
+  await group.start(whom, priority);
 };
 
-const comeOrGo: Deed = async (_, crew) => {
-  if (crew.agents.has('d')) await crew.end('d', 'leave');
-  else await crew.start('d', 0);
+const comeOrGo: Action = async (_, group) => {
+  if (group.agents.has('d')) await group.end('d', 'leave');
+  else await group.start('d', 0);
 };
 
-const deeds: readonly Deed[] = [
+const actions: readonly Action[] = [
   submit,
   submit,
   submit,
@@ -128,8 +128,8 @@ const deeds: readonly Deed[] = [
   comeOrGo,
   (fleet) => fleet.elect(),
   comeOrGo,
-  async (fleet, crew) => kill(fleet, crew, (await fleet.status()).leader ?? 'a'),
-  (fleet, crew) => kill(fleet, crew, 'c'),
+  async (fleet, group) => kill(fleet, group, (await fleet.status()).leader ?? 'a'),
+  (fleet, group) => kill(fleet, group, 'c'),
 ];
 
 async function untilDead(fleet: Fleet, id: string): Promise<void> {
@@ -141,14 +141,14 @@ async function untilDead(fleet: Fleet, id: string): Promise<void> {
 }
 
 /** Until nothing is under way, and every process has every entry at the same moment. */
-async function untilAtRest(fleet: Fleet, crew: Crew): Promise<readonly Sample[]> {
+async function untilAtRest(fleet: Fleet, group: AgentGroup): Promise<readonly Sample[]> {
   for (;;) {
     const { tasks, proposals } = await fleet.status();
     const { awaiting_approval, scheduled, pending, assigned, running, cancelling } = tasks.byStatus;
     const open = awaiting_approval + scheduled + pending + assigned + running + cancelling;
-    const copies = await crew.look();
+    const copies = await group.look();
     const isSame = new Set(copies.map(({ sequence }) => sequence)).size === 1;
-    if (open + proposals.byStatus.open === 0 && isSame && copies.length === crew.agents.size) return copies;
+    if (open + proposals.byStatus.open === 0 && isSame && copies.length === group.agents.size) return copies;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
@@ -172,34 +172,34 @@ function replayed(entries: readonly Entry[], state = emptyState()): ReadonlyMap<
 
 test('the leader, standbys, a full replay and a snapshot replay agree on the state at a sequence', async () => {
   const random = new SeededRandom(seed);
-  const crew = new Crew();
-  await crew.start('a', 3);
+  const group = new AgentGroup();
+  await group.start('a', 3);
   record = await recordLedger(server().url, fleetName);
   for (const [id, priority] of [
     ['b', 2],
     ['c', 1],
   ] as const)
-    await crew.start(id, priority);
+    await group.start(id, priority);
   client = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: 30_000 });
   for (let i = 0; i < steps; i++) {
     // Each at least once, then at random.
-    const deed = deeds[i < deeds.length ? i : random.below(deeds.length)] ?? submit;
-    await deed(client, crew, random);
-    await crew.look();
+    const action = actions[i < actions.length ? i : random.below(actions.length)] ?? submit;
+    await action(client, group, random);
+    await group.look();
   }
-  const last = await untilAtRest(client, crew);
+  const last = await untilAtRest(client, group);
 
   // The ledger keeps growing as ended tasks expire, so compare only what was sampled.
   const snapshots = await record.snapshots();
-  const seen = [...crew.samples, ...snapshots.map(({ state }) => state)];
+  const seen = [...group.samples, ...snapshots.map(({ state }) => state)];
   const entries = await recorded(record, Math.max(...seen.map(({ sequence }) => sequence)));
   expect(record.problems).toEqual([]);
   const hashes = replayed(entries);
-  expect(crew.samples.filter(({ sequence, hash }) => hashes.get(sequence) !== hash)).toEqual([]);
+  expect(group.samples.filter(({ sequence, hash }) => hashes.get(sequence) !== hash)).toEqual([]);
   expect(last.filter(({ isLeader }) => isLeader)).toHaveLength(1);
   expect(last.length).toBeGreaterThan(2);
-  expect(crew.samples.filter(({ isLeader }) => isLeader).length).toBeGreaterThan(steps / 4);
-  expect(crew.samples.filter(({ isLeader }) => !isLeader).length).toBeGreaterThan(steps);
+  expect(group.samples.filter(({ isLeader }) => isLeader).length).toBeGreaterThan(steps / 4);
+  expect(group.samples.filter(({ isLeader }) => !isLeader).length).toBeGreaterThan(steps);
 
   expect(snapshots.length).toBeGreaterThan(0);
   // Entries must follow the oldest snapshot, or replay after a snapshot is not tested.

@@ -172,6 +172,6 @@ test.each(seeds)('every task ends in a random fleet, seed %i', async (seed) => {
     if (status === 'failed') expect(error?.message).toMatch(/agent w\d|ran longer than/);
     else expect(await stage.ask(stage.client.handle(id).result())).toBe('whole');
   }
-  stage.witness.conclude();
+  stage.checker.conclude();
   stage.over();
 });

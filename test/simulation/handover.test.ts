@@ -18,7 +18,7 @@ test('nothing is appended in a term after its handover, despite concurrent reque
   leader?.verify();
   await stage.until('b leads', () => stage.ledger.term === 2 && stage.ledger.leader?.id === 'b');
   await stage.run(3_000);
-  stage.witness.conclude();
-  expect(stage.witness.problems).toEqual([]);
+  stage.checker.conclude();
+  expect(stage.checker.problems).toEqual([]);
   expect(stage.fleet.leader()?.id).toBe('b');
 });

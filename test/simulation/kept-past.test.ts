@@ -82,7 +82,7 @@ test('a full snapshot store drops historical snapshots', async () => {
     () => (shelf.complete.at(-1)?.sequence ?? 0) > newest + 20,
     120_000,
   );
-  expect(stage.witness.problems).toEqual([]);
+  expect(stage.checker.problems).toEqual([]);
 });
 
 test('an agent starts from a snapshot when the ledger is long', async () => {

@@ -22,7 +22,7 @@ test.each(seeds)(
 test('a thousand agents that start at once all join', async () => {
   const stage = new LargeFleet(95);
   expect(await stage.start(1_000)).toBeLessThan(5_000);
-  expect(stage.witness.state.term).toBe(1);
+  expect(stage.checker.state.term).toBe(1);
 });
 
 test('only a few agents of a large fleet wake when there is no leader', async () => {

@@ -108,7 +108,7 @@ test.each([2, 3])('retention stays bounded over many short tasks and kills, form
   );
 
   expect(books.problems).toEqual([]);
-  const { state } = stage.witness;
+  const { state } = stage.checker;
   expect(state.tasksCreated).toBe(TASKS);
   expect([...state.tasks.values()].filter((task) => !isEnded(task))).toEqual([]);
   expect(books.dropped.size).toBe(TASKS - state.tasks.size);

@@ -36,7 +36,7 @@ test.each([
   const stage = await smallFleet();
   expect(await largestDuring(stage, { tasks: 100, pauseMs })).toBeLessThan(0.7 * LEDGER_BYTES_MIN);
   expect(stage.ledger.counts.outcomes.completed).toBe(100);
-  expect(stage.witness.problems).toEqual([]);
+  expect(stage.checker.problems).toEqual([]);
 });
 
 test('ended tasks never take the room of new ones', () => {

@@ -84,7 +84,7 @@ test('an agent that joins after a purge starts from a snapshot, and can lead', a
   for (const host of ['a', 'b', 'c']) stage.fleet.kill(host);
   await stage.led('z', 20_000);
   await work(stage, 3);
-  expect(stage.witness.problems).toEqual([]);
+  expect(stage.checker.problems).toEqual([]);
   expect(stage.ledger.counts.outcomes.completed).toBe(43);
 });
 
@@ -146,7 +146,7 @@ test('a nearly full ledger refuses new work until it is compacted, and loses not
   expect(most).toBeLessThan(100_000);
   expect(stage.ledger.counts.outcomes.completed).toBe(120 - refused.length);
   expect(refused).toEqual([]);
-  expect(stage.witness.problems).toEqual([]);
+  expect(stage.checker.problems).toEqual([]);
 });
 
 test('the oldest tasks are dropped when the retained tasks would not fit in a snapshot', async () => {
@@ -176,7 +176,7 @@ test('the oldest tasks are dropped when the retained tasks would not fit in a sn
   // Young results may use free room for a minute.
   await stage.run(65_000);
   expect(stage.ledger.bytes.ended).toBeLessThanOrEqual(21_000 + 5_000);
-  expect(stage.witness.problems).toEqual([]);
+  expect(stage.checker.problems).toEqual([]);
 });
 
 function readReplicaOn(stage: Stage) {

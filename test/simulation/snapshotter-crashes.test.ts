@@ -142,5 +142,5 @@ async function expectWhole(stage: Stage): Promise<void> {
   await shortened(stage, 'next');
   expect(ledger.first - 1).toBeLessThanOrEqual(covered());
   expect(ledger.snapshots.complete).toHaveLength(2);
-  expect(stage.witness.problems).toEqual([]);
+  expect(stage.checker.problems).toEqual([]);
 }

@@ -10,7 +10,7 @@ import type { RequestOutcome } from '../../src/ports.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom, SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { fuzzMessages, type FuzzMessage } from '../support/wire-fuzz.ts';
-import { Witness } from './support/invariant-checker.ts';
+import { InvariantChecker } from './support/invariant-checker.ts';
 import { sample } from '../support/sample.ts';
 
 const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ usual: 10_000, small: 3_000 }));
@@ -62,7 +62,7 @@ test(`${MESSAGES} malformed messages do no harm (FUZZ_SEED=${SEED})`, async () =
   const world = new SimulatedWorld({ seed: SEED });
   const refused: Refused = { errors: [], totals: new Map() };
   const fleet = new SimulatedFleet(world, { settings, log: (id) => logOf(refused, id) });
-  const witness = new Witness(fleet, charts);
+  const checker = new InvariantChecker(fleet, charts);
   for (const id of agents) {
     const work = { work: () => Promise.resolve('done') };
     const priority = id === 'ada' ? 2 : 0;
@@ -125,8 +125,8 @@ test(`${MESSAGES} malformed messages do no harm (FUZZ_SEED=${SEED})`, async () =
   const again = await world.settle(client.submit({ type: 'work' }));
   expect(await world.settle(again.result())).toBe('done');
   await world.advance(3_000);
-  witness.inspect();
-  expect(witness.problems).toEqual([]);
+  checker.inspect();
+  expect(checker.problems).toEqual([]);
   expect(({} as Record<string, unknown>)['isAdmin']).toBeUndefined();
 });
 

@@ -1,4 +1,4 @@
-/** Sets of small numbers, beside a slow obvious twin. */
+/** Sets of small numbers, compared with a plain Set. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Bitmap, countOf, select, type BitmapPage } from '../../src/lib/bitmap.ts';
@@ -16,29 +16,29 @@ const contents = fc.record({ run, steps: fc.array(step, { maxLength: 60 }) });
 type Contents = typeof contents extends fc.Arbitrary<infer T> ? T : never;
 
 /** The same changes to both: a run makes full chunks. */
-function made({ run: { from, length }, steps }: Contents): { bitmap: Bitmap; twin: Set<number> } {
+function made({ run: { from, length }, steps }: Contents): { bitmap: Bitmap; reference: Set<number> } {
   const bitmap = new Bitmap();
-  const twin = new Set<number>();
+  const reference = new Set<number>();
   for (let i = from; i < from + length; i += 1) {
     bitmap.set(i);
-    twin.add(i);
+    reference.add(i);
   }
   for (const { number: each, isSet } of steps) {
     if (isSet) bitmap.set(each);
     else bitmap.clear(each);
-    if (isSet) twin.add(each);
-    else twin.delete(each);
+    if (isSet) reference.add(each);
+    else reference.delete(each);
   }
-  return { bitmap, twin };
+  return { bitmap, reference };
 }
 
-function common(twins: readonly Set<number>[]): number[] {
-  const [first = new Set<number>(), ...others] = twins;
+function common(references: readonly Set<number>[]): number[] {
+  const [first = new Set<number>(), ...others] = references;
   return [...first].filter((each) => others.every((other) => other.has(each))).sort((a, b) => a - b);
 }
 
-function slowSelect(twins: readonly Set<number>[], { skip, take, order, after }: BitmapPage): number[] {
-  const all = order === 'ascending' ? common(twins) : common(twins).reverse();
+function slowSelect(references: readonly Set<number>[], { skip, take, order, after }: BitmapPage): number[] {
+  const all = order === 'ascending' ? common(references) : common(references).reverse();
   const isBehind = (each: number): boolean =>
     after === undefined || (order === 'ascending' ? each > after : each < after);
   return all.filter(isBehind).slice(skip, skip + take);
@@ -48,10 +48,10 @@ describe('a bitmap', () => {
   it('contains exactly the bits that are set, and counts them', () => {
     fc.assert(
       fc.property(contents, fc.array(number), (given, asked) => {
-        const { bitmap, twin } = made(given);
-        expect(bitmap.count).toBe(twin.size);
-        expect(bitmap.first()).toBe(common([twin])[0] ?? null);
-        for (const each of [...asked, ...twin]) expect(bitmap.has(each)).toBe(twin.has(each));
+        const { bitmap, reference } = made(given);
+        expect(bitmap.count).toBe(reference.size);
+        expect(bitmap.first()).toBe(common([reference])[0] ?? null);
+        for (const each of [...asked, ...reference]) expect(bitmap.has(each)).toBe(reference.has(each));
       }),
     );
   });
@@ -75,9 +75,9 @@ describe('a bitmap', () => {
           const sets = given.map(made);
           const asked = behind === undefined ? rest : { ...rest, after: behind };
           const bitmaps = sets.map(({ bitmap }) => bitmap);
-          const twins = sets.map(({ twin }) => twin);
-          expect(select(bitmaps, asked)).toEqual(slowSelect(twins, asked));
-          expect(countOf(bitmaps)).toBe(common(twins).length);
+          const references = sets.map(({ reference }) => reference);
+          expect(select(bitmaps, asked)).toEqual(slowSelect(references, asked));
+          expect(countOf(bitmaps)).toBe(common(references).length);
         },
       ),
       { numRuns: 300 },

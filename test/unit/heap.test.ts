@@ -52,23 +52,24 @@ it('a keyed heap replaces and removes by key, and its top is always the least', 
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const heap = new KeyedHeap<Item>(before);
-      const twin = new Map<string, Item>();
-      const least = (): Item | undefined => [...twin.values()].sort((a, b) => (before(a, b) ? -1 : 1))[0];
+      const reference = new Map<string, Item>();
+      const least = (): Item | undefined =>
+        [...reference.values()].sort((a, b) => (before(a, b) ? -1 : 1))[0];
       for (const each of steps) {
         if (each.kind === 'set') {
           heap.set(each);
-          twin.set(each.key, each);
+          reference.set(each.key, each);
         } else {
           heap.remove(each.key);
-          twin.delete(each.key);
+          reference.delete(each.key);
         }
-        expect(heap.size).toBe(twin.size);
+        expect(heap.size).toBe(reference.size);
         expect(heap.peek()).toEqual(least());
       }
       for (let top = least(); top !== undefined; top = least()) {
         expect(heap.peek()).toEqual(top);
         heap.remove(top.key);
-        twin.delete(top.key);
+        reference.delete(top.key);
       }
       expect(heap.size).toBe(0);
     }),

@@ -22,26 +22,26 @@ it('an id map behaves like a Map, including order', () => {
     fc.property(
       fc.array(fc.tuple(anyId, fc.option(fc.nat(), { freq: 2 })), { maxLength: 300, size: 'max' }),
       (steps) => {
-        const [map, set, twin] = [
+        const [map, set, reference] = [
           new IdMap<string, number>(),
           new IdSet<string>(),
           new Map<string, number>(),
         ];
         for (const [id, value] of steps) {
-          const had = twin.has(id);
-          expect([map.get(id), map.has(id), set.has(id)]).toEqual([twin.get(id), had, had]);
+          const had = reference.has(id);
+          expect([map.get(id), map.has(id), set.has(id)]).toEqual([reference.get(id), had, had]);
           if (value === null)
-            expect([map, set, twin].map((each) => each.delete(id))).toEqual([had, had, had]);
+            expect([map, set, reference].map((each) => each.delete(id))).toEqual([had, had, had]);
           else {
-            for (const each of [map, twin]) each.set(id, value);
+            for (const each of [map, reference]) each.set(id, value);
             set.add(id);
           }
         }
         expect([[...map], [...set], map.size, set.size]).toEqual([
-          [...twin],
-          [...twin.keys()],
-          twin.size,
-          twin.size,
+          [...reference],
+          [...reference.keys()],
+          reference.size,
+          reference.size,
         ]);
       },
     ),

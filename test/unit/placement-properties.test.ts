@@ -14,7 +14,7 @@ const names = ['a', 'b', 'c', 'd'] as const;
 const who = fc.constantFrom(...names);
 const priority = fc.integer({ min: 1, max: 3 });
 const needs = fc.constantFrom<readonly string[]>([], ['x'], ['y'], ['x', 'y']);
-const deed = fc.oneof(
+const action = fc.oneof(
   {
     weight: 4,
     arbitrary: fc.record({
@@ -41,11 +41,11 @@ const deed = fc.oneof(
     arbitrary: fc.record({ kind: fc.constant('place' as const), limit: fc.integer({ min: 1, max: 9 }) }),
   },
 );
-type Deed = typeof deed extends fc.Arbitrary<infer T> ? T : never;
-const courses = fc.array(deed, { maxLength: 60, size: 'max' });
+type Action = typeof action extends fc.Arbitrary<infer T> ? T : never;
+const sequences = fc.array(action, { maxLength: 60, size: 'max' });
 
 /** A fleet with an index that is kept in step with it, as a leader has. */
-class Yard {
+class PlacementModel {
   readonly fleet = new Harness();
   /** Before each choice is carried out. */
   onChoice: (choice: Placed) => void = () => undefined;
@@ -58,31 +58,31 @@ class Yard {
     this.#told = this.fleet.events().length;
   }
 
-  do(deed: Deed): void {
+  do(action: Action): void {
     const { fleet } = this;
-    switch (deed.kind) {
+    switch (action.kind) {
       case 'submit':
-        fleet.submit(deed);
+        fleet.submit(action);
         break;
       case 'update': {
-        const { slots, capabilities, handles } = deed;
-        fleet.join(deed.who, { slots, capabilities, handles });
+        const { slots, capabilities, handles } = action;
+        fleet.join(action.who, { slots, capabilities, handles });
         break;
       }
       case 'drain':
-        decideDrain(fleet, agent(deed.who));
+        decideDrain(fleet, agent(action.who));
         break;
       case 'resume':
-        decideResume(fleet, agent(deed.who));
+        decideResume(fleet, agent(action.who));
         break;
       case 'complete': {
-        const held = [...fleet.member(deed.who).held];
-        const id = held[deed.nth % Math.max(1, held.length)];
+        const held = [...fleet.member(action.who).held];
+        const id = held[action.nth % Math.max(1, held.length)];
         if (id !== undefined) fleet.completed(id);
         break;
       }
       case 'place':
-        this.place(deed.limit);
+        this.place(action.limit);
         break;
     }
     this.#tell();
@@ -130,19 +130,19 @@ const loadOf = (member: Member): number => usedSlots(member) / member.profile.sl
 describe('in any history', () => {
   it('an unplaceable task delays no other, whatever its priority and age', () => {
     fc.assert(
-      fc.property(courses, (course) => {
-        const alone = new Yard(withOneThatIsFull);
-        const among = new Yard(withOneThatIsFull);
-        const told = [alone, among].map((yard) => choicesOf(yard));
-        for (const deed of course) {
-          if (deed.kind === 'submit') {
+      fc.property(sequences, (actions) => {
+        const alone = new PlacementModel(withOneThatIsFull);
+        const among = new PlacementModel(withOneThatIsFull);
+        const told = [alone, among].map((model) => choicesOf(model));
+        for (const action of actions) {
+          if (action.kind === 'submit') {
             among.fleet.submit({ priority: 10, requiredCapabilities: ['nobody'] });
             among.fleet.submit({ priority: 10, requiredCapabilities: ['rare'] });
           }
-          alone.do(deed);
-          among.do(deed);
+          alone.do(action);
+          among.do(action);
         }
-        for (const yard of [alone, among]) yard.place();
+        for (const model of [alone, among]) model.place();
         expect(told[1]).toEqual(told[0]);
       }),
       { numRuns: 200 },
@@ -151,9 +151,9 @@ describe('in any history', () => {
 
   it('tasks with the same requirement are ordered by priority, then age', () => {
     let chosen = 0;
-    checked((yard, { id }) => {
-      const task = yard.fleet.task(id);
-      const rivals = yard.pending().filter((each) => requirementOf(each) === requirementOf(task));
+    checked((model, { id }) => {
+      const task = model.fleet.task(id);
+      const rivals = model.pending().filter((each) => requirementOf(each) === requirementOf(task));
       const isFirst = rivals.every(
         (each) =>
           each.spec.priority < task.spec.priority ||
@@ -168,11 +168,11 @@ describe('in any history', () => {
 
   it('a task goes to the least busy capable agent', () => {
     let chosen = 0;
-    checked((yard, { id, agent: taker }) => {
-      const takers = yard.takers(yard.fleet.task(id));
+    checked((model, { id, agent: taker }) => {
+      const takers = model.takers(model.fleet.task(id));
       const loads = takers.map(loadOf);
       expect(takers.map((each) => each.id)).toContain(taker);
-      expect(loadOf(yard.fleet.member(taker))).toBe(Math.min(...loads));
+      expect(loadOf(model.fleet.member(taker))).toBe(Math.min(...loads));
       if (new Set(loads).size > 1) chosen += 1;
     });
     expect(chosen).toBeGreaterThan(100);
@@ -180,11 +180,11 @@ describe('in any history', () => {
 
   it('no placeable task is left waiting', () => {
     fc.assert(
-      fc.property(courses, (course) => {
-        const yard = new Yard(four);
-        for (const deed of course) yard.do(deed);
-        yard.place();
-        expect(yard.pending().filter((task) => yard.takers(task).length > 0)).toEqual([]);
+      fc.property(sequences, (actions) => {
+        const model = new PlacementModel(four);
+        for (const action of actions) model.do(action);
+        model.place();
+        expect(model.pending().filter((task) => model.takers(task).length > 0)).toEqual([]);
       }),
       { numRuns: 200 },
     );
@@ -196,22 +196,22 @@ describe('agents with equal capabilities', () => {
 
   it('differ by at most one task after placement, relative to their slots', () => {
     fc.assert(
-      fc.property(slots, fc.nat(30), courses, (sizes, tasks, course) => {
+      fc.property(slots, fc.nat(30), sequences, (sizes, tasks, actions) => {
         const ids = sizes.map((_, i) => `a${i}`);
-        const yard = new Yard((fleet) => {
+        const model = new PlacementModel((fleet) => {
           ids.forEach((id, i) => fleet.join(id, { slots: sizes[i] ?? 1 }));
         });
         // Completions leave some busier than others; whoever is given something since is not.
-        for (const deed of course) {
-          if (deed.kind === 'complete')
-            yard.do({ ...deed, who: (ids[deed.nth % ids.length] ?? 'a0') as 'a' });
-          if (deed.kind === 'submit') yard.do({ ...deed, requiredCapabilities: [] });
-          if (deed.kind === 'place') yard.do(deed);
+        for (const action of actions) {
+          if (action.kind === 'complete')
+            model.do({ ...action, who: (ids[action.nth % ids.length] ?? 'a0') as 'a' });
+          if (action.kind === 'submit') model.do({ ...action, requiredCapabilities: [] });
+          if (action.kind === 'place') model.do(action);
         }
-        yard.fleet.submitAll(Array.from({ length: tasks }, () => ({})));
-        yard.do({ kind: 'place', limit: 1 });
-        const given = new Set(yard.place().map((choice) => choice.agent));
-        const members = [...yard.fleet.state.members.values()];
+        model.fleet.submitAll(Array.from({ length: tasks }, () => ({})));
+        model.do({ kind: 'place', limit: 1 });
+        const given = new Set(model.place().map((choice) => choice.agent));
+        const members = [...model.fleet.state.members.values()];
         const free = members.filter((member) => usedSlots(member) < member.profile.slots);
         for (const busy of members.filter(({ id }) => given.has(id)))
           for (const other of free)
@@ -228,16 +228,16 @@ describe('agents with equal capabilities', () => {
         fc.nat(40),
         fc.integer({ min: 1, max: 4 }),
         (n, tasks, size) => {
-          const yard = new Yard((fleet) => {
+          const model = new PlacementModel((fleet) => {
             for (let i = 0; i < n; i++) fleet.join(`a${i}`, { slots: size });
           });
           const given = new Map<string, number>(Array.from({ length: n }, (_, i) => [`a${i}`, 0]));
           for (let i = 0; i < tasks; i++) {
-            yard.do({ kind: 'submit', type: 'scan', requiredCapabilities: [], priority: 1 });
-            const [choice] = yard.place();
+            model.do({ kind: 'submit', type: 'scan', requiredCapabilities: [], priority: 1 });
+            const [choice] = model.place();
             const taker = choice?.agent ?? 'nobody';
             given.set(taker, (given.get(taker) ?? 0) + 1);
-            yard.do({ kind: 'complete', who: taker as 'a', nth: 0 });
+            model.do({ kind: 'complete', who: taker as 'a', nth: 0 });
           }
           expect([...given.keys()]).toHaveLength(n);
           expect(Math.max(...given.values()) - Math.min(...given.values())).toBeLessThanOrEqual(1);
@@ -249,13 +249,13 @@ describe('agents with equal capabilities', () => {
 });
 
 /** Looks at every choice of many courses. */
-function checked(look: (yard: Yard, choice: Placed) => void): void {
+function checked(look: (model: PlacementModel, choice: Placed) => void): void {
   fc.assert(
-    fc.property(courses, (course) => {
-      const yard = new Yard(four);
-      yard.onChoice = (choice) => look(yard, choice);
-      for (const deed of course) yard.do(deed);
-      yard.place();
+    fc.property(sequences, (actions) => {
+      const model = new PlacementModel(four);
+      model.onChoice = (choice) => look(model, choice);
+      for (const action of actions) model.do(action);
+      model.place();
     }),
     { numRuns: 200 },
   );
@@ -269,13 +269,13 @@ function withOneThatIsFull(fleet: Harness): void {
 }
 
 /** Who was given what, as it happens. Tasks are told apart by their age among those that somebody may take. */
-function choicesOf(yard: Yard): string[] {
+function choicesOf(model: PlacementModel): string[] {
   const choices: string[] = [];
-  const { tasks } = yard.fleet.state;
+  const { tasks } = model.fleet.state;
   const isOrdinary = ({ spec }: Task): boolean =>
     !spec.requiredCapabilities.some((each) => each === 'rare' || each === 'nobody');
   const ageOf = (id: TaskId): number =>
     [...tasks.values()].filter(isOrdinary).findIndex(({ spec }) => spec.id === id);
-  yard.onChoice = ({ id, agent: taker }) => choices.push(`${ageOf(id)} ${taker}`);
+  model.onChoice = ({ id, agent: taker }) => choices.push(`${ageOf(id)} ${taker}`);
   return choices;
 }

@@ -188,34 +188,38 @@ it('a long-lived placement sees a slot that a handler frees late', () => {
 
 it('after any history, long-lived and fresh placements match the reference', () => {
   // A random history in which nothing is placed proves nothing.
-  expect(besideTheTwin(histories(60)).placed).toBeGreaterThan(500);
+  expect(compareWithReference(histories(60)).placed).toBeGreaterThan(500);
 });
 
 it('placements also match the reference when tasks must run alone', () => {
-  const { alone, moved } = besideTheTwin(historiesAfterCrashes(60));
+  const { alone, moved } = compareWithReference(historiesAfterCrashes(60));
   expect(alone).toBeGreaterThan(100);
   expect(moved).toBeGreaterThan(10);
 });
 
 /** How many tasks were placed, how many of them to run alone, and how many of these were handed back to go elsewhere. */
-function besideTheTwin(courses: fc.Arbitrary<Step[]>): { placed: number; alone: number; moved: number } {
+function compareWithReference(sequences: fc.Arbitrary<Step[]>): {
+  placed: number;
+  alone: number;
+  moved: number;
+} {
   let [placed, alone, moved] = [0, 0, 0];
   fc.assert(
-    fc.property(courses, (steps) => {
+    fc.property(sequences, (steps) => {
       const fleet = new Harness({}, [0, 0.3, 0.9]);
       const soft = new SoftState();
       const kept = new Placement(fleet.state, soft);
-      const twin = new PlacementTwin(fleet.state, soft);
+      const reference = new PlacementTwin(fleet.state, soft);
       let told = fleet.events().length;
       const tell = (): void => {
         const all = fleet.events();
         for (const event of all.slice(told)) kept.observe(event);
         told = all.length;
-        twin.observe();
+        reference.observe();
       };
       const handBack = (): boolean => {
         const task = kept.misplaced();
-        expect(task).toBe(twin.misplaced());
+        expect(task).toBe(reference.misplaced());
         if (task === null) return false;
         takeBack(fleet, task);
         tell();
@@ -224,15 +228,15 @@ function besideTheTwin(courses: fc.Arbitrary<Step[]>): { placed: number; alone: 
       };
       const placeBoth = (limit: number): void => {
         const chosen = kept.place(limit, (choice) => {
-          expect(choice).toEqual(twin.choose());
-          twin.place(1, (same) => {
+          expect(choice).toEqual(reference.choose());
+          reference.place(1, (same) => {
             fleet.emit({ type: 'task.assigned', ...same });
           });
           tell();
           placed += 1;
           if (mustRunAlone(fleet.task(choice.id))) alone += 1;
         });
-        if (chosen < limit) expect(twin.choose()).toBeNull();
+        if (chosen < limit) expect(reference.choose()).toBeNull();
       };
       for (const step of steps) {
         if (step.kind === 'place') {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { charts } from '../../../actors/table.ts';
 import { joinFleet, type Agent } from '../../../src/index.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../../src/simulation/index.ts';
-import { Witness } from '../../simulation/support/invariant-checker.ts';
+import { InvariantChecker } from '../../simulation/support/invariant-checker.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';
 import { expectEachOnce, keepWorking, leadersOf, withStage } from './stage.ts';
@@ -20,7 +20,7 @@ test("a leader's death among a hundred electable agents causes exactly one new t
   const hosts = Array.from({ length: 100 }, (_, i) => `agent_${i}`);
   fleet.join('first', { priority: 1, handlers });
   for (const host of hosts) fleet.join(host, { handlers });
-  const ledger = new Witness(fleet, charts);
+  const ledger = new InvariantChecker(fleet, charts);
   world.runUntil(() => hosts.every((host) => fleet.nodes.get(host)?.elector?.isStandby === true), {
     withinMs: 60_000,
   });

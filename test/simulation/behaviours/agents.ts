@@ -2,7 +2,7 @@
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
-import { Stranger } from './wire-peer.ts';
+import { WirePeer } from './wire-peer.ts';
 
 const deaf = { ms: 3_600_000, isUnresponsive: true };
 const worker = { electable: false };
@@ -157,7 +157,7 @@ export const agents: Behaviours = {
 
   'a suspect is probed repeatedly': play({}, async (stage) => {
     await withWorker(stage);
-    const stranger = new Stranger(stage, 'z');
+    const stranger = new WirePeer(stage, 'z');
     let asked = 0;
     stranger.join((message) => {
       asked += 1;

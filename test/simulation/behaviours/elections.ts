@@ -2,7 +2,7 @@
 import type { Candidate } from '../../../src/domain/base/events.ts';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { expectThat, play, type Behaviours } from './stage.ts';
-import { Stranger } from './wire-peer.ts';
+import { WirePeer } from './wire-peer.ts';
 
 const abc = { a: { priority: 0 }, b: { priority: 2 }, c: { priority: 1 } };
 
@@ -68,7 +68,7 @@ export const elections: Behaviours = {
   ),
 
   'a better candidate that answers but does not claim is ignored': play({}, async (stage) => {
-    const stranger = new Stranger(stage, 'z');
+    const stranger = new WirePeer(stage, 'z');
     let answeredAt = Infinity;
     stranger.listen((from, said) => {
       if (said.kind !== 'candidacy') return;
@@ -83,7 +83,7 @@ export const elections: Behaviours = {
   'a better candidate that announces itself but does not claim is ignored, and not told to wait': play(
     {},
     async (stage) => {
-      const stranger = new Stranger(stage, 'z');
+      const stranger = new WirePeer(stage, 'z');
       let stoodAt = Infinity;
       stranger.listen((_, said) => {
         if (said.kind !== 'candidacy') return;
@@ -101,7 +101,7 @@ export const elections: Behaviours = {
     stage.join({ a: {} });
     await stage.led('a');
     await stage.run(500);
-    const stranger = new Stranger(stage, 'z');
+    const stranger = new WirePeer(stage, 'z');
     stranger.listen();
     stranger.stand(1);
     await stage.run(200);
@@ -172,7 +172,7 @@ export const elections: Behaviours = {
       stage.fleet.kill('a');
       stage.node('c').condition.health = 1;
       // A candidacy makes both probe the leader at the same moment.
-      new Stranger(stage, 'z').stand(1);
+      new WirePeer(stage, 'z').stand(1);
       await stage.led('b', 1_000);
       await stage.run(3_000);
       expectThat(stage.ledger.term === 2, 'b leads on');

@@ -15,7 +15,7 @@ import {
   type SimulatedAgentOptions,
   type SimulatedFleetOptions,
 } from '../../../src/simulation/index.ts';
-import { Witness, type EntrySink } from '../support/invariant-checker.ts';
+import { InvariantChecker, type EntrySink } from '../support/invariant-checker.ts';
 
 export type Behaviour = (charts: NodeCharts, seed: number) => Promise<void>;
 /** Behaviours by test title. */
@@ -47,7 +47,7 @@ const TICK_MS = 5;
 export class Stage {
   readonly world: SimulatedWorld;
   readonly fleet: SimulatedFleet;
-  readonly witness: Witness;
+  readonly checker: InvariantChecker;
   readonly client: Fleet;
   /** Started and aborted attempts, as `host task/attempt`. */
   readonly started: string[] = [];
@@ -62,13 +62,13 @@ export class Stage {
       ...(rank === undefined ? {} : { rank }),
       ...(log === undefined ? {} : { log }),
     });
-    this.witness = new Witness(this.fleet, wholeCharts, onEntry);
+    this.checker = new InvariantChecker(this.fleet, wholeCharts, onEntry);
     this.client = this.fleet.client();
   }
 
   /** The fleet as the ledger has it. */
   get ledger(): FleetState {
-    return this.witness.state;
+    return this.checker.state;
   }
 
   /** Joins agents that have a handler for `work`, unless they bring their own. */
@@ -87,7 +87,7 @@ export class Stage {
 
   async run(ms: number): Promise<void> {
     await this.world.advance(ms);
-    this.witness.inspect();
+    this.checker.inspect();
   }
 
   /** Advances time until the condition holds. */
@@ -97,7 +97,7 @@ export class Stage {
       if (this.world.now >= untilMs) throw new Error(`not within ${withinMs} ms: ${what}`);
       await this.world.advance(TICK_MS);
     }
-    this.witness.inspect();
+    this.checker.inspect();
   }
 
   ask<T>(promise: Promise<T>, withinMs = 20_000): Promise<T> {
@@ -165,8 +165,8 @@ export class Stage {
 
   /** Throws if an invariant was violated or a process ended unexpectedly. */
   over(): void {
-    for (const [host, code] of this.fleet.ended) this.witness.note(`${host} ended: ${String(code)}`);
-    if (this.witness.problems.length > 0) throw new Error(this.witness.problems.join('\n'));
+    for (const [host, code] of this.fleet.ended) this.checker.note(`${host} ended: ${String(code)}`);
+    if (this.checker.problems.length > 0) throw new Error(this.checker.problems.join('\n'));
   }
 
   #worker(host: string): AttemptHandler {

@@ -8,7 +8,7 @@ import type { Stage } from './stage.ts';
 
 const headers = { 'Content-Type': 'application/json' };
 
-export class Stranger {
+export class WirePeer {
   readonly id: AgentId;
   readonly bus: Bus;
   /** The election messages of other agents. */

@@ -13,7 +13,7 @@ import { runProfileOf, type RunKind } from './run-profiles.ts';
 import { instanceHandlers, keepMessaging } from './instance-workload.ts';
 import { logsTo, type Logged } from './trace-lines.ts';
 import { keepScheduling } from './schedule-workload.ts';
-import { Witness, type EntrySink } from './invariant-checker.ts';
+import { InvariantChecker, type EntrySink } from './invariant-checker.ts';
 import { Workflows } from './workflow-workload.ts';
 import { handlerOn, keepAsking, type Workload } from './workload.ts';
 
@@ -74,10 +74,10 @@ export async function runSeed(options: RunOptions): Promise<Verdict> {
   // All nodes share this object, so they start to announce the latest format in the middle of the faults.
   if (isUpgraded)
     world.after(faultsMs / 2, () => Object.assign(fleet.settings, { formatMax: FORMAT_LATEST }));
-  const witness = new Witness(fleet, charts, options.onEntry);
+  const checker = new InvariantChecker(fleet, charts, options.onEntry);
   const work = {
     fleet,
-    witness,
+    checker,
     random,
     untilMs: faultsMs,
     askMs: profile.askMs,
@@ -108,29 +108,29 @@ export async function runSeed(options: RunOptions): Promise<Verdict> {
 
   const look = async (): Promise<void> => {
     await world.advance(POLL_MS);
-    witness.inspect();
+    checker.inspect();
   };
   try {
-    while (world.now < faultsMs + LATE_FAULTS_MS && witness.problems.length === 0) await look();
+    while (world.now < faultsMs + LATE_FAULTS_MS && checker.problems.length === 0) await look();
     // The world is healed for good.
     world.heal();
     for (const host of hosts) if (!fleet.nodes.has(host)) fleet.revive(host);
     const healedAt = world.now;
-    while (witness.problems.length === 0 && missing(fleet, witness, workloads) !== null) {
+    while (checker.problems.length === 0 && missing(fleet, checker, workloads) !== null) {
       await look();
       if (world.now - healedAt > CONVERGES_WITHIN_MS) {
-        witness.note(`did not converge in time: ${missing(fleet, witness, workloads) ?? ''}`);
+        checker.note(`did not converge in time: ${missing(fleet, checker, workloads) ?? ''}`);
       }
     }
-    if (witness.problems.length === 0) witness.conclude();
+    if (checker.problems.length === 0) checker.conclude();
   } catch (error) {
-    witness.note(error instanceof Error ? (error.stack ?? error.message) : String(error));
+    checker.note(error instanceof Error ? (error.stack ?? error.message) : String(error));
   }
-  const { term, counts, sequence } = witness.state;
+  const { term, counts, sequence } = checker.state;
   return {
     seed,
     profile: profile.name,
-    problems: witness.problems,
+    problems: checker.problems,
     virtualMs: world.now,
     steps: world.steps,
     strikes,
@@ -162,8 +162,12 @@ const hasInstances = (seed: number): boolean => seed % 3 === 1;
 const replicasOf = (seed: number): number => (seed % 3 === 0 ? 1 : 3);
 
 /** What keeps the fleet from converging, or null. */
-function missing(fleet: SimulatedFleet, witness: Witness, workloads: readonly Workload[]): string | null {
-  const { tasks, proposals } = witness.state;
+function missing(
+  fleet: SimulatedFleet,
+  checker: InvariantChecker,
+  workloads: readonly Workload[],
+): string | null {
+  const { tasks, proposals } = checker.state;
   if (fleet.leaders().length !== 1) return `${fleet.leaders().length} leaders`;
   const open = [...tasks.values()].filter((task) => !isEnded(task));
   if (open.length > 0)

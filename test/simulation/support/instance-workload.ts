@@ -70,18 +70,18 @@ export const instanceHandlers = { listener: listener.handle().handler, talker: t
 
 /** Starts conversations until the time is over. Counts as pending while a message is delayed. */
 export function keepMessaging(client: Fleet, work: WorkloadOptions): Workload {
-  const { fleet, witness, untilMs, askMs } = work;
+  const { fleet, checker, untilMs, askMs } = work;
   const { world } = fleet;
   const random = work.random.fork('instances');
   const excuse = (error: unknown): void => {
     if (!expectedCodes.test((error as { code?: string }).code ?? ''))
-      witness.note(`a call about an instance failed: ${String(error)}`);
+      checker.note(`a call about an instance failed: ${String(error)}`);
   };
   const pause = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
 
   const listen = async (mark: string, draw: SeededRandom): Promise<void> => {
     await pause(draw.below(4_000));
-    const crashes = witness.state.format >= MESSAGES_FORMAT && draw.next() < 0.4;
+    const crashes = checker.state.format >= MESSAGES_FORMAT && draw.next() < 0.4;
     const task = await client.submit({
       type: 'listener',
       name: mark,
@@ -98,10 +98,10 @@ export function keepMessaging(client: Fleet, work: WorkloadOptions): Workload {
     const payload = { mark, startsIn: draw.below(3 * ROUNDS) };
     const listening = draw.next() < 0.8 ? listen(mark, draw).catch(excuse) : null;
     const task = await client.submit({ type: 'talker', payload, ...options });
-    witness.acknowledged(mark, task.id);
+    checker.acknowledged(mark, task.id);
     const { status, error } = await task.outcome();
     if (status !== 'completed' && !expectedFailure.test(error?.message ?? ''))
-      witness.note(`talker ${task.id} is ${status}: ${error?.message ?? ''}`);
+      checker.note(`talker ${task.id} is ${status}: ${error?.message ?? ''}`);
     await listening;
   };
 
@@ -125,7 +125,7 @@ export function keepMessaging(client: Fleet, work: WorkloadOptions): Workload {
 }
 
 /** Returns a function that counts the messages of completed talkers that are neither stored nor dropped yet. */
-function watchMessages({ fleet, witness }: WorkloadOptions): () => number {
+function watchMessages({ fleet, checker }: WorkloadOptions): () => number {
   /** By talker, the number of its next message. Below format 4 a drop has no event, so talkers of that time may have gaps. */
   const talkers = new Map<string, { next: number; mayHaveGaps: boolean; isDone: boolean }>();
   let format = 0;
@@ -134,7 +134,7 @@ function watchMessages({ fleet, witness }: WorkloadOptions): () => number {
     if (each === undefined) return;
     const number = Number(type?.slice(1));
     if (number < each.next || (number > each.next && !each.mayHaveGaps))
-      witness.note(`message ${number} of talker ${id ?? ''} comes in the place of message ${each.next}`);
+      checker.note(`message ${number} of talker ${id ?? ''} comes in the place of message ${each.next}`);
     each.next = number + 1;
   };
   const hear = ({ data }: { data: Uint8Array }): void => {

@@ -22,7 +22,7 @@ import { watchPurges } from './purges.ts';
 
 export type EntrySink = (sequence: number, entry: Entry, atMs: number) => void;
 
-export class Witness {
+export class InvariantChecker {
   readonly problems: string[] = [];
   readonly #fleet: SimulatedFleet;
   readonly #onEntry: EntrySink | undefined;

@@ -13,7 +13,7 @@ import {
   SimulatedWorld,
   type SeededRandom,
 } from '../../../src/simulation/index.ts';
-import { Witness } from './invariant-checker.ts';
+import { InvariantChecker } from './invariant-checker.ts';
 
 export interface LargeFleetReport {
   /** The violations that were found. */
@@ -49,14 +49,14 @@ export async function runLargeFleet(seed: number, agents: number): Promise<Large
   await stage.until('all tasks have ended', () => stage.isDone, 60_000);
   // Long enough for a false death to show.
   await stage.world.advance(10_000);
-  const { counts, term } = stage.witness.state;
-  const { problems } = stage.witness;
+  const { counts, term } = stage.checker.state;
+  const { problems } = stage.checker;
   return { problems, terms: term, deaths: counts.deaths, killed: stage.killed, joinedMs, backMs };
 }
 
 export class LargeFleet {
   readonly world: SimulatedWorld;
-  readonly witness: Witness;
+  readonly checker: InvariantChecker;
   killed = 0;
   readonly #fleet: SimulatedFleet;
   readonly #random: SeededRandom;
@@ -67,7 +67,7 @@ export class LargeFleet {
     this.world = new SimulatedWorld({ seed });
     this.#random = this.world.random('crowd');
     this.#fleet = new SimulatedFleet(this.world);
-    this.witness = new Witness(this.#fleet, charts, (_, { events }) => {
+    this.checker = new InvariantChecker(this.#fleet, charts, (_, { events }) => {
       for (const event of events) this.#judge(event);
     });
   }
@@ -79,7 +79,7 @@ export class LargeFleet {
   }
 
   get isDone(): boolean {
-    return [...this.witness.state.tasks.values()].every(isEnded);
+    return [...this.checker.state.tasks.values()].every(isEnded);
   }
 
   /** Starts all at once, and returns the time until they were active. */
@@ -114,7 +114,7 @@ export class LargeFleet {
 
   async loseLeader(): Promise<void> {
     const leader = this.#fleet.leaderHost();
-    if (leader === null) this.witness.note('nobody leads');
+    if (leader === null) this.checker.note('nobody leads');
     else this.#kill(leader);
     await this.until('another leads', () => this.#fleet.leaders().length === 1, 3_000);
   }
@@ -123,7 +123,7 @@ export class LargeFleet {
   async until(what: string, holds: () => boolean, withinMs: number): Promise<number> {
     const begunAt = this.world.now;
     while (!holds() && this.world.now - begunAt <= withinMs) await this.world.advance(POLL_MS);
-    if (!holds()) this.witness.note(`not within ${withinMs} ms: ${what}`);
+    if (!holds()) this.checker.note(`not within ${withinMs} ms: ${what}`);
     return this.world.now - begunAt;
   }
 
@@ -138,11 +138,11 @@ export class LargeFleet {
   }
 
   #judge(event: LedgerEvent): void {
-    if (event.type === 'task.failed') this.witness.note(`a task failed: ${event.error.message}`);
+    if (event.type === 'task.failed') this.checker.note(`a task failed: ${event.error.message}`);
     if (event.type !== 'member.died') return;
     const isAlive =
-      this.#fleet.nodes.get(event.id)?.incarnation === this.witness.state.members.get(event.id)?.incarnation;
-    if (isAlive) this.witness.note(`${event.id} is alive but was declared dead: it ${event.reason}`);
+      this.#fleet.nodes.get(event.id)?.incarnation === this.checker.state.members.get(event.id)?.incarnation;
+    if (isAlive) this.checker.note(`${event.id} is alive but was declared dead: it ${event.reason}`);
   }
 
   #handlerOn(host: string): AttemptHandler {

@@ -20,7 +20,7 @@ const expected = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED', 'C
 
 export function keepScheduling(
   client: Fleet,
-  { fleet, witness, untilMs, ...options }: WorkloadOptions,
+  { fleet, checker, untilMs, ...options }: WorkloadOptions,
 ): Workload {
   const { world } = fleet;
   const random = options.random.fork('schedules');
@@ -32,7 +32,7 @@ export function keepScheduling(
       () => true,
       (error: unknown) => {
         if (!expected.has((error as { code?: string }).code ?? ''))
-          witness.note(`a schedule call failed: ${String(error)}`);
+          checker.note(`a schedule call failed: ${String(error)}`);
         return false;
       },
     );
@@ -56,6 +56,6 @@ export function keepScheduling(
     for (const name of names) while (!(await succeeds(client.schedule(name, null)))) await sleep();
     workload.pending = 0;
   };
-  run().catch((error: unknown) => witness.note(String(error)));
+  run().catch((error: unknown) => checker.note(String(error)));
   return workload;
 }

@@ -1,7 +1,7 @@
 /**
  * Workflows under faults. Each follows a random script of steps and waits, while its client sends it numbered messages. Checks that a
  * saved step never runs again, that no message is read twice, that those of one type are read in order, and that each child is
- * submitted once (by its mark, which the witness counts). Also that a caught failure and the winner of a race stay the same, and that a
+ * submitted once (by its mark, which the checker counts). Also that a caught failure and the winner of a race stay the same, and that a
  * cancelled workflow cleans up. The run itself checks that every task ends.
  */
 import type {
@@ -82,10 +82,10 @@ export class Workflows {
   }
 
   handlerOn(hostId: string): WorkflowHandler {
-    const { fleet, witness } = this.#options;
+    const { fleet, checker } = this.#options;
     const random = this.#options.random.fork(`workflows/${hostId}`);
     return async (task, context) => {
-      witness.handlerStarted(hostId, task);
+      checker.handlerStarted(hostId, task);
       const { clock } = fleet.world.host(hostId).ports(fleet.name);
       const seen: Seen = { steps: {}, a: [], b: [] };
       const pause = () => new Promise<void>((resolve) => clock.setTimeout(resolve, random.below(300)));
@@ -94,7 +94,7 @@ export class Workflows {
           const saved = this.#saved.get(`${task.id}/${name}`);
           // An earlier attempt may not know yet that it is stale.
           if (saved !== undefined && saved.attempt <= task.attempt)
-            witness.note(
+            checker.note(
               `attempt ${task.attempt} of ${task.id} runs step ${name}, which attempt ${saved.attempt} saved`,
             );
           await pause();
@@ -191,7 +191,7 @@ export class Workflows {
       }
       case 'ask': {
         const { id, status } = await context.ask(name, { type: 'policy', timeoutMs: 3_000 });
-        this.#options.witness.decisionTold(id, status);
+        this.#options.checker.decisionTold(id, status);
         return status;
       }
       case 'a':
@@ -206,20 +206,20 @@ export class Workflows {
   async #keep(context: WorkflowContext, name: string, seen: unknown): Promise<void> {
     const first = await context.step(`${name}.seen`, () => seen);
     if (first !== seen)
-      this.#options.witness.note(`${name} gave ${String(first)}, and on replay ${String(seen)}`);
+      this.#options.checker.note(`${name} gave ${String(first)}, and on replay ${String(seen)}`);
   }
 
   #checkChildren(outcomes: readonly ChildOutcome[]): void {
-    for (const { id, status } of outcomes) this.#options.witness.outcomeTold(id, status);
+    for (const { id, status } of outcomes) this.#options.checker.outcomeTold(id, status);
   }
 
   async #run(client: Fleet, mark: string, random: SeededRandom): Promise<void> {
-    const { witness, fleet } = this.#options;
+    const { checker, fleet } = this.#options;
     const script = Array.from({ length: 2 + random.below(6) }, () => moves[random.below(moves.length)]);
     const cancels = random.next() < 0.2;
     const payload = { mark, moves: script, cleansUp: cancels && random.next() < 0.5 };
     const task = await client.submit({ type: 'flow', payload, ...retries });
-    witness.acknowledged(mark, task.id);
+    checker.acknowledged(mark, task.id);
     const pause = () => new Promise<void>((resolve) => fleet.world.after(random.below(2_000), resolve));
     const others = [
       ...messageTypes.map((type) => this.#send(task, type, pause)),
@@ -238,37 +238,37 @@ export class Workflows {
   }
 
   #check({ id, status, result, error }: TaskOutcome, mayBeCancelled: boolean): void {
-    const { witness } = this.#options;
-    witness.outcomeTold(id, status);
+    const { checker } = this.#options;
+    checker.outcomeTold(id, status);
     if (this.#told.has(id) && this.#saved.has(`${id}/acquire`) && !this.#saved.has(`${id}/release`))
-      witness.note(`workflow ${id} was cancelled without its cleanup`);
+      checker.note(`workflow ${id} was cancelled without its cleanup`);
     if (status !== 'completed') {
       const isExpected = status === 'cancelled' ? mayBeCancelled : expectedFailure.test(error?.message ?? '');
-      if (!isExpected) witness.note(`workflow ${id} is ${status}: ${error?.message ?? ''}`);
+      if (!isExpected) checker.note(`workflow ${id} is ${status}: ${error?.message ?? ''}`);
       return;
     }
     const seen = result as Seen;
     for (const type of messageTypes)
       if (seen[type].some((n, i) => n !== i))
-        witness.note(`workflow ${id} read the messages of type ${type} as ${seen[type].join(', ')}`);
+        checker.note(`workflow ${id} read the messages of type ${type} as ${seen[type].join(', ')}`);
     for (const [name, value] of Object.entries(seen.steps))
       if (value !== this.#saved.get(`${id}/${name}`)?.value)
-        witness.note(`workflow ${id} got ${String(value)} from step ${name}, which the ledger does not have`);
+        checker.note(`workflow ${id} got ${String(value)} from step ${name}, which the ledger does not have`);
   }
 
   #stored(data: Uint8Array): void {
-    const { witness } = this.#options;
+    const { checker } = this.#options;
     for (const event of decodeEntry(data)?.events ?? []) {
       if (event.type !== 'task.saved') continue;
       for (const { name, value, kind, journal } of event.values ?? []) {
         if (journal?.mark === 'cancelled' && !/^(race|select)/.test(name)) this.#told.add(event.id);
         if (kind !== 'step') continue;
         const key = `${event.id}/${name}`;
-        if (this.#saved.has(key)) witness.note(`step ${key} is saved twice`);
+        if (this.#saved.has(key)) checker.note(`step ${key} is saved twice`);
         this.#saved.set(key, { attempt: event.attempt, value: unpacked(value) });
       }
       for (const key of (event.read ?? []).map((number) => `${event.id}/${number}`)) {
-        if (this.#read.has(key)) witness.note(`message ${key} is read twice`);
+        if (this.#read.has(key)) checker.note(`message ${key} is read twice`);
         this.#read.add(key);
       }
     }
@@ -276,7 +276,7 @@ export class Workflows {
 
   #excuse(error: unknown): void {
     if (!expected.has((error as { code?: string }).code ?? ''))
-      this.#options.witness.note(`a call about a workflow failed: ${String(error)}`);
+      this.#options.checker.note(`a call about a workflow failed: ${String(error)}`);
   }
 }
 

@@ -5,7 +5,7 @@ import type { Range, SeededRandom, SimulatedFleet } from '../../../src/simulatio
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { ProposalInput, TaskInput } from '../../../src/index.ts';
 import type { Clock } from '../../../src/ports.ts';
-import type { Witness } from './invariant-checker.ts';
+import type { InvariantChecker } from './invariant-checker.ts';
 import { changeLimit, groupAndCost } from './limited-work.ts';
 import { RetryLater } from '../../../src/runtime/agent/retry-later.ts';
 
@@ -16,7 +16,7 @@ export interface Workload {
 
 export interface WorkloadOptions {
   readonly fleet: SimulatedFleet;
-  readonly witness: Witness;
+  readonly checker: InvariantChecker;
   readonly random: SeededRandom;
   readonly untilMs: number;
   /** Between two requests of a client. */
@@ -47,18 +47,18 @@ const RESTART_MS = 300;
 export function handlerOn(
   hostId: string,
   id: string,
-  { fleet, witness, random }: WorkloadOptions,
+  { fleet, checker, random }: WorkloadOptions,
 ): AttemptHandler {
   const draw = random.fork(`handler/${hostId}`);
   return (task, { signal }) => {
     const { clock } = fleet.world.host(hostId).ports(fleet.name);
     const incarnation = fleet.nodes.get(hostId)?.incarnation ?? '';
-    witness.handlerStarted(id, task);
-    if (task.payload === null) witness.note(`${id} runs ${task.id} without its payload`);
+    checker.handlerStarted(id, task);
+    if (task.payload === null) checker.note(`${id} runs ${task.id} without its payload`);
     signal.addEventListener('abort', () => {
       const node = fleet.nodes.get(hostId);
       const isLeaving = node === undefined || !/active|joining|offline/.test(node.worker.state);
-      witness.handlerAborted({ id, incarnation, isLeaving }, task);
+      checker.handlerAborted({ id, incarnation, isLeaving }, task);
     });
     if ((task.payload as Payload).endsItsAgent !== true) return work(task, signal, clock, draw);
     clock.setTimeout(() => {
@@ -99,7 +99,7 @@ function withoutStack(error: Error): Error {
 
 /** Keeps sending requests until the time is over. */
 export function keepAsking(client: Fleet, clientId: string, options: WorkloadOptions): Workload {
-  const { fleet, witness, untilMs, askMs } = options;
+  const { fleet, checker, untilMs, askMs } = options;
   const { world } = fleet;
   const random = options.random.fork(`client/${clientId}`);
   const workload = { pending: 0 };
@@ -111,7 +111,7 @@ export function keepAsking(client: Fleet, clientId: string, options: WorkloadOpt
       () => (workload.pending -= 1),
       (error: unknown) => {
         workload.pending -= 1;
-        if (!isExpected(error)) witness.note(`${what} was answered with ${String(error)}`);
+        if (!isExpected(error)) checker.note(`${what} was answered with ${String(error)}`);
       },
     );
   };
@@ -127,17 +127,17 @@ export function keepAsking(client: Fleet, clientId: string, options: WorkloadOpt
     if (options.hasLimits === true && (asked <= 3 || limiting.next() < 0.1))
       follow('limit', changeLimit(client, limiting));
     const dice = random.next();
-    if (dice < 0.6) follow('submit', submit(client, witness, [nextTask(mark)], [mark]));
+    if (dice < 0.6) follow('submit', submit(client, checker, [nextTask(mark)], [mark]));
     else if (dice < 0.7) {
       const marks = [`${mark}a`, `${mark}b`, `${mark}c`];
       const tasks = marks.map(nextTask);
-      follow('submit a batch', submit(client, witness, tasks, marks));
+      follow('submit a batch', submit(client, checker, tasks, marks));
     } else if (dice < 0.83)
-      follow('submit and cancel', submitAndCancel(client, witness, nextTask(mark), mark));
-    else if (dice < 0.89) follow('propose', propose(client, witness, {}));
-    else if (dice < 0.92) follow('propose to others', propose(client, witness, { voters: others }));
+      follow('submit and cancel', submitAndCancel(client, checker, nextTask(mark), mark));
+    else if (dice < 0.89) follow('propose', propose(client, checker, {}));
+    else if (dice < 0.92) follow('propose to others', propose(client, checker, { voters: others }));
     else if (dice < 0.95)
-      follow('propose to people', propose(client, witness, { people: others, agents: dice < 0.94 }));
+      follow('propose to people', propose(client, checker, { people: others, agents: dice < 0.94 }));
     else if (dice < 0.98) follow('elect', elect(client, fleet));
     else {
       const hosts = [...fleet.nodes.keys()];
@@ -186,14 +186,14 @@ function whenAndWhere(random: SeededRandom, fleet: SimulatedFleet): Partial<Task
 /** Submits all tasks in one request. */
 async function submit(
   client: Fleet,
-  witness: Witness,
+  checker: InvariantChecker,
   tasks: readonly TaskInput[],
   marks: readonly string[],
 ): Promise<void> {
   const handles = await client.submitMany(tasks);
-  for (const [i, { id }] of handles.entries()) witness.acknowledged(marks[i] ?? '', id);
+  for (const [i, { id }] of handles.entries()) checker.acknowledged(marks[i] ?? '', id);
   const outcomes = await Promise.all(handles.map((handle) => handle.outcome()));
-  for (const [i, { status }] of outcomes.entries()) witness.outcomeTold(handles[i]?.id ?? '', status);
+  for (const [i, { status }] of outcomes.entries()) checker.outcomeTold(handles[i]?.id ?? '', status);
 }
 
 const others = ['eve', 'joe'];
@@ -201,7 +201,7 @@ const others = ['eve', 'joe'];
 /** Each of these outside voters casts its ballot twice, and must get a reply both times. */
 async function propose(
   client: Fleet,
-  witness: Witness,
+  checker: InvariantChecker,
   asked: Pick<ProposalInput, 'voters' | 'people' | 'agents'>,
 ): Promise<void> {
   const { voters = [], people = [] } = asked;
@@ -214,7 +214,7 @@ async function propose(
     }),
   );
   const { status } = await client.decision(id);
-  witness.decisionTold(id, status);
+  checker.decisionTold(id, status);
   await Promise.all(ballots);
 }
 
@@ -242,17 +242,17 @@ async function drainAndResume(
 
 async function submitAndCancel(
   client: Fleet,
-  witness: Witness,
+  checker: InvariantChecker,
   task: TaskInput,
   mark: string,
 ): Promise<void> {
   const handle = await client.submit(task);
-  witness.acknowledged(mark, handle.id);
+  checker.acknowledged(mark, handle.id);
   try {
-    if ((await handle.cancel()) === 'cancelled') witness.outcomeTold(handle.id, 'cancelled');
+    if ((await handle.cancel()) === 'cancelled') checker.outcomeTold(handle.id, 'cancelled');
   } catch (error) {
     if ((error as { code?: string }).code !== 'ALREADY_ENDED') throw error;
   }
   const outcome = await handle.outcome();
-  witness.outcomeTold(handle.id, outcome.status);
+  checker.outcomeTold(handle.id, outcome.status);
 }
