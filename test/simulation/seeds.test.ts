@@ -1,15 +1,22 @@
-/** Random fleets under random faults, one test a seed. `make simulate SEEDS=1000` plays more of them, and faster. */
+/** Random fleets under random faults, one test per seed. `make simulate SEEDS=1000` runs more of them, and faster. */
 import { expect, test } from 'vitest';
 import { sample } from '../support/sample.ts';
 import { runSeed } from './support/fault-run.ts';
 
-/** Eight in a row have one large fleet, one lone, two restless, and four long ones. */
+/** Eight consecutive seeds cover every kind of run. */
 const seeds = Array.from({ length: sample({ usual: 16, small: 8 }) }, (_, i) => 1 + i);
 
 test.each(seeds)('seed %i', async (seed) => {
-  const { problems } = await runSeed({ seed });
+  const withPaths: unknown[] = [];
+  const { problems } = await runSeed({
+    seed,
+    onEntry: (_, { events }) =>
+      withPaths.push(...events.filter((event) => JSON.stringify(event).includes(import.meta.dirname))),
+  });
   const replay = `seed ${seed}; see it with: make replay SEED=${seed} (TRACE=1 for every step)`;
   expect(problems.length === 0 ? '' : [replay, ...problems].join('\n')).toBe('');
+  // A stored stack would make the digest of `make simulate` depend on the checkout's path and on line numbers.
+  expect(withPaths).toEqual([]);
 });
 
 test('the same seed gives the same simulation, step for step', async () => {
