@@ -6,7 +6,7 @@ import { getOrMake } from './get-or-make.ts';
 
 export interface WindowShape<Bucket> {
   readonly bucketMs: number;
-  /** The oldest bucket kept is the one that contains the window's end minus this. */
+  /** A multiple of `bucketMs`. The oldest bucket kept is the one that contains the window's end minus this. */
   readonly windowMs: number;
   /** Keys counted at once. Further ones are ignored until others have been idle for a whole window. Default: unlimited. */
   readonly keysMax?: number;
@@ -18,6 +18,8 @@ export class WindowedCounter<Bucket> {
   /** By key, then by time divided by `bucketMs`. */
   readonly #keys = new Map<string, Map<number, Bucket>>();
   #oldest = -Infinity;
+  /** The bucket that was found last. Nearly every event goes into the same one as the event before it. */
+  #last: { readonly key: string; readonly index: number; readonly bucket: Bucket } | null = null;
 
   constructor(shape: WindowShape<Bucket>) {
     this.#shape = shape;
@@ -25,13 +27,16 @@ export class WindowedCounter<Bucket> {
 
   /** The bucket to add to. If the time has left the window or there is no room for the key, nobody will read that bucket. */
   at(time: number, key = ''): Bucket {
-    this.advance(time);
     const index = this.#indexOf(time);
-    const known = this.#keys.get(key)?.get(index);
-    if (known !== undefined) return known;
-    const bucket = this.#shape.empty();
-    if (index >= this.#oldest && this.hasRoomFor(key))
-      getOrMake(this.#keys, key, () => new Map()).set(index, bucket);
+    if (this.#last?.index === index && this.#last.key === key) return this.#last.bucket;
+    this.advance(time);
+    if (index < this.#oldest || !this.hasRoomFor(key)) return this.#shape.empty();
+    const bucket = getOrMake(
+      getOrMake(this.#keys, key, () => new Map()),
+      index,
+      this.#shape.empty,
+    );
+    this.#last = { key, index, bucket };
     return bucket;
   }
 

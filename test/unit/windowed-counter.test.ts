@@ -9,7 +9,9 @@ const total = (buckets: readonly { count: number }[]): number => sumOf(buckets, 
 test('sums equal those of a list of all events, in whatever order they were added', () => {
   const time = fc.nat(300);
   const events = fc.array(fc.record({ at: time, key: fc.constantFrom('a', 'b', 'c') }), { maxLength: 60 });
-  const shapes = fc.record({ bucketMs: fc.integer({ min: 1, max: 40 }), windowMs: fc.nat(200) });
+  const shapes = fc
+    .tuple(fc.integer({ min: 1, max: 40 }), fc.nat(10))
+    .map(([bucketMs, buckets]) => ({ bucketMs, windowMs: buckets * bucketMs }));
   const property = fc.property(shapes, events, time, (shape, added, from) => {
     const counter = new WindowedCounter({ ...shape, empty });
     for (const { at, key } of added) counter.at(at, key).count += 1;
