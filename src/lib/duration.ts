@@ -27,3 +27,7 @@ export function fullDuration(ms: number): string {
 
 /** The longest duration that a fleet accepts. */
 export const YEAR_MS = 31_536_000_000;
+
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 3_600_000;
+export const DAY_MS = 86_400_000;

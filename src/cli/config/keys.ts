@@ -3,6 +3,7 @@
  * variables, `conclave config` and docs/reference/configuration.md all derive from this table.
  */
 import { ignoredSettings } from '../../compat/settings.ts';
+import { DAY_MS } from '../../lib/duration.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/options/defaults.ts';
 import { fsyncPolicies } from '../../domain/health/durability.ts';
 import { LEDGER_BYTES_MIN } from '../../domain/capacity/ledger-size.ts';
@@ -59,7 +60,6 @@ interface Details {
 }
 
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
-const DAY_MS = 86_400_000;
 const port = whole({ min: 1, max: 65_535 });
 
 /** A key with a default. */

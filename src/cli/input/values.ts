@@ -1,6 +1,7 @@
 /** Parsers for command-line values, built on `src/lib/parse`. Each throws `INVALID`, naming the field and the allowed values. */
 import { invalidField } from '../../domain/base/errors.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
 import { parseFraction } from '../../lib/parse/fraction.ts';
@@ -18,11 +19,8 @@ export function integer(field: string, range: NumberRange): Parser<number> {
   return (text) => parsedOrThrow(field, parseInteger(text, range));
 }
 
-/** One year, the longest duration that the fleet accepts. */
-const MS_MAX = 31_536_000_000;
-
 /** A duration such as `5m`, or a number of milliseconds. */
-export function milliseconds(field: string, range: NumberRange = { min: 1, max: MS_MAX }): Parser<number> {
+export function milliseconds(field: string, range: NumberRange = { min: 1, max: YEAR_MS }): Parser<number> {
   return (text) => parsedOrThrow(field, parseDuration(text, range));
 }
 

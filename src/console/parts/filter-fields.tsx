@@ -1,5 +1,6 @@
 /** Controls for one filter each. Their values are stored in the URL, so that a list can be shared. */
 import { useEffect, useState } from 'preact/hooks';
+import { HOUR_MS } from '../../lib/duration.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { ledgerNow } from '../state/live.ts';
 import { go, route } from '../state/route.ts';
@@ -94,7 +95,6 @@ const ranges: Readonly<Record<string, string>> = {
   '7d': 'Last 7 days',
 };
 const CUSTOM = 'custom';
-const HOUR_MS = 3_600_000;
 
 /** Sets `since` and `until`. */
 export function TimeFilter() {

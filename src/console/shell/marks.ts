@@ -1,4 +1,5 @@
 /** Layout of the time rail: notable events, leader terms, hour marks and activity bars. */
+import { MINUTE_MS } from '../../lib/duration.ts';
 import { landmarkRank } from '../../wire/views/landmarks.ts';
 import type { Line, Term } from '../api/shapes.ts';
 import { placeOf, type Frame } from '../state/time-scale.ts';
@@ -123,7 +124,6 @@ export function termSpansOf(
   return termSpans;
 }
 
-const MINUTE_MS = 60_000;
 const distances = [1, 5, 10, 30, 60, 180, 360, 720, 1_440].map((minutes) => minutes * MINUTE_MS);
 const TICKS_MAX = 8;
 

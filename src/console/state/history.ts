@@ -1,13 +1,12 @@
 /** The ledger summary behind the page's time axes. It is refetched when a bar is complete or a notable event occurs. */
 import { computed, effect, signal } from '@preact/signals';
+import { MINUTE_MS } from '../../lib/duration.ts';
 import { read } from '../api/request.ts';
 import type { History } from '../api/shapes.ts';
 import { ledgerNow, live } from './live.ts';
 import { at } from './route.ts';
 import { overview } from './shown.ts';
 import { frameFor, stepOf, type Frame } from './time-scale.ts';
-
-const MINUTE_MS = 60_000;
 
 export const spans = [
   { name: '5 min', ms: 5 * MINUTE_MS },

@@ -1,4 +1,5 @@
 /** Parses and formats times as people type and read them, in a named time zone. */
+import { DAY_MS } from '../duration.ts';
 import { accept, mustBe, refuse, type Parsed } from './parsed.ts';
 import { parseTimeBound } from './time-bound.ts';
 import { parseTimestamp } from './timestamp.ts';
@@ -14,7 +15,6 @@ export interface LocalNow {
   readonly zone: string;
 }
 
-const DAY_MS = 86_400_000;
 const dateAndTime = {
   year: 'numeric',
   month: '2-digit',

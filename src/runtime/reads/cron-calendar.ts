@@ -6,6 +6,7 @@
  * - Otherwise a skipped local time ticks once, at the jump, and a repeated one ticks the first time.
  */
 import { Cron as Croner, CronPattern } from 'croner';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { offsetsOf } from '../../lib/parse/local-time.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -14,9 +15,6 @@ import type { Calendar } from '../../domain/schedules/calendar.ts';
 import { SCHEDULES_MAX } from '../../domain/schedules/schedule.ts';
 import type { Cron } from '../../domain/base/schedule-time.ts';
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 3_600_000;
-const DAY_MS = 86_400_000;
 /** No zone is further from UTC. */
 const OFFSET_MS_MAX = 16 * HOUR_MS;
 /** Matching days without a tick after which a search gives up. */

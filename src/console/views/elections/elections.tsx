@@ -1,5 +1,6 @@
 /** The elections view: past terms, periods without a leader, and the current candidates. */
 import { useState } from 'preact/hooks';
+import { DAY_MS } from '../../../lib/duration.ts';
 import { change } from '../../api/request.ts';
 import type { Agent, Downtime, EventHistory, Leadership, Page, Term } from '../../api/shapes.ts';
 import type { Span } from '../../parts/axis.ts';
@@ -16,7 +17,6 @@ import { Outages } from './outages.tsx';
 import { causeOf, termSpansOf, vacanciesOf, type TermSpan } from './term-spans.ts';
 import { TermsDrawing } from './terms-drawing.tsx';
 
-const DAY = 86_400_000;
 /** Entries fetched after a term-start, to show what followed it. */
 const FOLLOWING = 20;
 
@@ -40,7 +40,7 @@ export function Elections() {
   const to = shownAt.value;
   const vacantSince = data.has_leader ? null : (overview.value?.leader?.since ?? to);
   const termSpans = termSpansOf(terms, to, vacantSince);
-  const span = { from: Math.max(to - DAY, Math.min(to - 60_000, terms[0]?.started_at ?? to)), to };
+  const span = { from: Math.max(to - DAY_MS, Math.min(to - 60_000, terms[0]?.started_at ?? to)), to };
   return (
     <>
       <section class="region">
@@ -77,7 +77,7 @@ function Headline({ of, outages, span, vacantSince }: HeadlineProps) {
   const long = duration(span.to - since);
   const isPast = time.value === 'past';
   const hours =
-    span.to - span.from >= DAY ? 'Last 24 hours:' : `Last ${duration(span.to - span.from, true)}:`;
+    span.to - span.from >= DAY_MS ? 'Last 24 hours:' : `Last ${duration(span.to - span.from, true)}:`;
   return (
     <div>
       <h1>{of.has_leader && leader !== null ? `${leader} ${isPast ? 'led' : 'leads'}` : 'No leader'}</h1>

@@ -1,5 +1,6 @@
 /** Five metrics with sparklines. A vertical line marks a change of leader. */
 import type { ComponentChildren } from 'preact';
+import { MINUTE_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { History, Overview } from '../../api/shapes.ts';
 import { count, duration, minute } from '../../parts/wording.ts';
@@ -12,7 +13,6 @@ import { stand } from '../../state/travel.ts';
 import { grouped, HEIGHT, sparkOf } from './spark.ts';
 
 const POINTS = 60;
-const MINUTE_MS = 60_000;
 
 type Series = History['figures'];
 

@@ -1,19 +1,17 @@
 /** Descriptions of a schedule, and the time range in which its ticks are drawn. */
+import { DAY_MS, MINUTE_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Schedule } from '../../api/shapes.ts';
 import { count, duration } from '../../parts/wording.ts';
 
-const MINUTE = 60_000;
-const DAY = 1_440 * MINUTE;
-
 /** The lengths of the time axis, which has the present in its middle. */
 export const ranges = [
-  { name: '2 min', ms: 2 * MINUTE },
-  { name: '20 min', ms: 20 * MINUTE },
-  { name: '2 h', ms: 120 * MINUTE },
-  { name: '12 h', ms: DAY / 2 },
-  { name: '4 d', ms: 4 * DAY },
-  { name: '28 d', ms: 28 * DAY },
+  { name: '2 min', ms: 2 * MINUTE_MS },
+  { name: '20 min', ms: 20 * MINUTE_MS },
+  { name: '2 h', ms: 120 * MINUTE_MS },
+  { name: '12 h', ms: DAY_MS / 2 },
+  { name: '4 d', ms: 4 * DAY_MS },
+  { name: '28 d', ms: 28 * DAY_MS },
 ] as const;
 
 /** Time between ticks, or Infinity if it is unknown. */
@@ -27,7 +25,7 @@ export function rangeFor(schedules: readonly Schedule[]): (typeof ranges)[number
     .map(periodOf)
     .filter(Number.isFinite)
     .sort((a, b) => a - b);
-  const median = periods[Math.floor((periods.length - 1) / 2)] ?? DAY;
+  const median = periods[Math.floor((periods.length - 1) / 2)] ?? DAY_MS;
   return ranges.find(({ ms }) => ms >= 4 * median) ?? ranges[5];
 }
 

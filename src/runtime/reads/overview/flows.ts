@@ -5,6 +5,7 @@
 import type { EventOf } from '../../../domain/base/events.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
+import { MINUTE_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { lastMinute, WindowedCounter } from '../../../lib/windowed-counter.ts';
 import { kindOf } from './kind.ts';
@@ -18,7 +19,6 @@ export interface Flow {
 
 /** Maximum pairs of type and receiver that are counted separately. */
 const PAIRS_MAX = 5_000;
-const MINUTE_MS = 60_000;
 const counted = { ...lastMinute, empty: () => ({ assigned: 0 }) };
 
 export class Flows {
