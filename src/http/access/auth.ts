@@ -153,9 +153,7 @@ function endWith({ endsAt }: Session, socket: Socket): void {
   const timer = setTimeout(() => {
     socket.destroy();
   }, endsAt - Date.now());
-  socket.once('close', () => {
-    clearTimeout(timer);
-  });
+  socket.once('close', () => clearTimeout(timer));
 }
 
 function bearerOf(request: FastifyRequest): string | null {

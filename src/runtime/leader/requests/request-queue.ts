@@ -86,9 +86,7 @@ export class RequestQueue {
   decide<T>(message: Incoming, request: Request<T>): void {
     const { committer, phase, options } = this.#leader;
     const { length: bytes } = message.data;
-    const again = (): void => {
-      this.decide(message, request);
-    };
+    const again = (): void => this.decide(message, request);
     if (phase !== 'leading' || this.#hold(bytes, again)) return;
     if (committer.isFull || this.#isFull) {
       this.refuse(message, tooMuchWaits);
@@ -115,9 +113,7 @@ export class RequestQueue {
   read(message: Incoming, view: () => unknown, isConsistent: boolean): void {
     const { phase } = this.#leader;
     if (phase === 'over' || (isConsistent && phase === 'resigning')) return;
-    const again = (): void => {
-      this.read(message, view, isConsistent);
-    };
+    const again = (): void => this.read(message, view, isConsistent);
     if (this.#hold(message.data.length, again)) return;
     if (this.#isFull) {
       this.refuse(message, tooMuchWaits);
@@ -125,9 +121,7 @@ export class RequestQueue {
     }
     const value = isOlderClient(message.headers) ? withoutSuspended(view()) : view();
     const encoded = answerTo(message, value, this.limitFor(message).answerBytesMax);
-    this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
-      this.#send(message, encoded);
-    });
+    this.#wait(message.data.length + encoded.data.length, isConsistent, () => this.#send(message, encoded));
   }
 
   /** Refuses after confirming leadership with an append. Use it for refusals that may make the caller give up. */
@@ -136,9 +130,7 @@ export class RequestQueue {
       this.refuse(message, tooMuchWaits);
       return;
     }
-    this.#wait(message.data.length, true, () => {
-      this.refuse(message, refusal);
-    });
+    this.#wait(message.data.length, true, () => this.refuse(message, refusal));
   }
 
   /** Replies immediately. Everything that the reply depends on must already be committed. */

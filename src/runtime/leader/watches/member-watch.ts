@@ -50,9 +50,7 @@ export class MemberWatch {
     const { bus, roster } = leader.options;
     this.liveness = this.#watch();
     this.#subscriptions = [
-      roster.onHeartbeat((heartbeat) => {
-        leader.whileLeading('reconcile', () => this.#heard(heartbeat));
-      }),
+      roster.onHeartbeat((heartbeat) => leader.whileLeading('reconcile', () => this.#heard(heartbeat))),
       bus.onStatus((status) => {
         if (status === 'online') this.liveness.reconnected();
       }),
