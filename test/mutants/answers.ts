@@ -36,9 +36,7 @@ export const answers: readonly Mutant[] = [
     breaksAlso: [6],
     breaks: 'a read is answered before what it shows is in the ledger',
     file: 'src/runtime/leader/requests/request-queue.ts',
-    find: `this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
-      this.#send(message, encoded);
-    });`,
+    find: 'this.#wait(message.data.length + encoded.data.length, isConsistent, () => this.#send(message, encoded));',
     replace: `const say = () => {
       this.#send(message, encoded);
     };
@@ -51,8 +49,8 @@ export const answers: readonly Mutant[] = [
     breaksAlso: [18],
     breaks: 'a consistent read is answered without an append that proves the leader still leads',
     file: 'src/runtime/leader/requests/request-queue.ts',
-    find: 'this.#wait(message.data.length + encoded.data.length, isConsistent, () => {',
-    replace: 'this.#wait(message.data.length + encoded.data.length, false, () => {',
+    find: 'this.#wait(message.data.length + encoded.data.length, isConsistent,',
+    replace: 'this.#wait(message.data.length + encoded.data.length, false,',
     tests: of(
       'integration/replies',
       'every reply carries its term and sequence, and a barrier waits for a new append',
