@@ -100,7 +100,7 @@ describe('markers on the rail', () => {
     const died = { ...line(201, 502, 'bad', 'ada is dead'), kind: 'agent.died' };
     const mark = marksOf([...failures, elected, died], frame, 1_000).find((each) => each.line === died);
     expect(mark).toMatchObject({
-      isSaid: true,
+      hasLabel: true,
       summary: expect.stringMatching(/^bob leads, ada is dead, and/) as string,
     });
   });
@@ -113,7 +113,7 @@ describe('markers on the rail', () => {
 
   it('labels appear only where they fit', () => {
     const marks = marksOf([line(1, 100, 'good', 'sandbox_1 left'), line(2, 150)], frame, 1_000);
-    expect(marks.map(({ isSaid }) => isSaid)).toEqual([false, true]);
+    expect(marks.map(({ hasLabel }) => hasLabel)).toEqual([false, true]);
   });
 
   it('show who led, and how long there was no leader', () => {
