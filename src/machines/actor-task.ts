@@ -57,7 +57,11 @@ export async function runActorTask(
   const durable = workflowOf(context);
   // It was stopped while it waited for a retry.
   if (durable.cancellation !== null && durable.saved.has(ACTOR_ERROR)) return null;
-  if (logic === undefined) throw unknownToCode(`the actor ${payload.id}`);
+  if (logic === undefined) {
+    // The leader looks for an agent with other code only for a task that has stored something.
+    await durable.commit({ note: `waits for an agent that has the actor ${payload.id}` });
+    throw unknownToCode(`the actor ${payload.id}`);
+  }
   return new ActorRun({ chart, logic, payload, instance: task.parent, context, durable }).run();
 }
 
@@ -123,7 +127,6 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
   #start(): void {
     const { logic, payload, durable, context } = this.#options;
     const system = new xstate.System(this);
-    Object.assign(system, { get: () => this.lacks('get'), getAll: () => this.lacks('getAll') });
     const parent = { system, send: (event: AnyEventObject) => this.#post({ event }) };
     const input = unpack(payload.input, 'input', this);
     const actor = (this.#actor = xstate.newActor(logic, { id: payload.id, parent, input }));
@@ -282,6 +285,10 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
       if (xstate.isRunning(actor)) this.#post({ event });
     } else if (source === undefined && this.#isPromise) this.#unavailable('self.send');
     else xstate.deliver(actor, event);
+  }
+
+  checkLookUp(): void {
+    this.lacks('get');
   }
 
   lacks(method: string): never {

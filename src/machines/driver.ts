@@ -17,12 +17,11 @@ import { received } from '../sdk/tasks/standard-schema.ts';
 import type { Cancellation, Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
-import { changesOf, type ActorMessage, type MachineTransition } from './effects.ts';
+import { changesOf, stoppedChangesOf, type ActorMessage, type MachineTransition } from './effects.ts';
 import { takeCancellation } from './cleanup.ts';
 import { checkedEvent } from './events.ts';
 import { checkKnown } from './known.ts';
 import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs.ts';
-import { withoutStarts } from './outside-data.ts';
 import { restore } from './restore.ts';
 import { save } from './save.ts';
 import { forReaders, MACHINE, statePaths, type StoredMachine } from './stored.ts';
@@ -138,7 +137,7 @@ class Batch implements StepSite {
     }
     // Its parent has stopped it, and it has taken its last messages.
     if (this.#cancellation !== null && this.#chart.cleanup === undefined && !isCut) {
-      durable.completeWith(changesOf(steps));
+      durable.completeWith(stoppedChangesOf(steps));
       return null;
     }
     // Messages that this attempt was shown do not wake the task.
@@ -179,7 +178,7 @@ class Batch implements StepSite {
     // From its first action on, the machine may have something to clean up.
     if (chart.cleanup !== undefined) await durable.commit(this.#changesOf([]));
     const tree = new ActorTree(chart, this);
-    await tree.step(() => tree.start(withoutStarts(input) ?? undefined));
+    await tree.step(() => tree.start(tree.references.fromOutside(input) ?? undefined));
     const step = await save(tree, []);
     // A retry with `fresh` leaves the children of the earlier run open.
     const orphans = [...durable.open].map((key) => ({ kind: 'cancel', key }) as const);
@@ -252,7 +251,7 @@ class Batch implements StepSite {
       const event = `invalid: ${message.type ?? 'no type'}`;
       return { stored: withMove(stored, stored, event, message.at), effects: [] };
     }
-    return this.#take(stored, takeEvent(withoutStarts(event)), message.at);
+    return this.#take(stored, takeEvent(event), message.at);
   }
 
   /** Every step starts from the stored form, so the result cannot depend on how events were batched. */

@@ -80,6 +80,18 @@ export function changesOf(steps: readonly MachineTransition[]): Changes {
   };
 }
 
+/** The changes of an instance that its parent has stopped. That stops the actors which these steps have started. */
+export function stoppedChangesOf(steps: readonly MachineTransition[]): Changes {
+  const last = steps.at(-1);
+  if (last === undefined) return {};
+  const effects = steps
+    .flatMap((step) => step.effects)
+    .flatMap((each): StepEffect[] =>
+      each.kind === 'task' ? [{ kind: 'cancel', key: each.child.key, isGraceful: true }] : [],
+    );
+  return changesOf([...steps, { stored: last.stored, effects }]);
+}
+
 /** A task or vote that is started and stopped here is never submitted, unless it is a promise or listener, or has a message to take. */
 function requestsOf(effects: readonly StepEffect[]): Changes {
   const owed = new Set(effects.flatMap(childOwed));
@@ -101,7 +113,8 @@ function requestsOf(effects: readonly StepEffect[]): Changes {
   return Object.fromEntries(lists.filter(([, list]) => list.length > 0));
 }
 
-function childOwed(effect: StepEffect): string[] {
+/** The key of the child that must run for this effect, even if it is stopped. */
+export function childOwed(effect: StepEffect): string[] {
   if (effect.kind === 'send') return 'child' in effect.send.to ? [effect.send.to.child] : [];
   return effect.kind === 'task' && (effect.child.actor ?? 'machine') !== 'machine' ? [effect.child.key] : [];
 }

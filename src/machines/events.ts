@@ -9,7 +9,6 @@ import { ActorError, type ActorWork } from './actors.ts';
 import type { ErrorCause } from '../domain/base/events.ts';
 import { taskErrorOf } from '../runtime/agent/task-error.ts';
 import type { CompiledChart } from './chart.ts';
-import { withoutStarts } from './outside-data.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
 export async function checkedEvent({ events }: CompiledChart, value: unknown): Promise<AnyEventObject> {
@@ -63,7 +62,7 @@ export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<
       end.result ?? null,
       'result',
     );
-    return { status: 'done', output: withoutStarts(output) };
+    return { status: 'done', output };
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
     return failed(error.message, error.code);

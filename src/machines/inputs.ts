@@ -1,4 +1,5 @@
 /** What can begin a step of an instance: an event, a timer, a message from one of its actors, or the end of a task or vote. */
+import { MACHINE_CHANGED } from '../domain/versions/task-versions.ts';
 import type { AnyEventObject } from 'xstate';
 import { isRecord } from '../domain/base/fields.ts';
 import type { ActorFailure } from './actor-task.ts';
@@ -20,7 +21,11 @@ export interface Input {
 }
 
 export function takeEvent(event: AnyEventObject): Input {
-  return { type: event.type, run: (tree) => tree.step(() => tree.relay(undefined, tree.root.actor, event)) };
+  return {
+    type: event.type,
+    run: (tree) =>
+      tree.step(() => tree.relay(undefined, tree.root.actor, tree.references.fromOutside(event))),
+  };
 }
 
 export function takeTimer(timer: StoredTimer): Input {
@@ -80,7 +85,8 @@ export async function takeEnd(
     type: `xstate.${plain.status}.actor.${actor.id}`,
     run: async (tree) => {
       const node = present(tree.nodes.get(actor.key), 'actor ', actor.key);
-      const outcome = actor.kind === undefined ? plain : (actorOutcome(tree, actor, end) ?? plain);
+      const outcome =
+        actor.kind === undefined ? fromOutside(tree, plain) : (actorOutcome(tree, actor, end) ?? plain);
       try {
         await tree.step(() =>
           update(node, actor.kind === undefined ? outcome : { ...outcome, input: undefined }),
@@ -94,13 +100,23 @@ export async function takeEnd(
   };
 }
 
+function fromOutside({ references }: ActorTree, outcome: ActorOutcome): ActorOutcome {
+  return outcome.status === 'done' ? references.fromOutside(outcome) : outcome;
+}
+
 /** What a promise or listener has returned or thrown. Null if its task ended in another way, such as by a time limit. */
 function actorOutcome({ references }: ActorTree, { id }: StoredActor, end: ActorEnd): ActorOutcome | null {
   if (end.kind !== 'child') return null;
   if (end.status === 'completed')
     return { status: 'done', output: references.received(end.result as Packed, `${id}.output`) };
   const failure = end.result as ActorFailure | null | undefined;
-  if (failure?.message === undefined || failure.message !== end.error?.message) return null;
+  if (failure?.message === undefined || failure.message !== end.error?.message) {
+    const { code = '', message = '' } = end.error ?? {};
+    // A live actor would not have failed, so `onError` must not take it.
+    if (code === 'TOO_LARGE' || code === MACHINE_CHANGED.code)
+      throw unsupported(`the actor ${id} cannot run in the fleet: ${message}`);
+    return null;
+  }
   if (failure.thrown === undefined) throw unsupported(failure.message);
   return { status: 'error', error: references.received(failure.thrown, `${id}.error`) };
 }

@@ -1,6 +1,18 @@
 /** Keeps data from outside a machine from starting tasks. An address is plain data, so anyone can write one with `orStart`. */
 import { isAddress } from './actors.ts';
 
+/** Calls `visit` for each address in a value. */
+export function forEachAddress(
+  value: unknown,
+  visit: (address: object) => void,
+  seen = new Set<object>(),
+): void {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || seen.has(value)) return;
+  seen.add(value);
+  if (isAddress(value)) visit(value);
+  else for (const field of Object.values(value)) forEachAddress(field, visit, seen);
+}
+
 /** Removes `orStart` from every address in an input, an event or a result. Only the parts that contain one are copied. */
 export function withoutStarts<T>(value: T, seen = new Map<object, unknown>()): T {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;

@@ -1,6 +1,6 @@
 /** References to actors in the values of an instance: how they are stored, and what they become when they leave it. */
 import { lostClassOf } from '../sdk/steps/stored-error.ts';
-import { withoutStarts } from './outside-data.ts';
+import { forEachAddress, withoutStarts } from './outside-data.ts';
 import type { AnyActor, AnyEventObject } from 'xstate';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
@@ -85,6 +85,16 @@ export class References implements Packer, Unpacker {
 
   unpack(packed: Packed, field: string): unknown {
     return unpack(packed, field, this);
+  }
+
+  /** An input, event or result from outside, with addresses that start nothing and have the methods of a reference. */
+  fromOutside<T>(value: T): T {
+    const safe = withoutStarts(value);
+    forEachAddress(safe, (address) => {
+      if (Object.isExtensible(address) && !('send' in address) && !('getSnapshot' in address))
+        this.revived(address);
+    });
+    return safe;
   }
 
   /** Unpacks what the task of a promise or listener has sent, which may hold data from outside. */

@@ -16,7 +16,7 @@ import {
 } from './stored.ts';
 import type { TreeNode } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
-import { advice, unsupported } from './unsupported.ts';
+import { advice, needsFormat, unsupported } from './unsupported.ts';
 import { activeNodes, isRunning, subscriptionsOf, syncsSnapshots } from './xstate-internals.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
@@ -40,10 +40,7 @@ export async function save(tree: ActorTree, moves: StoredMachine['moves']): Prom
   };
   const startsActor = effects.some((each) => each.kind === 'task' && each.child.actor !== undefined);
   if (!tree.site.hasTreeFormat && (startsActor || needsTreeFormat(stored)))
-    throw new ConclaveError(
-      'CONFLICT',
-      "XState's own actors and a delayed sendTo need ledger format 4: upgrade every electable agent, then retry the task",
-    );
+    throw needsFormat("XState's own actors and a delayed sendTo");
   if (!isDone) return { stored, effects };
   for (const node of tree.nodes.values()) if (isOpenTask(node)) effects.push(cancelOf(tree, node.key));
   const output = references.sent(snapshot.output, 'output');
@@ -115,7 +112,8 @@ function actorsOf(tree: ActorTree): StoredActor[] {
       if (node.key !== ROOT && !states.has(node)) states.set(node, localStateOf(tree, node));
     }
     size = kept.size;
-    for (const node of referred) kept.add(node);
+    // Release 0.3.0 finds an actor by its id alone.
+    if (tree.site.hasTreeFormat) for (const node of referred) kept.add(node);
   }
   return all
     .filter((node) => kept.has(node))
@@ -129,6 +127,7 @@ function actorsOf(tree: ActorTree): StoredActor[] {
 function recordOf(tree: ActorTree, node: TreeNode, listedAs: string | undefined): StoredActor {
   const { actor, key, kind, path, parent } = node;
   const { id } = actor;
+  const { hasTreeFormat } = tree.site;
   if (path === undefined)
     throw unsupported(`the actor ${id}${placeOf(parent?.actor)} ${advice.madeAtRunTime}`);
   const isAlive = isRunning(actor);
@@ -147,8 +146,8 @@ function recordOf(tree: ActorTree, node: TreeNode, listedAs: string | undefined)
     parent: parent?.key === ROOT ? undefined : parent?.key,
     path: isBelowParent ? undefined : path,
     listedAs: listedAs === id ? undefined : listedAs,
-    systemId: tree.system.systemIdOf(actor),
-    syncs: syncsSnapshots(actor) || undefined,
+    systemId: hasTreeFormat ? tree.system.systemIdOf(actor) : undefined,
+    syncs: (hasTreeFormat && syncsSnapshots(actor)) || undefined,
   }) as StoredActor;
 }
 

@@ -7,7 +7,7 @@ import type { ActorPayload } from './actor-task.ts';
 import { workOf, type ActorWork } from './actors.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import type { ActorOptions, CompiledChart } from './chart.ts';
-import { actorMessage, type StepEffect } from './effects.ts';
+import { actorMessage, childOwed, type StepEffect } from './effects.ts';
 import { isReserved } from './events.ts';
 import { taskSnapshot, type References } from './references.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
@@ -53,6 +53,8 @@ export function standIn(tree: Host, node: TreeNode, logic: AnyActorLogic): AnyAc
         tree.guarded(() => send(tree, node, work, event));
         return snapshot;
       }
+      if (!tree.site.hasTreeFormat && tree.effects.some((each) => childOwed(each).includes(node.key)))
+        tree.site.log(`dropped the last message to ${node.actor.id}, which needs ledger format 4`);
       tree.effects.push(cancelOf(tree, node.key));
       return shown({ ...snapshot, status: 'stopped', ...(node.kind === 'promise' && { input: undefined }) });
     },

@@ -18,7 +18,7 @@ import { standIn } from './stand-ins.ts';
 import { ROOT, statePaths, type StoredTimer } from './stored.ts';
 import { afterFiring, dueAt, ownerOf, withoutTimers, withTimer } from './timers.ts';
 import type { StepSite, TreeNode, TreeView } from './tree-model.ts';
-import { advice, unsupported } from './unsupported.ts';
+import { advice, needsFormat, unsupported } from './unsupported.ts';
 import * as xstate from './xstate-internals.ts';
 
 /** Leaves room in a key for its unique suffix. */
@@ -202,6 +202,10 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     const [value, label] = values.toReversed() as [unknown, string | undefined];
     if (typeof value === 'string') this.site.log(label === undefined ? value : `${label} ${value}`);
     else this.site.log(label ?? 'log', { value });
+  }
+
+  checkLookUp(): void {
+    if (!this.site.hasTreeFormat) this.refuse(needsFormat('system.get and system.getAll'));
   }
 
   lacks(method: string): never {

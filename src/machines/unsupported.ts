@@ -19,3 +19,10 @@ export const advice = {
 export function unsupported(message: string): ConclaveError {
   return new ConclaveError('INVALID', message);
 }
+
+export function needsFormat(features: string): ConclaveError {
+  return new ConclaveError(
+    'CONFLICT',
+    `${features} need ledger format 4: upgrade every electable agent, then retry the task`,
+  );
+}

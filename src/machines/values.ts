@@ -9,7 +9,7 @@ import { reservedKeys } from '../lib/reserved-keys.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { isError, lostClassOf, restored, storedError } from '../sdk/steps/stored-error.ts';
-import { hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
+import { hasLoneSurrogate, hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import type { Mark, Packed, Path } from './stored.ts';
 import { unsupported } from './unsupported.ts';
 
@@ -75,7 +75,15 @@ class Packing {
     return json;
   }
 
+  #spend(values: number): void {
+    if ((this.#count += values) > VALUES_MAX)
+      throw unsupported(`${this.#field} has more than ${VALUES_MAX} values`);
+  }
+
   #at(key: string | number, value: unknown): unknown {
+    // Most values, for which the path is not needed.
+    if (value === null || typeof value === 'boolean' || (Number.isFinite(value) && value !== 0)) return value;
+    if (typeof value === 'string' && !hasLoneSurrogate(value)) return value;
     this.#path.push(key);
     const json = this.#any(value);
     this.#path.pop();
@@ -83,15 +91,11 @@ class Packing {
   }
 
   #any(value: unknown): unknown {
-    if ((this.#count += 1) > VALUES_MAX)
-      throw unsupported(`${this.#field} has more than ${VALUES_MAX} values`);
     switch (typeof value) {
       case 'boolean':
         return value;
       case 'string':
-        return (value as string & { isWellFormed(): boolean }).isWellFormed()
-          ? value
-          : asSent(value, this.#where());
+        return hasLoneSurrogate(value) ? asSent(value, this.#where()) : value;
       case 'number':
         if (Object.is(value, -0)) return this.#mark(0, 'number', '-0');
         return Number.isFinite(value) ? value : this.#mark(null, 'number', String(value));
@@ -119,7 +123,7 @@ class Packing {
       throw unsupported(`${this.#where()} is nested more than ${VALUE_DEPTH_MAX} levels deep`);
     const outer = this.#place;
     const first = this.#places.get(value);
-    this.#place = { outer, value, steps: this.#path.slice(outer?.depth ?? 0), depth: this.#path.length };
+    this.#place = { outer, value, step: this.#path[this.#path.length - 1] ?? '' };
     if (first === undefined) this.#places.set(value, this.#place);
     else this.#repeat(value, outer, first);
     const json = isPlain ? this.#plain(value) : this.#special(value);
@@ -145,6 +149,7 @@ class Packing {
   }
 
   #list(items: readonly unknown[]): unknown[] {
+    this.#spend(items.length);
     const json: unknown[] = [];
     for (let i = 0; i < items.length; i += 1) json.push(this.#at(i, items[i]));
     return json;
@@ -152,7 +157,9 @@ class Packing {
 
   #fields(value: object): object {
     const json = {};
-    for (const key of Object.keys(value)) {
+    const keys = Object.keys(value);
+    this.#spend(keys.length);
+    for (const key of keys) {
       const field = (value as Readonly<Record<string, unknown>>)[key];
       const copy = this.#at(key, field);
       if (field !== undefined) put(json, key, copy);
@@ -186,6 +193,7 @@ class Packing {
   /** An object if the keys can be names of fields, and otherwise a list of pairs. */
   #map(map: ReadonlyMap<unknown, unknown>): unknown {
     const keys = [...map.keys()];
+    this.#spend(keys.length);
     const names = keys.map(fieldNameOf);
     if (names.includes(null) || new Set(names).size < names.length)
       return this.#mark(this.#list([...map]), 'Map');
@@ -224,15 +232,10 @@ class Packing {
   }
 }
 
-type Place = {
-  readonly outer: Place;
-  readonly value: object;
-  readonly steps: Path;
-  readonly depth: number;
-} | null;
+type Place = { readonly outer: Place; readonly value: object; readonly step: string | number } | null;
 
 function pathOf(place: Place): Path {
-  return place === null ? [] : [...pathOf(place.outer), ...place.steps];
+  return place === null || place.outer === null ? [] : [...pathOf(place.outer), place.step];
 }
 
 /** The methods and getters that a copy of the fields lacks. */
@@ -306,7 +309,7 @@ function copyOf(json: unknown, unpacker: Unpacker): unknown {
     return unpacker.referenceTo(json, undefined);
   const copy = {};
   for (const key of Object.keys(fields)) put(copy, key, copyOf(fields[key], unpacker));
-  return isAddress(copy) && !('send' in copy) ? unpacker.revived(copy) : copy;
+  return isAddress(copy) && !('send' in copy) && !('getSnapshot' in copy) ? unpacker.revived(copy) : copy;
 }
 
 interface Marked {

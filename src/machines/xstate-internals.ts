@@ -57,6 +57,8 @@ export interface SystemHost {
   /** Without `id`: the actor has ended. */
   cancel(source: AnyActor, id?: string): void;
   log(...values: unknown[]): void;
+  /** Throws if actors cannot be found by `systemId`. */
+  checkLookUp(): void;
   /** The machine has called a method of the system that this one lacks. */
   lacks(method: string): never;
 }
@@ -71,13 +73,18 @@ export class System {
     cancel: (source: AnyActor, id: string) => this.#host.cancel(source, id ?? ''),
     cancelAll: (source: AnyActor) => this.#host.cancel(source),
   };
-  readonly get = (systemId: string): AnyActor | undefined => this.#actors.get(systemId);
-  readonly getAll = (): Record<string, AnyActor> => Object.fromEntries(this.#actors);
+  readonly get = (systemId: string): AnyActor | undefined => this.#lookUp().get(systemId);
+  readonly getAll = (): Record<string, AnyActor> => Object.fromEntries(this.#lookUp());
   readonly start = ignore;
   readonly _logger = (...values: unknown[]): void => this.#host.log(...values);
 
   constructor(host: SystemHost) {
     this.#host = host;
+  }
+
+  #lookUp(): ReadonlyMap<string, AnyActor> {
+    this.#host.checkLookUp();
+    return this.#actors;
   }
 
   systemIdOf(actor: AnyActor): string | undefined {

@@ -12,6 +12,7 @@ import {
   sendTo,
 } from 'xstate';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
+import { handlersOf } from '../../src/sdk/options/options.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -81,7 +82,9 @@ describe('a promise', () => {
     expect(await after(0)).toEqual({ value: 'done', notes: [5] });
     const [task] = await actorTasks();
     expect(task).toMatchObject({ status: 'completed', target: 'work' });
-    expect(JSON.stringify((await Array.fromAsync?.(fleet.output(task!.id))) ?? 'half')).toContain('half');
+    const pieces = [];
+    for await (const piece of await fleet.output(task!.id)) pieces.push(piece);
+    expect(JSON.stringify(pieces)).toContain('half');
   });
 
   test('that rejects runs once, and onError gets its error with class, fields and cause', async () => {
@@ -187,6 +190,40 @@ describe('a promise', () => {
     );
     await fleet.retry(id);
     expect((await after(2_000)).notes).toEqual(['up']);
+  });
+
+  test('goes to an agent that has it, if another has older code', async () => {
+    const older = typeOf('thing', {}, { other: fromPromise(never) });
+    const thing = invoking(
+      fromPromise(async () => 'new'),
+      {},
+      { actors: { work: { requiredCapabilities: ['gpu'] } } },
+    );
+    const { after, join, actorTasks, fleet } = await running(thing);
+    await fleet.pause('type:thing:actor');
+    await join('a-old', {
+      tasks: { 'thing:actor': handlersOf([older.handle()])['thing:actor'] },
+      capabilities: ['gpu'],
+    });
+    await join('b-new', { capabilities: ['gpu'] });
+    await fleet.resume('type:thing:actor');
+    expect(await after(5_000)).toEqual({ value: 'done', notes: ['new'] });
+    expect((await actorTasks())[0]!.attempts.map(({ agent }) => agent)).toEqual(['a-old', 'b-new']);
+  });
+
+  test('over the first 100 of an agent uses a slot', async () => {
+    let runs = 0;
+    const src = fromPromise(() => ((runs += 1), never()));
+    const { after } = await running(
+      typeOf('thing', { invoke: Array.from({ length: 110 }, () => ({ src })) }),
+    );
+    await after(1_000);
+    expect(runs).toBe(101);
+  });
+
+  test('whose output is too large fails the instance', async () => {
+    const { fleet, id } = await running(invoking(fromPromise(async () => 'x'.repeat(3_000_000))));
+    expect((await fleet.task(id)).error?.message).toMatch(/cannot run in the fleet|bytes/);
   });
 
   test('cannot be run by a client', async () => {
@@ -321,6 +358,26 @@ describe('a separate instance', () => {
       ['flush'],
       [{ status: 'cancelled' }],
     ]);
+  });
+
+  test('starts the promise that its last message invokes, and sends through an address in its input', async () => {
+    const seen: string[] = [];
+    const flushing = { invoke: { src: fromPromise(async () => void seen.push('flushed')) } };
+    const entry = ({ event }: any) => event.input.parent.send({ type: 'go' });
+    const child = typeOf('child', {
+      entry,
+      initial: 'idle',
+      states: { idle: { on: { flush: 'flushing' } }, flushing },
+    });
+    const invoke = { id: 'it', src: 'child', input: ({ self }: any) => ({ parent: self }) };
+    const open = { invoke, exit: sendTo('it', { type: 'flush' }), on: { go: 'closed' } };
+    const thing = typeOf(
+      'thing',
+      { initial: 'open', states: { open, closed: {} } },
+      { child: fromTask(child) },
+    );
+    const { after } = await running(thing, child);
+    expect([(await after(3_000)).value, seen]).toEqual(['closed', ['flushed']]);
   });
 
   test('is reached by a sibling that has its reference, and reaches its parent with sendParent', async () => {

@@ -90,4 +90,28 @@ export const machines: readonly Mutant[] = [
     replace: 'cancellable ?? true',
     tests: of('machines/cleanup'),
   },
+  {
+    rule: 'machines, older agents',
+    breaks: 'an agent of 0.3.0 gets a state that it would misread',
+    file: 'src/machines/effects.ts',
+    find: 'needsTreeFormat(last.stored) &&',
+    replace: 'false &&',
+    tests: of('machines/tree'),
+  },
+  {
+    rule: 'machines, actors',
+    breaks: 'a promise that is stopped before it began never starts',
+    file: 'src/domain/tasks/decide-follow-ups.ts',
+    find: 'if (runningRoleOf(spec) !== undefined) return true;',
+    replace: '',
+    tests: of('machines/actor-tasks'),
+  },
+  {
+    rule: 'machines, actors',
+    breaks: 'a client can imitate an actor',
+    file: 'src/runtime/leader/requests/read-changes.ts',
+    find: 'sent.isActorMessage === true ? ACTOR_MESSAGE : ROUTE_EVENT',
+    replace: 'type === ROUTE_EVENT ? ROUTE_EVENT : ACTOR_MESSAGE',
+    tests: of('machines/actor-tasks'),
+  },
 ];

@@ -22,6 +22,8 @@ export const STOPPED_ACTOR_MS = 3_600_000;
  * should end it.
  */
 export const FREE_PROMISES = 100;
+/** Listeners that an agent runs without using a slot. Its heartbeats list them all. */
+export const FREE_LISTENERS = 5_000;
 
 /** Whether a message of this type is one of XState's own, which agents before release 0.4.0 would drop. */
 export function isXStateType(type: string | null): boolean {
@@ -44,5 +46,5 @@ export function slotlessOf({
   readonly promises?: number;
   readonly listeners?: number;
 }): number {
-  return listeners + Math.min(promises, FREE_PROMISES);
+  return Math.min(listeners, FREE_LISTENERS) + Math.min(promises, FREE_PROMISES);
 }

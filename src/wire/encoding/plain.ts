@@ -213,7 +213,7 @@ class Copy {
 }
 
 /** A lone surrogate survives in JSON text but is lost in UTF-8, so readers would disagree. */
-function hasLoneSurrogate(text: string): boolean {
+export function hasLoneSurrogate(text: string): boolean {
   // Node 20 has this method of ES2024. It is several times faster than a regular expression.
   return !(text as string & { isWellFormed(): boolean }).isWellFormed();
 }

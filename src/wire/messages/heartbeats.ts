@@ -1,4 +1,5 @@
 /** Schemas of agents' heartbeats and of the leader's periodic broadcast. */
+import { FREE_LISTENERS, FREE_PROMISES } from '../../domain/base/actor-tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
@@ -57,7 +58,7 @@ export const HeartbeatSchema = Type.Object({
   /** Increases with each heartbeat of this process, so reordered and duplicate ones are ignored. If absent, none is ignored. */
   number: Type.Optional(Count),
   intervalMs: Ms(3_600_000),
-  running: Type.Array(RunningSchema, { maxItems: 10_000 }),
+  running: Type.Array(RunningSchema, { maxItems: 10_000 + FREE_PROMISES + FREE_LISTENERS }),
   /** The steps that its attempts are running. */
   steps: Type.Optional(Type.Array(RunningStepsSchema, { maxItems: 10_000 })),
   /** Unanswered reports. While there are any, an attempt missing from `running` is not considered lost. */

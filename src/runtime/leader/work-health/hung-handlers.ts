@@ -44,8 +44,10 @@ export class HungHandlers {
 /** Undefined if the agent has a free slot, or a handler whose result is still wanted. */
 function blockingHandler({ tasks }: FleetState, member: Member): string | undefined {
   if (!isPresent(member) || usedSlots(member) < member.profile.slots) return undefined;
-  for (const id of member.held) if (tasks.get(id)?.status !== 'cancelling') return undefined;
+  // A listener never ends by itself, so it frees no slot.
+  const held = [...member.held].filter((id) => tasks.get(id)?.spec.parent?.actor !== 'listener');
+  if (held.some((id) => tasks.get(id)?.status !== 'cancelling')) return undefined;
   const [lingering] = member.lingering;
-  const [cancelling] = member.held;
+  const [cancelling] = held;
   return lingering ?? cancelling;
 }
