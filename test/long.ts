@@ -127,4 +127,5 @@ export const longFiles: readonly string[] = [
   'test/unit/failures.test.ts',
   'test/machines/fleet-equivalence.test.ts',
   'test/machines/equivalence.test.ts',
+  'test/machines/actor-tasks.test.ts',
 ];

@@ -107,7 +107,7 @@ export interface MachineInstance<
 > extends Omit<NamedHandle<Input, Output>, 'send'> {
   /**
    * Sends an event, and resolves when it is stored, which is before the machine takes it. With `orStart`, it starts the instance with
-   * that input if there is none. Throws `INVALID` if the event does not match the `events` schema or its type starts with `xstate.`,
+   * that input if there is none. Throws `INVALID` if the event does not match the `events` schema or its type starts with `xstate.` and is not a route,
    * and what `send` of any named handle throws.
    */
   send(event: Event, options?: NamedSendOptions<Input>): Promise<Receipt>;

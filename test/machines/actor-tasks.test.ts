@@ -82,9 +82,10 @@ describe('a promise', () => {
     expect(await after(0)).toEqual({ value: 'done', notes: [5] });
     const [task] = await actorTasks();
     expect(task).toMatchObject({ status: 'completed', target: 'work' });
-    const pieces = [];
-    for await (const piece of await fleet.output(task!.id)) pieces.push(piece);
-    expect(JSON.stringify(pieces)).toContain('half');
+    const values = [];
+    for await (const piece of fleet.handle(task!.id).output())
+      if (piece.kind === 'value') values.push(piece.value);
+    expect(values).toEqual([{ type: 'half' }]);
   });
 
   test('that rejects runs once, and onError gets its error with class, fields and cause', async () => {
@@ -277,6 +278,27 @@ describe('a callback', () => {
     }
     expect(await after(1_000, 'ping')).toEqual({ value: 'working', notes: ['pong'] });
     expect(seen.filter((each) => each === 'start')).toHaveLength(28);
+  });
+
+  test('keeps running, without a slot, under a leader that starts from a snapshot', async () => {
+    const seen: string[] = [];
+    const thing = invoking(echo(seen));
+    const { joinFleet, connectFleet, hostOf, pass, report } = simulateFleet({ seed: 2 });
+    const settings = { snapshotEntries: 2 };
+    await joinFleet({ id: 'first', log, settings });
+    await joinFleet({ id: 'worker', log, tasks: [thing.handle()], electable: false });
+    const instance: any = (await connectFleet({ log })).named(thing, 'one');
+    await instance.send({ type: 'ping' }, { orStart: {} });
+    await pass(20_000);
+    hostOf('first').crash();
+    await joinFleet({ id: 'second', log, settings });
+    await instance.send({ type: 'ping' });
+    await pass(5_000);
+    expect([(await instance.snapshot()).context.notes, seen]).toEqual([
+      ['pong', 'pong'],
+      ['start', 'ping', 'ping'],
+    ]);
+    expect(report().ok).toBe(true);
   });
 
   test('moves at once when its agent leaves', async () => {
