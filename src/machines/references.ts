@@ -188,6 +188,8 @@ export class References implements Packer, Unpacker {
       losesClass: (name, field) => this.losesClass(name, field),
       referenceIn: (value, field) => {
         const node = this.#tree.nodeOf(value);
+        // JavaScript allows a number as an id.
+        if (node !== undefined && typeof node.actor.id !== 'string') return this.referenceIn(value, field);
         const isStoppedTask = node?.kind === 'task' && node.parent?.key === ROOT && isStopped(node);
         const { id = '' } = value as { readonly id?: string };
         if ((isStoppedTask || value instanceof GoneActor) && this.#childById(id) === undefined)

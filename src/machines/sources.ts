@@ -145,8 +145,13 @@ export function kindOf(logic: AnyActorLogic): ActorKind {
   return kind;
 }
 
+/** The machine itself, also if the logic is a wrapper that has copied its fields. */
+function machineIn(logic: AnyActorLogic): AnyStateMachine {
+  return (logic as AnyActorLogic & { readonly root: AnyStateNode }).root.machine;
+}
+
 export function tablesOfLogic(logic: AnyActorLogic | undefined): MachineTables | undefined {
-  return logic !== undefined && kindOf(logic) === 'machine' ? tablesOf(logic as AnyStateMachine) : undefined;
+  return logic !== undefined && kindOf(logic) === 'machine' ? tablesOf(machineIn(logic)) : undefined;
 }
 
 /** A path is the list of names that leads from the instance's machine, through child machines, to an actor's logic. */

@@ -2,7 +2,7 @@
  * The actors of one instance while it takes events. They are XState's own, so they behave as live ones do. Timers are only listed, and
  * an actor that runs as a task has a stand-in (`stand-ins.ts`). `restore.ts` builds a tree, and `save.ts` makes it data again.
  */
-import type { AnyActor, AnyActorLogic, AnyEventObject, AnyMachineSnapshot } from 'xstate';
+import type { AnyActor, AnyActorLogic, AnyEventObject, AnyMachineSnapshot, StateValue } from 'xstate';
 import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
@@ -72,8 +72,11 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     this.#isStepping = true;
     try {
       begin();
-      for (this.#check(); this.#promises.length > 0; this.#check())
+      this.#check();
+      while (this.#promises.length > 0) {
         await Promise.all(this.#promises.splice(0));
+        this.#check();
+      }
     } catch (error) {
       throw this.#refusal === null ? error : this.#refusal.error;
     } finally {
@@ -144,7 +147,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       typeof src === 'string' ? src : [...(tables?.logics ?? [])].find((each) => each[1] === logic)?.[0];
     const node = this.#add({
       ...common,
-      key: `${firstCharacters(String(id), KEY_ID_LENGTH_MAX)}#${sessionId.slice(SESSION.length)}`,
+      key: `${firstCharacters(String(id as unknown), KEY_ID_LENGTH_MAX)}#${sessionId.slice(SESSION.length)}`,
       path: name !== undefined && parent.path ? [...parent.path, name] : this.chart.sources.pathOf(logic),
       isInvoked: name !== undefined && tables?.invokes.get(id)?.has(name) === true,
     });
@@ -173,7 +176,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   }
 
   microstep(actor: AnyActor, { value }: AnyMachineSnapshot): void {
-    this.#count(actor, () => `the last to ${statePaths(value).join(', ')}`);
+    this.#count(actor, () => `the last to ${statePaths(value as StateValue).join(', ')}`);
   }
 
   schedule({ source, target, event, delay, id = '' }: xstate.DelayedEvent): void {

@@ -86,7 +86,6 @@ function complete(tree: ActorTree, active: readonly AnyStateNode[]): void {
 /** To `migrate`, a reference to an actor is an object that it can move, and nothing else. */
 function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Packer & Unpacker {
   const references = new Map<object, { json: unknown; key: string }>();
-  class Reference {}
   return {
     errors,
     revived: (address) => address,
@@ -94,7 +93,7 @@ function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Packer 
     losesClass: (name, field) => log(`${field} is stored without its class ${name}`),
     referenceTo: (json, key) => {
       if (key === undefined) return structuredClone(json);
-      const reference = Object.assign(new Reference(), json);
+      const reference = Object.assign(Object.create({ isReference: true }) as object, json);
       references.set(reference, { json, key });
       return reference;
     },

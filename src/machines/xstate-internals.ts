@@ -70,7 +70,7 @@ export class System {
   readonly scheduler = {
     schedule: (source: AnyActor, target: unknown, event: AnyEventObject, delay: number, id?: string) =>
       this.#host.schedule({ source, target, event, delay, id }),
-    cancel: (source: AnyActor, id: string) => this.#host.cancel(source, id ?? ''),
+    cancel: (source: AnyActor, id = '') => this.#host.cancel(source, id),
     cancelAll: (source: AnyActor) => this.#host.cancel(source),
   };
   readonly get = (systemId: string): AnyActor | undefined => this.#lookUp().get(systemId);

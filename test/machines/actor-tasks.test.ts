@@ -249,7 +249,10 @@ describe('a callback', () => {
   const echo = (seen: string[]) =>
     fromCallback(({ sendBack, receive }) => {
       seen.push('start');
-      receive(({ type }) => (seen.push(type), sendBack({ type: 'pong' })));
+      receive(({ type }) => {
+        seen.push(type);
+        sendBack({ type: 'pong' });
+      });
       return () => void seen.push('end');
     });
 

@@ -21,7 +21,7 @@ import type { HeldResults } from './held-results.ts';
 import { checkedWake, packedChanges, unpackedMessage } from './packed-changes.ts';
 import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
-import type { JournalControl, RunningAttempt } from './running-attempt.ts';
+import { forever, type JournalControl, type RunningAttempt } from './running-attempt.ts';
 import type { Shortage } from './shortage.ts';
 
 /** One object serves all attempts of an agent. */
@@ -343,8 +343,3 @@ const ended = new ConclaveError('CONFLICT', 'the attempt has ended, so it cannot
 const suspended = Object.assign(new Error('the task has suspended, and continues in another attempt'), {
   name: 'Suspended',
 });
-
-/** A new promise each time: a shared one would keep every suspended handler in memory. */
-function forever(): Promise<never> {
-  return new Promise(() => undefined);
-}

@@ -72,3 +72,8 @@ export function stop(running: RunningAttempt, why: string, isVisible: boolean): 
   (running.abort ??= new AbortController()).abort(reason);
   running.durable?.supervisor?.aborted(reason);
 }
+
+/** A new promise each time: a shared one would keep every suspended handler in memory. */
+export function forever(): Promise<never> {
+  return new Promise(() => undefined);
+}
