@@ -96,6 +96,32 @@ test('a machine sends an event to a named instance', async () => {
   expect(await task.result()).toBe('parcel of tea');
 });
 
+test('a cancelled rental returns its server', async () => {
+  const rentalMachine = setup({}).createMachine({
+    initial: 'using',
+    states: {
+      using: { on: { cancel: 'returning' } },
+      returning: { on: { returned: 'done' } },
+      done: { type: 'final' },
+    },
+  });
+  const rental = defineMachine('rental', rentalMachine, {
+    cleanupMs: 60_000,
+    cancelEvent: { type: 'cancel' },
+  });
+  const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
+  await joinFleet({ id: 'ada', tasks: [rental.handle()] });
+  const fleet = await connectFleet();
+  await fleet.submit(rental, undefined, { name: 'web' });
+  const instance = fleet.named(rental, 'web');
+  await instance.waitFor('using');
+
+  await instance.cancel();
+  await instance.waitFor('returning');
+  await instance.send({ type: 'returned' });
+  expect((await instance.outcome()).status).toBe('cancelled');
+});
+
 test('a new version renames a state', async () => {
   const earlier = setup({}).createMachine({
     context: { product: 'tea' },
