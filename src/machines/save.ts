@@ -115,13 +115,26 @@ function actorsOf(tree: ActorTree): StoredActor[] {
     // Release 0.3.0 finds an actor by its id alone.
     if (tree.site.hasTreeFormat) for (const node of referred) kept.add(node);
   }
-  return all
-    .filter((node) => kept.has(node))
-    .map((node) => ({
-      ...recordOf(tree, node, names.get(node.actor)),
-      ...states.get(node),
-      ...taskStateOf(tree, node),
-    }));
+  const stored = all.filter((node) => kept.has(node));
+  return inListedOrder(stored, [...names.keys()]).map((node) => ({
+    ...recordOf(tree, node, names.get(node.actor)),
+    ...states.get(node),
+    ...taskStateOf(tree, node),
+  }));
+}
+
+/** An actor that takes over an id also takes its place among the `children`, which are restored in the stored order. */
+function inListedOrder(nodes: TreeNode[], listed: readonly unknown[]): TreeNode[] {
+  const places = new Map(listed.map((actor, place) => [actor, place]));
+  const rankOf = ({ actor }: TreeNode): number => places.get(actor) ?? -1;
+  const depthOf = ({ parent }: TreeNode): number => (parent === null ? 0 : 1 + depthOf(parent));
+  const latest = new Map<TreeNode | null, number>();
+  for (const node of nodes.filter(({ actor }) => places.has(actor))) {
+    if (rankOf(node) < (latest.get(node.parent) ?? -1))
+      return nodes.toSorted((a, b) => depthOf(a) - depthOf(b) || rankOf(a) - rankOf(b));
+    latest.set(node.parent, rankOf(node));
+  }
+  return nodes;
 }
 
 function recordOf(tree: ActorTree, node: TreeNode, listedAs: string | undefined): StoredActor {

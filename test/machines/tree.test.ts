@@ -303,3 +303,14 @@ describe('agents of release 0.3.0', () => {
     },
   );
 });
+
+test('an actor that takes over an id keeps its place among the children', async () => {
+  const inner = machine({ entry: spawnChild('leaf') }, { leaf: machine({}) });
+  const spawn = (id: string) => spawnChild('inner', { id });
+  const list = note(({ self }) => Object.keys(self.getSnapshot().children).join());
+  const root = machine(
+    { entry: [spawn('k'), spawn('l')], on: { again: { actions: spawn('k') }, list: { actions: list } } },
+    { inner },
+  );
+  expect((await compared(root, ['again', 'list'])).notes).toEqual(['k,l']);
+});
