@@ -125,6 +125,7 @@ export const longFiles: readonly string[] = [
   'test/infra/compose.test.ts',
   'test/unit/cron-calendar.test.ts',
   'test/unit/failures.test.ts',
+  'test/machines/tree-equivalence.test.ts',
   'test/machines/fleet-equivalence.test.ts',
   'test/machines/equivalence.test.ts',
   'test/machines/actor-tasks.test.ts',

@@ -1,7 +1,7 @@
 /** The Statecharts view over a real fleet: one of a user's machines, and one instance of it. */
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { assign, setup } from 'xstate';
+import { assign, createMachine, sendTo, setup, spawnChild } from 'xstate';
 import { connectFleet } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { conclave } from '../support/command.ts';
@@ -23,6 +23,33 @@ const alert = defineMachine(
         on: { dismiss: { target: 'closed', actions: assign({ by: ({ event }) => event.by }) } },
       },
       closed: { type: 'final' },
+    },
+  }),
+);
+
+const payment = createMachine({
+  initial: 'authorising',
+  states: {
+    authorising: { on: { authorised: 'capturing' } },
+    capturing: { after: { 3_600_000: 'captured' } },
+    captured: { type: 'final' },
+  },
+});
+const parcel = createMachine({
+  initial: 'packing',
+  states: { packing: { on: { packed: 'sent' } }, sent: {} },
+});
+const order = defineMachine(
+  'order',
+  setup({ actors: { payment, parcel } }).createMachine({
+    entry: [spawnChild('parcel', { id: 'books' }), spawnChild('parcel', { id: 'tea' })],
+    initial: 'paying',
+    states: {
+      paying: {
+        invoke: { id: 'card', src: 'payment', onDone: 'paid' },
+        on: { go: { actions: [sendTo('card', { type: 'authorised' }), sendTo('tea', { type: 'packed' })] } },
+      },
+      paid: { type: 'final' },
     },
   }),
 );
@@ -73,6 +100,22 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
     ]);
     expect(graph.stdout).toContain('probing --> watching: done probe');
     expect(then.stdout).toMatch(/^watching +1 +0 +0$/m);
+  });
+
+  test('draws the child machines of an instance, with their active states and timers', async () => {
+    await join({ id: 'shop', tasks: [order.handle()] });
+    const client = await connectFleet({ servers: fleet().servers });
+    onTestFinished(() => client.close());
+    const { id } = await client.submit(order);
+
+    const page = await open(`#/machines/type:order?of=${id}`);
+    const active = () => page.locator('.chart .leaf.active .name').allTextContents();
+    await expect.poll(active).toEqual(['paying', 'authorising', 'packing']);
+    await client.send(id, { type: 'go' });
+    await expect.poll(active).toEqual(['paying', 'capturing', 'packing', 'sent']);
+    await page.getByRole('listitem').filter({ hasText: 'tea' }).getByText('in sent').waitFor();
+    await page.getByText('after 1 h, to captured').waitFor();
+    expect(await faultsOn(page)).toEqual([]);
   });
 
   test('loads the layout program only for a chart, which the keyboard, the wheel, the mouse and fingers zoom and pan', async () => {

@@ -13,12 +13,20 @@ import {
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 
 export const outsideEvents = ['a', 'b', 'c', 'd'];
+/** The id of an actor that was spawned without one, which differs between processes. */
+export const generatedId = /x:.*/;
+
+/** Returns a function that builds the same machine around any logic for its actor `job`. `delayOf` draws a delay. */
+export function generateMachine(random: SeededRandom, delayOf: () => number) {
+  const { config, delays } = generateConfig(random, delayOf);
+  return (job: any) => createMachine(config, { actors: { job }, delays });
+}
 
 /**
- * Returns a function that builds the same machine around any logic for its actor `job`. Every action folds its name into
- * `context.hash`, so equal contexts mean the same actions in the same order. `delayOf` draws a delay.
+ * A machine's configuration, with the parts from which a caller can add to it. Every action folds its name into `context.hash`, so
+ * equal contexts mean the same actions in the same order.
  */
-export function generateMachine(random: SeededRandom, delayOf: () => number) {
+export function generateConfig(random: SeededRandom, delayOf: () => number, depthMax = 3) {
   const below = (count: number) => Math.floor(random.next() * count);
   const chance = (share: number) => random.next() < share;
   const pick = <T>(list: readonly T[]) => list[below(list.length)]!;
@@ -29,7 +37,7 @@ export function generateMachine(random: SeededRandom, delayOf: () => number) {
     const config: any = { id };
     nodes.push({ id, config });
     if (depth > 0) targets.push(`#${id}`);
-    if (depth > 0 && (depth === 3 || chance(0.25 * depth + 0.1))) {
+    if (depth > 0 && (depth === depthMax || chance(0.25 * depth + 0.1))) {
       if (mayBeFinal && chance(depth === 1 ? 0.1 : 0.25)) config.type = 'final';
       return config;
     }
@@ -50,7 +58,7 @@ export function generateMachine(random: SeededRandom, delayOf: () => number) {
   const mark = (name: string) =>
     assign(({ context, event }: any) => ({
       hash: hashOf(
-        `${context.hash} ${name} ${event.type} ${event.n ?? event.output ?? event.error?.message}`,
+        `${context.hash} ${name} ${event.type.replace(generatedId, '')} ${event.n ?? event.output ?? event.error?.message}`,
       ),
     }));
   const sometimes = (share: number) => {
@@ -92,7 +100,7 @@ export function generateMachine(random: SeededRandom, delayOf: () => number) {
   });
 
   const root = grow('m', 0, false);
-  const delays: Record<string, unknown> = {};
+  const delays: Record<string, any> = {};
   for (const { id, config } of nodes) {
     config.entry = mark(`enter ${id}`);
     config.exit = mark(`exit ${id}`);
@@ -127,10 +135,10 @@ export function generateMachine(random: SeededRandom, delayOf: () => number) {
   root.on['xstate.done.actor.*'] = { actions: mark('spawned done') };
   root.on['xstate.error.actor.*'] = { actions: mark('spawned failed') };
   const config = { ...root, context: { hash: 0, ref: null }, output: ({ context }: any) => context.hash };
-  return (job: any) => createMachine(config, { actors: { job }, delays: delays as any });
+  return { config, delays, nodes, move, mark, sometimes, inputOf };
 }
 
-function hashOf(text: string): number {
+export function hashOf(text: string): number {
   let hash = 2166136261;
   for (let i = 0; i < text.length; i += 1) hash = Math.imul(hash ^ text.charCodeAt(i), 16777619);
   return (hash ^ (hash >>> 15)) >>> 0;
