@@ -27,7 +27,7 @@ import { cleanupOf } from './cleanup.ts';
 import { tablesOf } from './sources.ts';
 import { runInstance } from './driver.ts';
 import { shapeOf, withShape } from './shape.ts';
-import { reportsActions } from './xstate-internals.ts';
+import { checkXState } from './xstate-check.ts';
 import { runActorTask } from './actor-task.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { createHash } from 'node:crypto';
@@ -187,11 +187,7 @@ function actorTypeOf(type: string): string {
 function checkDefinition(machine: unknown, options: unknown): void {
   if (!isRecord(machine) || !isRecord(machine['root']) || typeof machine['restoreSnapshot'] !== 'function')
     throw invalidField('machine', 'must be what createMachine of XState 5 returns');
-  if (!reportsActions(machine as unknown as AnyStateMachine))
-    throw invalidField(
-      'machine',
-      'comes from an XState before 5.19, whose timers would be lost: upgrade xstate',
-    );
+  checkXState(machine as unknown as AnyStateMachine);
   const schema = (value: unknown): string | null =>
     isStandardSchema(value) ? null : 'must be a Standard Schema, such as a zod, valibot or arktype schema';
   checkNames<MachineOptions<AnyStateMachine, unknown, unknown, unknown>>(options, {

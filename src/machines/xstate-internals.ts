@@ -9,7 +9,6 @@ import {
   type AnyActorScope,
   type AnyEventObject,
   type AnyMachineSnapshot,
-  type AnyStateMachine,
   type AnyStateNode,
   type ExecutableActionObject,
   type Snapshot,
@@ -257,18 +256,4 @@ export function isPromiseLogic(logic: AnyActorLogic): boolean {
 /** Aborts the signal of a promise actor. Unlike `stop`, it leaves the actor to report how the promise settles. */
 export function abortPromise(actor: AnyActor): void {
   inside(actor).logic.transition(actor.getSnapshot(), { type: STOP }, scopeOf(actor));
-}
-
-/** Whether the machine's copy of XState hands its actions to the scope, which it does from 5.19 on. No code of the user's runs. */
-export function reportsActions(machine: AnyStateMachine): boolean {
-  let isReported = false;
-  const probe = new (machine.constructor as new (config: object) => AnyStateMachine)({ entry: ignore });
-  const scope = {
-    self: {},
-    system: { _sendInspectionEvent: ignore },
-    defer: ignore,
-    actionExecutor: () => (isReported = true),
-  };
-  probe.getInitialSnapshot(scope as never, undefined);
-  return isReported;
 }

@@ -1,7 +1,7 @@
 /** Machines in a simulated fleet, through the public API. */
 import { createRequire } from 'node:module';
 import { describe, expect, test } from 'vitest';
-import { assign, createMachine, emit, sendTo, setup, StateMachine } from 'xstate';
+import { assign, createMachine, emit, sendTo, setup } from 'xstate';
 import { z } from 'zod';
 import { defineTask, type TaskHandler } from '../../src/index.ts';
 import { defineMachine, fromTask, fromVote, named } from '../../src/machines/index.ts';
@@ -168,7 +168,7 @@ test('emit is the output of the task', async () => {
   expect(await settled(read())).toEqual([{ type: 'hello' }]);
 });
 
-test('a machine from another copy of XState runs, unless that copy is too old', async () => {
+test('a machine from another copy of XState runs', async () => {
   // Vitest loads one of XState's two builds.
   const load = (build: string) =>
     createRequire(import.meta.url)(`../../node_modules/xstate/dist/xstate.${build}.js`);
@@ -187,29 +187,6 @@ test('a machine from another copy of XState runs, unless that copy is too old', 
     defineTask('job').handle(() => null),
   );
   expect(await (await fleet.submit(thing)).result()).toBe(7);
-
-  // Before 5.19, XState ran actions itself.
-  class OldMachine extends StateMachine<
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any,
-    any
-  > {
-    override getInitialSnapshot(scope: any) {
-      return super.getInitialSnapshot({ ...scope, actionExecutor: () => undefined });
-    }
-  }
-  expect(() => defineMachine('thing', new OldMachine({}))).toThrow('upgrade xstate');
 });
 
 test('a machine that spans months runs in virtual time, with crashes at its saves', async () => {
