@@ -1,12 +1,11 @@
 /** The examples of the guide to statecharts, in a simulated fleet. */
 import { expect, test } from 'vitest';
-import { assign, sendTo, setup } from 'xstate';
+import { assign, fromPromise, sendTo, setup } from 'xstate';
 import { z } from 'zod';
-import { defineTask } from 'conclave';
-import { defineMachine, fromTask, named } from 'conclave/machines';
+import { defineMachine, named } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
-const ship = defineTask('ship', { payload: z.object({ item: z.string() }), result: z.string() });
+const bookParcel = (item: string) => Promise.resolve(`parcel of ${item}`);
 
 const orderMachine = setup({
   types: {} as {
@@ -15,7 +14,7 @@ const orderMachine = setup({
     events: { type: 'paid' };
     output: string | null;
   },
-  actors: { ship: fromTask(ship) },
+  actors: { ship: fromPromise(({ input }: { input: string }) => bookParcel(input)) },
   delays: { deadline: 30 * 86_400_000 },
 }).createMachine({
   context: ({ input }) => ({ item: input.item, parcel: null }),
@@ -25,7 +24,7 @@ const orderMachine = setup({
     shipping: {
       invoke: {
         src: 'ship',
-        input: ({ context }) => ({ item: context.item }),
+        input: ({ context }) => context.item,
         onDone: { target: 'shipped', actions: assign({ parcel: ({ event }) => event.output }) },
       },
     },
@@ -34,12 +33,14 @@ const orderMachine = setup({
   },
   output: ({ context }) => context.parcel,
 });
-const order = defineMachine('order', orderMachine, { events: z.object({ type: z.literal('paid') }) });
-const shipper = ship.handle(({ payload }) => `parcel of ${payload.item}`);
+const order = defineMachine('order', orderMachine, {
+  events: z.object({ type: z.literal('paid') }),
+  actors: { ship: { maxRetries: 5, runTimeoutMs: 30_000 } },
+});
 
 test('a client asks for the state after its event, and follows the rest', async () => {
   const { joinFleet, connectFleet, pass } = simulateFleet({ seed: 1 });
-  await joinFleet({ id: 'ada', tasks: [order.handle(), shipper] });
+  await joinFleet({ id: 'ada', tasks: [order.handle()] });
   const instance = (await connectFleet()).named(order, 'order-17');
   const values: string[] = [];
 
@@ -53,7 +54,7 @@ test('a client asks for the state after its event, and follows the rest', async 
 
 test('an order that is paid is shipped', async () => {
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
-  await joinFleet({ id: 'ada', tasks: [order.handle(), shipper] });
+  await joinFleet({ id: 'ada', tasks: [order.handle()] });
   const fleet = await connectFleet();
 
   const instance = fleet.named(order, 'order-17');
@@ -88,7 +89,7 @@ test('a machine sends an event to a named instance', async () => {
   });
   const payment = defineMachine('payment', paymentMachine);
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
-  await joinFleet({ id: 'ada', tasks: [order.handle(), payment.handle(), shipper] });
+  await joinFleet({ id: 'ada', tasks: [order.handle(), payment.handle()] });
   const fleet = await connectFleet();
 
   const task = await fleet.submit(order, { item: 'tea' }, { name: 'order-17' });
@@ -141,7 +142,7 @@ test('a new version renames a state', async () => {
       context: { item: context['product'], parcel: null },
     }),
   });
-  await joinFleet({ id: 'bob', tasks: [order2.handle(), shipper] });
+  await joinFleet({ id: 'bob', tasks: [order2.handle()] });
   await ada.leave();
 
   await fleet.named(order2, 'order-17').send({ type: 'paid' });

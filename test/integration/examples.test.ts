@@ -112,7 +112,6 @@ test('incident: a statechart scans, asks, and its timer survives the death of th
     'closed',
     '',
   ]);
-  expect(textOf('docs/start/first-statechart.md')).toContain('```\n' + stdout + '```\n');
 });
 
 test('hand-over: leadership changes hands, and the fencing token rejects former leaders', async () => {

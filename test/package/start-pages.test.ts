@@ -18,7 +18,7 @@ const installed = join(folder, 'installed');
 const npmEnv = { npm_config_prefer_offline: 'true', npm_config_audit: 'false' };
 /** install.test.ts covers the other ways that install.md describes. */
 const pages = readdirSync(join(root, 'docs/start'))
-  .filter((name) => name !== 'install.md' && name !== 'first-statechart.md')
+  .filter((name) => name !== 'install.md')
   .map((name) => `docs/start/${name}`);
 const up: TutorialStep = {
   kind: 'run',
