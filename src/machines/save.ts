@@ -1,7 +1,6 @@
 /** Makes the actors of an instance data again, after a step. */
 import type { AnyActor, AnyMachineSnapshot, Snapshot } from 'xstate';
 import { OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
-import { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
 import type { MachineTransition } from './effects.ts';
@@ -16,7 +15,7 @@ import {
 } from './stored.ts';
 import type { TreeNode } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
-import { advice, needsFormat, unsupported } from './unsupported.ts';
+import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts';
 import { activeNodes, isRunning, subscriptionsOf, syncsSnapshots } from './xstate-internals.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
@@ -78,11 +77,7 @@ function stateOf({ references }: ActorTree, { key, actor }: TreeNode): Persisted
 function actorsOf(tree: ActorTree): StoredActor[] {
   const { referred } = tree.references;
   const all = [...tree.nodes.values()].slice(1);
-  if (all.filter(isOpenTask).length > OPEN_CHILDREN_MAX)
-    throw new ConclaveError(
-      'TOO_LARGE',
-      `an instance has at most ${OPEN_CHILDREN_MAX} open children and votes; spawn more as earlier ones end`,
-    );
+  if (all.filter(isOpenTask).length > OPEN_CHILDREN_MAX) throw tooManyTasks();
   const names = new Map<unknown, string>();
   for (const { kind, actor } of tree.nodes.values()) {
     const { children = {} } = kind === 'machine' ? (actor.getSnapshot() as { children?: object }) : {};

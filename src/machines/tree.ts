@@ -18,13 +18,13 @@ import { standIn } from './stand-ins.ts';
 import { ROOT, statePaths, type StoredTimer } from './stored.ts';
 import { afterFiring, dueAt, ownerOf, withoutTimers, withTimer } from './timers.ts';
 import type { StepSite, TreeNode, TreeView } from './tree-model.ts';
-import { advice, needsFormat, unsupported } from './unsupported.ts';
+import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts';
 import * as xstate from './xstate-internals.ts';
 
 /** Leaves room in a key for its unique suffix. */
 const KEY_ID_LENGTH_MAX = Math.floor((NAME_LENGTH_MAX - 32) / 2);
-/** Far more than fit into the stored state. XState copies its children for each new one, so an endless loop must end early. */
-const ACTORS_MAX = 5 * OPEN_CHILDREN_MAX;
+/** More than fit into the stored state. XState copies its children for each new one, so an endless loop must end early. */
+const ACTORS_MAX = 3 * OPEN_CHILDREN_MAX;
 const SESSION = 'x:';
 const ignore = (): void => undefined;
 
@@ -45,6 +45,8 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   /** Set while an actor is restored. */
   #restoredKey: string | null = null;
   #isStepping = false;
+  /** The actors that the current step has created, and that run as tasks. */
+  #newTasks = 0;
   /** Kept apart, because XState would hand it to an `onError`. */
   #refusal: { readonly error: unknown } | null = null;
 
@@ -69,6 +71,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   async step(begin: () => void): Promise<void> {
     this.effects = [];
     this.#counts.clear();
+    this.#newTasks = 0;
     this.#isStepping = true;
     try {
       begin();
@@ -139,15 +142,19 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       this.#add({ ...common, key: ROOT, path: [], isInvoked: false });
       return;
     }
+    if (common.kind !== 'machine' && common.kind !== 'logic' && (this.#newTasks += 1) > OPEN_CHILDREN_MAX)
+      this.refuse(tooManyTasks());
     if (this.nodes.size > ACTORS_MAX)
       this.refuse(new ConclaveError('TOO_LARGE', `an instance has at most ${ACTORS_MAX} actors`));
     const { id, src, sessionId } = actor;
     const tables = tablesOfLogic(parent.logic);
+    // JavaScript allows a number as an id.
+    const idText = typeof id === 'string' ? id : JSON.stringify(id);
     const name =
       typeof src === 'string' ? src : [...(tables?.logics ?? [])].find((each) => each[1] === logic)?.[0];
     const node = this.#add({
       ...common,
-      key: `${firstCharacters(String(id as unknown), KEY_ID_LENGTH_MAX)}#${sessionId.slice(SESSION.length)}`,
+      key: `${firstCharacters(idText, KEY_ID_LENGTH_MAX)}#${sessionId.slice(SESSION.length)}`,
       path: name !== undefined && parent.path ? [...parent.path, name] : this.chart.sources.pathOf(logic),
       isInvoked: name !== undefined && tables?.invokes.get(id)?.has(name) === true,
     });

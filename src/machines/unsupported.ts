@@ -1,5 +1,6 @@
 /** What a durable machine cannot do, and what to write instead. */
 import { ConclaveError } from '../domain/base/errors.ts';
+import { OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
 
 export const advice = {
   madeAtRunTime:
@@ -24,5 +25,12 @@ export function needsFormat(features: string): ConclaveError {
   return new ConclaveError(
     'CONFLICT',
     `${features} need ledger format 4: upgrade every electable agent, then retry the task`,
+  );
+}
+
+export function tooManyTasks(): ConclaveError {
+  return new ConclaveError(
+    'TOO_LARGE',
+    `an instance has at most ${OPEN_CHILDREN_MAX} open children and votes; spawn more as earlier ones end`,
   );
 }

@@ -39,9 +39,9 @@ export const permissions: readonly Mutant[] = [
   {
     rule: 'machines, addresses',
     breaks: 'an address in an event starts a task',
-    file: 'src/machines/driver.ts',
-    find: 'this.#take(stored, withoutStarts(event), message.at)',
-    replace: 'this.#take(stored, event, message.at)',
+    file: 'src/machines/inputs.ts',
+    find: 'tree.references.fromOutside(event)',
+    replace: 'event',
     tests: of('machines/driver'),
   },
   {
