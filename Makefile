@@ -105,7 +105,7 @@ scenarios-update: setup ## rewrite the transcripts in test/scenarios; review the
 simulate: build ## simulate SEEDS fleets under faults and check invariants (KIND: restless, long, large or lone)
 	SEEDS=$(SEEDS) KIND=$(KIND) node dist/test/simulation/simulate.js
 
-replay: build ## print the trace of one SEED, a line per transition (TRACE=1: per step)
+replay: build ## print the trace of one SEED, a line per transition (TRACE=1: per step; STACKS=1: with stack traces)
 	@SEED=$(SEED) TRACE=$(TRACE) node dist/test/simulation/replay.js
 
 simulate-large: setup ## simulate SEEDS fleets of 300 to 1,000 agents through startup, broker outages and churn

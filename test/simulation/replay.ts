@@ -16,6 +16,7 @@ const say = (atMs: number, who: string, what: string): void => {
 };
 
 const verdict = await runSeed({
+  hasStacks: process.env['STACKS'] === '1',
   seed,
   log: (logged, atMs) => {
     const transition = transitionIn(logged);

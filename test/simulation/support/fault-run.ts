@@ -27,6 +27,8 @@ export interface RunOptions {
   readonly log?: (logged: Logged, atMs: number) => void;
   readonly onStrike?: (kind: StrikeKind, hostId: string, atMs: number) => void;
   readonly onEntry?: EntrySink;
+  /** Keeps the stack frames of errors, for debugging. */
+  readonly hasStacks?: boolean;
 }
 
 export interface Verdict {
@@ -51,7 +53,18 @@ const POLL_MS = 250;
 /** Faults that began before the end of the fault period may last this much longer. */
 const LATE_FAULTS_MS = 10_000;
 
+/** Errors have no stack frames meanwhile: stored stacks would make the trace depend on the checkout's path and on line numbers. */
 export async function runSeed(options: RunOptions): Promise<Verdict> {
+  const { stackTraceLimit } = Error;
+  if (options.hasStacks !== true) Error.stackTraceLimit = 0;
+  try {
+    return await run(options);
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+async function run(options: RunOptions): Promise<Verdict> {
   const { seed } = options;
   const world = new SimulatedWorld({
     seed,

@@ -172,8 +172,7 @@ export class Workflows {
           context.sleep(`${name}.${n}`, ms, { signal: losers.signal }).then(() => n),
         );
         const winner = await Promise.race([...waits, context.step(name, () => pause().then(() => 'step'))]);
-        // The default reason has a stack, which would put the checkout's path into the trace.
-        losers.abort(Object.assign(new Error('lost the race'), { stack: '' }));
+        losers.abort();
         return this.#keep(context, name, winner);
       }
       case 'sleep':
