@@ -448,7 +448,10 @@ describe('a separate instance', () => {
   });
 });
 
-test('a client may send a route', async () => {
+const routed = createMachine({ initial: 'a', states: { a: { id: 'a', route: {} } } });
+
+// These tests also run on an XState that has no routes.
+test.runIf(routed.root.transitions.has('xstate.route'))('a client may send a route', async () => {
   const { instance, after } = await running(
     typeOf('thing', { initial: 'a', states: { a: {}, b: { id: 'b', route: {} } } }),
   );
