@@ -201,7 +201,7 @@ class Batch implements StepSite {
       if ((due ?? cancellation ?? message) === undefined) break;
       const previous = this.#steps.at(-1);
       if (previous !== undefined) {
-        stateSize += sizeOf(stored);
+        stateSize += stepSizeOf(previous);
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
         if (this.#dropCount >= DROPS_KEPT) return true;
@@ -297,8 +297,19 @@ function withMove(before: StoredMachine, after: StoredMachine, type: string, at:
 function mayBeRefused(steps: readonly MachineTransition[]): boolean {
   return (
     steps.some(({ effects }) => effects.some(({ kind }) => kind !== 'cancel' && kind !== 'emit')) ||
-    steps.some((step) => sizeOf(step) > SAFE_STATE_MAX)
+    steps.some((step) => stepSizeOf(step) > SAFE_STATE_MAX)
   );
+}
+
+const stepSizes = new WeakMap<MachineTransition, number>();
+
+/** Without the moves, which are short but would be most of the work for a small machine. */
+function stepSizeOf(step: MachineTransition): number {
+  const { stored, effects, output } = step;
+  const size =
+    stepSizes.get(step) ?? sizeOf([stored.snapshot, stored.timers, stored.actors, effects, output]);
+  stepSizes.set(step, size);
+  return size;
 }
 
 function sizeOf(value: unknown): number {
