@@ -23,7 +23,7 @@ describe.for([
   test.for(shards)('the machine tests pass (%s)', async (shard, context) => {
     const version = (await find()) ?? context.skip();
     // The rest of the suite has run them on this one.
-    if (version !== installed) await runOn(version, ['src', 'actors', 'test'], [`--shard=${shard}`], context);
+    if (version !== installed) await runOn(version, ['src', 'actors', 'test'], shard, context);
   });
 });
 
@@ -31,8 +31,7 @@ describe("when the user's machines come from the oldest XState that the guide na
   test.for(shards)('the machine tests pass (%s)', async (shard, context) => {
     const [, minor] = /XState machine \((5\.\d+) or a later/.exec(textOf('docs/guides/statecharts.md')) ?? [];
     expect(minor).toBeDefined();
-    const flags = [`--shard=${shard}`, ...ownCharts.map((file) => `--exclude=${file}`)];
-    await runOn(`${minor}.0`, ['test'], flags, context);
+    await runOn(`${minor}.0`, ['test'], shard, context);
   });
 });
 
@@ -40,7 +39,7 @@ describe("when the user's machines come from the oldest XState that the guide na
 async function runOn(
   version: string,
   importers: readonly string[],
-  flags: readonly string[],
+  shard: string,
   { skip, signal }: TestContext,
 ): Promise<void> {
   const xstate = (await otherXState(version)) ?? skip();
@@ -48,6 +47,7 @@ async function runOn(
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   for (const name of ['src', 'actors', 'test', 'package.json', 'tsconfig.json', 'vitest.config.ts'])
     cpSync(join(root, name), join(cwd, name), { recursive: true });
+  if (!importers.includes('actors')) for (const file of ownCharts) rmSync(join(cwd, file));
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
   const copy = join(cwd, 'other/node_modules');
   mkdirSync(copy, { recursive: true });
@@ -55,12 +55,16 @@ async function runOn(
   for (const folder of importers) symlinkSync(copy, join(cwd, folder, 'node_modules'));
 
   const words = ['run', 'test/machines/', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json'];
-  const { stderr, exitCode } = await execa(join(root, 'node_modules/.bin/vitest'), [...words, ...flags], {
-    cwd,
-    env: { TESTS: 'all', SAMPLES: 'small' },
-    cancelSignal: signal,
-    reject: false,
-  });
+  const { stderr, exitCode } = await execa(
+    join(root, 'node_modules/.bin/vitest'),
+    [...words, `--shard=${shard}`],
+    {
+      cwd,
+      env: { TESTS: 'all', SAMPLES: 'small' },
+      cancelSignal: signal,
+      reject: false,
+    },
+  );
   const report = JSON.parse(readFileSync(join(cwd, 'report.json'), 'utf8')) as Report;
   const failures = report.testResults.flatMap(({ message, assertionResults }) => [
     ...(message === '' ? [] : [message]),
