@@ -10,7 +10,9 @@ x-nats: &nats
   stop_signal: SIGUSR2
   stop_grace_period: 60s
 
-x-nats-environment: &nats-environment
+x-nats-environment:
+  &nats-environment # Each read of an old large value loads a whole block, which the server otherwise keeps for long.
+  GOMEMLIMIT: 768MiB
   NATS_LISTEN: 0.0.0.0:4222
   # Serves only health and metrics; the port is not published.
   NATS_MONITOR_LISTEN: 0.0.0.0:8222

@@ -76,6 +76,7 @@ export type {
 export type { BulkOptions, BulkResult, TaskSelection } from './sdk/fleet/bulk.ts';
 export type {
   CancelOptions,
+  TaskViewOptions,
   CompletedTask,
   Receipt,
   ResultOptions,

@@ -6,6 +6,7 @@
  */
 import type { Broker } from './domain/health/durability.ts';
 import type { Problem } from './domain/base/errors.ts';
+import type { StreamFacts } from './domain/values/stream-room.ts';
 
 export type TimerHandle = object | number;
 
@@ -236,11 +237,66 @@ export interface Snapshots {
   dropSnapshot(name: string, done: (outcome: DropOutcome) => void): void;
 }
 
+interface FoundValueStream extends StreamFacts {
+  readonly kind: 'found';
+}
+
+/** A misconfigured stream is `unavailable`, with the reason. */
+export type ValueStreamInfo = FoundValueStream | { readonly kind: 'missing' } | Unavailable;
+
+export type ValueCreateOutcome =
+  /** The stream that exists now. If it existed before, it has its own id. */
+  | FoundValueStream
+  /** The account, the credentials or the options do not allow it. */
+  | { readonly kind: 'refused'; readonly reason: string }
+  | Unavailable;
+
+/** After `unavailable`, the message may be stored already, or later. */
+export type ValueWriteOutcome = { readonly kind: 'stored'; readonly sequence: number } | Unavailable;
+
+export type ValueReadOutcome =
+  | { readonly kind: 'message'; readonly data: Uint8Array }
+  | { readonly kind: 'missing' }
+  | Unavailable;
+
+/** After `unavailable`, the purge may have happened, or may still happen. */
+export type ValuePurgeOutcome = { readonly kind: 'purged' } | Unavailable;
+
+/**
+ * The stream of a fleet's large values: immutable messages, of which only the oldest are removed. Each request names the stream's id,
+ * and has no effect on a stream with another. Messages delay appends on the same connection.
+ */
+export interface ValueStream {
+  describe(done: (outcome: ValueStreamInfo) => void): void;
+  /** Creates the stream unless it exists. It gets less than `bytesMax` if storage is short. `id` is `A-Za-z0-9`. */
+  create(
+    wanted: { readonly id: string; readonly bytesMax: number },
+    done: (outcome: ValueCreateOutcome) => void,
+  ): void;
+  /** A full stream refuses the message, and keeps the others. `data` has at most half of `Bus.payloadBytesMax`. */
+  write(
+    message: { readonly id: string; readonly data: Uint8Array },
+    done: (outcome: ValueWriteOutcome) => void,
+  ): void;
+  /** Reads from the stream's leader, so it finds every acknowledged message. */
+  read(
+    message: { readonly id: string; readonly sequence: number },
+    done: (outcome: ValueReadOutcome) => void,
+  ): void;
+  /** Removes the messages up to and including `upTo`. Later sequences are not affected. It is not fenced. */
+  purge(
+    range: { readonly id: string; readonly upTo: number },
+    done: (outcome: ValuePurgeOutcome) => void,
+  ): void;
+}
+
 /** A dedicated ledger connection (ledger rule 8). It never reconnects: once it is closed, open another. */
 export interface LedgerConnection {
   readonly isClosed: boolean;
   /** The snapshot store, accessed over this connection. */
   readonly snapshots: Snapshots;
+  /** The value stream, accessed over this connection. */
+  readonly values: ValueStream;
   /** Number of stream replicas. With several, the broker itself may take seconds to fail over. */
   readonly replicas: number;
   /** The stream is beyond a leaf connection, whose speed and state this process cannot observe. */

@@ -10,7 +10,7 @@ config:
     enabled: true
     fileStore:
       pvc:
-        # Each fleet reserves up to 2 GiB on each server.
+        # Each fleet reserves up to 2 GiB on each server, and 4 GiB more with its first large value.
         size: 20Gi
     merge:
       sync_interval: always
@@ -20,6 +20,9 @@ config:
       users: [{ user: << $NATS_USER >>, password: << $NATS_PASSWORD >> }]
 
 container:
+  env:
+    # Each read of an old large value loads a whole block, which the server otherwise keeps for long.
+    GOMEMLIMIT: 768MiB
   image:
     # Older servers compact a stream without fsync.
     tag: 2.15.1-alpine

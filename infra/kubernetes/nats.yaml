@@ -137,6 +137,8 @@ spec:
             - { name: NATS_LISTEN, value: '0.0.0.0:4222' }
             # The probes come from outside of the pod.
             - { name: NATS_MONITOR_LISTEN, value: '0.0.0.0:8222' }
+            # Below the memory limit, or reads of old large values can take the server past it.
+            - { name: GOMEMLIMIT, value: 768MiB }
             - { name: NATS_STORE_DIR, value: /data }
             - { name: NATS_STORE_MAX, value: 18GB }
             - { name: NATS_ROUTE_LISTEN, value: '0.0.0.0:6222' }

@@ -45,6 +45,7 @@ import { reportFailure, reportUsage } from './output/failure.ts';
 import { addProgramOptions, addSharedOptions, configure, sharedOptionsOf } from './input/shared-options.ts';
 import { addStatecharts } from './commands/statecharts.ts';
 import { addRunSchedule, addSchedule, addSchedules, addUnschedule } from './commands/schedules.ts';
+import { addAcceptLoss } from './commands/accept-loss.ts';
 
 const headings = ['Run:', 'Tasks:', 'Votes:', 'Fleet:', 'Diagnose:', 'Set up:'] as const;
 /** The heading under which the help lists some commands, and the functions that add them. */
@@ -82,7 +83,7 @@ const operationCommands: Surface<Listing> = {
 
 const otherCommands: readonly Listing[] = [
   ['Run:', addUp, addOpen, addAgent, addServe, addMcp, addToken],
-  ['Fleet:', addAdminCommands, addLowerVersion, addEvents, addHistory, addFleets],
+  ['Fleet:', addAdminCommands, addLowerVersion, addAcceptLoss, addEvents, addHistory, addFleets],
   ['Diagnose:', addDoctor, addTryAgent, addReplay, addVerify, addDecode, addSchema, addGraph],
   ['Set up:', addConfig, addCompletion],
 ];

@@ -3,6 +3,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { exactByteSize } from '../lib/parse/byte-size.ts';
 import { decodeText, EncodingError } from './decode-text.ts';
+import { VALUE_BYTES_MAX } from '../domain/values/references.ts';
 
 export const STANDARD_INPUT = 0;
 
@@ -14,6 +15,8 @@ export const fileBytesMax = {
   credentials: 4 * 1_024 ** 2,
   /** One JSON value or message: the largest `max_payload` that NATS recommends. */
   value: 8 * 1_024 ** 2,
+  /** The payload of a task. */
+  payload: VALUE_BYTES_MAX + 1_024 ** 2,
 } as const;
 
 export interface InputFile {

@@ -14,11 +14,16 @@ import type { MachineViews } from './live/machines.ts';
 import type { Reads } from './requests/reads.ts';
 import type { Shutdown } from './shutdown.ts';
 import type { Writes } from './requests/writes.ts';
+import type { ValueReader } from '../sdk/client.ts';
+import type { LargeBodies } from './requests/large-bodies.ts';
 
 export interface Backend {
   readonly queries: Queries;
   readonly reads: Reads;
   readonly writes: Writes;
+  /** Reads large values through the leader. */
+  readonly values: ValueReader;
+  readonly largeBodies: LargeBodies;
   readonly past: PastThread;
   readonly machines: MachineViews;
   /** Reads a task's output, at no cost to the leader. */

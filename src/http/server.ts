@@ -28,6 +28,7 @@ import { readsOf } from './requests/reads.ts';
 import { Shutdown, SHUTTING_DOWN } from './shutdown.ts';
 import { writesOf } from './requests/writes.ts';
 import type { Subjects } from '../wire/subjects.ts';
+import { LargeBodies } from './requests/large-bodies.ts';
 
 export async function serve(options: HttpOptions): Promise<HttpServer> {
   checkHttp(options);
@@ -94,6 +95,8 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     past,
     reads: readsOf({ readReplica, writes, past }),
     machines: new MachineViews({ bus, readReplica, subjects }),
+    values: caller,
+    largeBodies: new LargeBodies(),
     output: outputSourceOf({ bus, clock, subjects, readReplica }),
     instances,
     polling: { caller, bus, clock },

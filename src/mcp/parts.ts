@@ -11,14 +11,21 @@ interface Part {
   readonly nextOffset: number | null;
 }
 
+interface Place {
+  readonly field: 'offset' | 'after';
+  readonly offset: number;
+}
+
 /** The part of a value's text or JSON that starts at a byte offset. Throws `INVALID`, naming the field that the offset came from. */
-export function partOf(
-  value: unknown,
-  { field, offset }: { readonly field: 'offset' | 'after'; readonly offset: number },
-): Part {
+export function partOf(value: unknown, place: Place): Part {
   const data = Buffer.from(textOf(value));
+  return partAt(data.subarray(place.offset), data.length, place);
+}
+
+/** Like `partOf`, given the start of what follows the offset, and the size of the whole text. */
+export function partAt(rest: Buffer, bytes: number, { field, offset }: Place): Part {
   // A UTF-8 continuation byte has the form 10xxxxxx.
-  if (offset > data.length || (data[offset] ?? 0) >> 6 === 0b10)
+  if (offset > bytes || (rest[0] ?? 0) >> 6 === 0b10)
     throw invalidField(
       field,
       field === 'offset'
@@ -26,10 +33,10 @@ export function partOf(
         : 'must be the next_cursor of the previous call',
     );
   for (let size = UNTRUSTED_BYTES_MAX; ; size /= 2) {
-    const text = prefixOf(data.subarray(offset), size);
+    const text = prefixOf(rest, size);
     // Escapes can make a text six times as long.
     if (Buffer.byteLength(JSON.stringify(text)) > ANSWER_BYTES_MAX - bytesInMessage.toolPart) continue;
     const end = offset + Buffer.byteLength(text);
-    return { text, bytes: data.length, nextOffset: end < data.length ? end : null };
+    return { text, bytes, nextOffset: end < bytes ? end : null };
   }
 }

@@ -5,11 +5,12 @@ import { camelCase, snakeCase } from '../lib/snake-case.ts';
 import { ByIdSchema } from '../wire/messages/fields.ts';
 import { shapeOf } from '../wire/validation/naming.ts';
 import { Type } from '../wire/validation/schema.ts';
-import { closed, Count, Nullable } from '../wire/views/views.ts';
-import { partOf } from './parts.ts';
+import { closed, Count, Nullable, type TaskView } from '../wire/views/views.ts';
+import { partOf, partAt } from './parts.ts';
 import { toolOf, type Ask } from './tool.ts';
-import { isUntrusted } from './untrusted.ts';
+import { isUntrusted, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
 import { latestTask } from './workflows.ts';
+import { addressIn } from '../sdk/client.ts';
 
 const owners = ['task', 'proposal', 'agent', 'status', 'step'] as const;
 
@@ -45,9 +46,15 @@ export const readValue = toolOf({
     offset: '`next_offset` from the previous part; default 0',
   },
   gives: part,
-  run: async ({ ask }, { of = 'task', id, field = 'result', offset = 0 }) => {
-    const value = await (of === 'step' ? savedValue(ask, id, field) : fieldValue(ask, { of, id, field }));
-    return partOf(value, { field: 'offset', offset });
+  run: async ({ ask, readValue: read }, { of = 'task', id, field = 'result', offset = 0 }) => {
+    const place = { field: 'offset', offset } as const;
+    if (of === 'step') return partOf(await savedValue(ask, id, field), place);
+    const owner = await ownerOf(ask, { of, id, field });
+    const isValue = of === 'task' && (field === 'payload' || field === 'result');
+    const large = isValue ? addressIn(owner as TaskView, field) : null;
+    if (large === null) return partOf(fieldValue(owner, field), place);
+    const rest = await read(large, { start: offset, length: UNTRUSTED_BYTES_MAX });
+    return partAt(rest, large.bytes, place);
   },
 });
 
@@ -64,9 +71,9 @@ interface FieldAddress {
   readonly field: string;
 }
 
-async function fieldValue(ask: Ask, address: FieldAddress): Promise<unknown> {
-  const fields = new Map<string, unknown>(Object.entries(await ownerOf(ask, address)));
-  const name = camelCase(address.field);
+function fieldValue(owner: object, field: string): unknown {
+  const fields = new Map<string, unknown>(Object.entries(owner));
+  const name = camelCase(field);
   if (fields.has(name)) return fields.get(name);
   throw invalidField('field', `must be one of ${[...fields.keys()].map(snakeCase).join(', ')}`);
 }

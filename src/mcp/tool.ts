@@ -5,6 +5,7 @@ import type { Static, TSchema } from '../wire/validation/schema.ts';
 import type { AnswerTo, OperationName, RequestBody } from '../wire/operations.ts';
 import { truncatedField, withinBudget } from './budget.ts';
 import type { OutputOptions, OutputPiece } from '../runtime/reads/index.ts';
+import type { ValueReader } from '../sdk/client.ts';
 
 /** Sends a request to the leader on behalf of the server's caller. Throws as `Caller.ask` does. */
 export type Ask = <V extends OperationName>(operation: V, body: RequestBody<V>) => Promise<AnswerTo<V>>;
@@ -12,6 +13,7 @@ export type Ask = <V extends OperationName>(operation: V, body: RequestBody<V>) 
 /** The context in which one server's tools run. */
 export interface ToolContext {
   readonly ask: Ask;
+  readonly readValue: ValueReader['readValue'];
   /** Reads a task's output. Throws `NOT_FOUND`. */
   readonly output: (id: string, options: OutputOptions) => Promise<AsyncIterable<OutputPiece>>;
   /** The name under which proposals are opened. */

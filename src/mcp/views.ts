@@ -92,7 +92,9 @@ const ExplainedSchema = Type.Object(
     ...pick(
       task,
       'payload',
+      'payloadPreview',
       'result',
+      'resultPreview',
       'error',
       'progress',
       'runningSteps',
@@ -127,6 +129,8 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [WorkflowSchema, untrustedFields('states', 'unread')],
   [StepSchema, untrustedFields('name', 'kind', 'summary')],
   [ChildSchema, untrustedFields('key')],
+  [task.payloadPreview, untrustedFields('text')],
+  [task.resultPreview, untrustedFields('text')],
   [ProgressViewSchema, untrustedFields('note')],
   [RunningStepsSchema, untrustedFields('names')],
   [AttemptViewSchema, untrustedFields('error', 'blame')],

@@ -29,6 +29,7 @@ export {
 export { answered } from '../runtime/messaging/answered.ts';
 export { inSteps, type BulkOptions, type TaskSelection } from './fleet/bulk.ts';
 export type { Answer, Caller } from './requests/caller.ts';
+export { addressIn, withLargeValues, type ValueReader } from './requests/large-values.ts';
 export { defaultLog } from './options/log.ts';
 export { flag, texts } from './options/option-values.ts';
 export {

@@ -17,7 +17,15 @@ import type { EventPlace, Item } from './requests/event-subscription.ts';
 import { listAgents, sendAdminCommand, triggerElection } from './fleet/admin.ts';
 import { FleetSession, type FleetOptions } from './fleet/session.ts';
 import { submitMany, submitOne, submitToEach } from './fleet/submit.ts';
-import { cancelTask, changeTasks, listTasks, retryTask, sendToTask, taskHandle } from './fleet/tasks.ts';
+import {
+  cancelTask,
+  changeTasks,
+  listTasks,
+  retryTask,
+  sendToTask,
+  taskHandle,
+  readTask,
+} from './fleet/tasks.ts';
 import { awaitDecision, castBallot, listProposals, openProposal } from './fleet/votes.ts';
 import { metricsFrom, summaryOf, type FleetMetrics } from './fleet/metrics.ts';
 import { duration } from './options/option-values.ts';
@@ -39,6 +47,7 @@ import type {
   TaskInput,
   TaskOptions,
   TaskPage,
+  TaskViewOptions,
 } from './tasks/task.ts';
 import type { LimitSpec } from '../domain/limits/decide-limits.ts';
 import type { LimitView } from '../wire/messages/limits.ts';
@@ -104,7 +113,7 @@ export class Fleet {
 
   /**
    * Submits a task and resolves when it is stored. Pass a task type from `defineTask` and a payload, or a task object. Throws
-   * `INVALID` if the payload does not match the schema, `TOO_LARGE` if it exceeds `payloadBytesMax` (256 KiB), `CONFLICT` if the
+   * `INVALID` if the payload does not match the schema, `TOO_LARGE` if it exceeds `valueBytesMax` (32 MiB), `CONFLICT` if the
    * `idempotencyKey` belongs to a different task, and `LIMIT_REACHED` if the fleet has too many tasks. Concurrent calls may be
    * stored in any order; if order matters, await each call or use `submitMany`.
    */
@@ -191,9 +200,12 @@ export class Fleet {
     return readWorkflow(this.#session, { id }, options);
   }
 
-  /** Returns the task with its latest attempts. Throws `NOT_FOUND` if it does not exist or retention has dropped it. */
-  async task(id: string): Promise<TaskView> {
-    return await this.#session.caller.call('task', { id });
+  /**
+   * Returns the task with its latest attempts, and fetches a large payload or result. Throws `NOT_FOUND` if it does not exist or
+   * retention has dropped it.
+   */
+  async task(id: string, options?: TaskViewOptions): Promise<TaskView> {
+    return await readTask(this.#session, id, options);
   }
 
   /** Explains why the task is waiting, and why each agent is not taking it. Throws `NOT_FOUND`. */

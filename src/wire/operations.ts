@@ -28,7 +28,7 @@ import { ByIdSchema, Count, Id, NothingSchema } from './messages/fields.ts';
 import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
 import { MessageDeliverySchema, InstancePollSchema, SnapshotBatchSchema } from './messages/instances.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
-import { SubmitManySchema, TaskSchema } from './messages/submit.ts';
+import { SubmitManySchema, SubmittedTaskSchema } from './messages/submit.ts';
 import { Type, type Static, type TSchema } from './validation/schema.ts';
 import {
   AgentsPageSchema,
@@ -57,6 +57,7 @@ import {
   WorkflowSchema,
   WorkflowViewSchema,
 } from './messages/send.ts';
+import { AcceptLossSchema } from './messages/values.ts';
 
 export interface OperationSpec {
   readonly asks: TSchema;
@@ -90,7 +91,7 @@ const order = { asks: AdminSchema, answers: Type.Object({ id: AdminSchema.proper
 
 export const operations = {
   submit: {
-    asks: Type.Union([TaskSchema, SubmitManySchema]),
+    asks: Type.Union([SubmittedTaskSchema, SubmitManySchema]),
     answers: Type.Union([Type.Object({ ids: Type.Array(Id) }), IdSchema]),
     isValidatedByHandler: true,
   },
@@ -193,6 +194,12 @@ export const operations = {
     bulkRequest: LowerSchema,
     bulkField: 'version',
     answers: Type.Union([order.answers, LoweredSchema]),
+  },
+  remove: {
+    ...order,
+    bulkRequest: AcceptLossSchema,
+    bulkField: 'lostValues',
+    answers: Type.Union([order.answers, Type.Object({ lost: Count })]),
   },
 } as const satisfies Record<string, OperationSpec>;
 

@@ -46,6 +46,9 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
     snapshotStream: `CONCLAVE-SNAPSHOTS_${fleet}`,
     /** Matches every part of one snapshot. */
     snapshot: (name: string) => `_conclave.${fleet}.snapshot.${name}.*`,
+    valueStream: `CONCLAVE-VALUES_${fleet}`,
+    /** The only subject of the value stream with this id. */
+    values: (id: string) => `_conclave.${fleet}.values.${id}`,
     agent: (operation: AgentOperation, id: AgentId | '*') => `${root}.agent.${operation}.${id}`,
     /** The subject on which only this person may vote. Throws `INVALID` for an invalid name. */
     person: (name: string) => {

@@ -7,6 +7,7 @@ import { ledgerSuite } from './ledger.suite.ts';
 import { makeNatsWorld } from './nats-world.ts';
 import { purgeSuite } from './purge.suite.ts';
 import { snapshotSuite } from './snapshot.suite.ts';
+import { valueSuite } from './value.suite.ts';
 
 const server = withServer();
 const makeWorld = () => makeNatsWorld(server());
@@ -17,3 +18,4 @@ presenceSuite(makeWorld);
 ledgerSuite(makeWorld);
 purgeSuite(makeWorld);
 snapshotSuite(makeWorld);
+valueSuite(makeWorld);

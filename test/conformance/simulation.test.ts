@@ -10,6 +10,7 @@ import { clockSuite } from './clock.suite.ts';
 import { ledgerSuite } from './ledger.suite.ts';
 import { purgeSuite } from './purge.suite.ts';
 import { snapshotSuite } from './snapshot.suite.ts';
+import { valueSuite } from './value.suite.ts';
 import type { ConformanceWorld } from './world.ts';
 
 const fleet = 'conformance';
@@ -51,3 +52,4 @@ presenceSuite(makeWorld);
 ledgerSuite(makeWorld);
 purgeSuite(makeWorld);
 snapshotSuite(makeWorld);
+valueSuite(makeWorld);

@@ -174,8 +174,13 @@ describe('API3, property level', () => {
 describe('API4, resources', () => {
   const post = (json: unknown): Promise<Called> => site().call(`${root}/tasks`, { as: 'all', json });
   const tooMuch: readonly [string, () => Promise<Called>, number, number][] = [
-    ['a body', () => post(`"${'x'.repeat(BODY_BYTES_MAX)}"`), 413, BODY_BYTES_MAX],
-    ['a payload', () => post({ task_type: 'x', payload: 'x'.repeat(262_144) }), 413, 262_144],
+    [
+      'a body',
+      () => site().call(`${root}/consensus/propose`, { as: 'all', json: 'x'.repeat(BODY_BYTES_MAX + 1) }),
+      413,
+      BODY_BYTES_MAX,
+    ],
+    ['a payload', () => post({ task_type: 'x', payload: 'x'.repeat(33_554_432) }), 413, 33_554_432],
     ['a batch', () => post({ tasks: Array.from({ length: 1_001 }, () => ({ task_type: 'x' })) }), 413, 1_000],
     ['nesting', () => post(`${'['.repeat(50_000)}${']'.repeat(50_000)}`), 400, 32],
     ['a list', () => post({ task_type: 'x', required_capabilities: Array(257).fill('x') }), 400, 256],

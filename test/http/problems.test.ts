@@ -109,12 +109,13 @@ test('an invalid query or path is refused, naming the field', async () => {
 
 test('an oversized body is refused, naming the limit', async () => {
   const { call } = await site();
-  const answer = await call(tasks, { json: { task_type: 'scan', payload: 'x'.repeat(BODY_BYTES_MAX) } });
+  const json = { proposal_type: 'scan', data: 'x'.repeat(BODY_BYTES_MAX) };
+  const answer = await call(`${root}/consensus/propose`, { json });
   expect(answer).toMatchObject(problemLike(413, 'TOO_LARGE'));
   expect(answer.body['detail']).toContain(String(BODY_BYTES_MAX));
-  const payload = await call(tasks, { json: { task_type: 'scan', payload: 'x'.repeat(300_000) } });
+  const payload = await call(tasks, { json: { task_type: 'scan', payload: 'x'.repeat(33_554_432) } });
   expect(payload).toMatchObject(problemLike(413, 'TOO_LARGE'));
-  expect(payload.body['detail']).toContain('262144');
+  expect(payload.body['detail']).toContain('33554432');
 });
 
 test('oversized URLs and headers are refused', async () => {

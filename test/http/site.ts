@@ -110,7 +110,9 @@ export function withSites(): (options?: SiteOptions) => Promise<Site> {
 async function forget(url: string, fleets: Set<string>): Promise<void> {
   const nc = await connect({ servers: url });
   const manager = await nc.jetstreamManager();
-  for (const fleet of fleets) await manager.streams.delete(`CONCLAVE_${fleet}`).catch(() => undefined);
+  for (const fleet of fleets)
+    for (const stream of [`CONCLAVE_${fleet}`, `CONCLAVE-VALUES_${fleet}`])
+      await manager.streams.delete(stream).catch(() => undefined);
   fleets.clear();
   await nc.close();
 }

@@ -196,10 +196,10 @@ describe('a fleet', () => {
   });
 
   test('refuses an oversized payload', async () => {
-    const payload = file('large.json', JSON.stringify('x'.repeat(300_000)));
+    const payload = file('large.json', JSON.stringify('x'.repeat(33_554_432)));
     await expectAnswer({
       words: ['submit', 'x', '--payload', `@${payload}`, ...at()],
-      says: ['payload', '262144'],
+      says: ['payload', '33554432'],
       exitCode: 2,
     });
   });

@@ -21,7 +21,7 @@ test.each([['submit', 'a', '--payload', '-'], ['submit', 'a', '--jsonl', '-'], [
     });
     expect(JSON.parse(stderr).error).toMatchObject({
       code: 'TOO_LARGE',
-      message: expect.stringContaining('limit of 8MiB'),
+      message: expect.stringContaining(words.includes('--payload') ? 'limit of 33MiB' : 'limit of 8MiB'),
     });
     expect(exitCode).toBe(2);
   },

@@ -136,10 +136,10 @@ test('several-fleets: a paused fleet holds only its own tasks', async () => {
   );
 });
 
-test('large-values: what is too large for a task passes through the object store, to which the error points', async () => {
+test('large-values: a result of 5 MB arrives whole, and is listed as a preview', async () => {
   expect((await outputOf('large-values')).split('\n')).toEqual([
-    'by name: 5000000 bytes, reversed: true',
-    expect.stringMatching(/^inline: ConclaveError: .*object store/),
+    'result: 5000000 characters',
+    'listed: 5000002 bytes, "PAGE PAGE',
     '',
   ]);
 });

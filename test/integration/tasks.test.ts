@@ -18,8 +18,11 @@ async function fleetOf(options: Partial<JoinOptions>): Promise<Fleet> {
 
 const { payloadBytesMax } = defaultSettings;
 
-test('an oversized payload is refused with the limit, before sending if NATS could not carry it', async () => {
-  const caller = await fleetOf({ tasks: { echo: (task) => String(task.payload).length } });
+test('an oversized payload is refused with the limit, before sending if no fleet could take it', async () => {
+  const caller = await fleetOf({
+    settings: { payloadBytesMax },
+    tasks: { echo: (task) => String(task.payload).length },
+  });
   const limit = (await caller.submit({ type: 'echo', payload: 'x'.repeat(payloadBytesMax - 10) })).result();
   expect(await limit).toBe(payloadBytesMax - 10);
   await expect(
@@ -30,15 +33,18 @@ test('an oversized payload is refused with the limit, before sending if NATS cou
   });
   const silent = await fleets.client('nobody_is_here', { timeoutMs: 60_000 });
   // No leader could answer here, so the refusal must come before sending.
-  await expect(silent.submit({ type: 'echo', payload: 'x'.repeat(1_100_000) })).rejects.toMatchObject({
+  await expect(silent.submit({ type: 'echo', payload: 'x'.repeat(33_554_431) })).rejects.toMatchObject({
     code: 'TOO_LARGE',
-    message: expect.stringMatching(/has 11\d{5} bytes; the NATS limit is 1048576/) as string,
+    message: expect.stringMatching(/has 33554433 bytes; the limit is 33554432/) as string,
   });
   expect((await caller.tasks()).total).toBe(1);
 });
 
 test('a result that is too large fails its task with its size and the limit, and is not tried again', async () => {
-  const caller = await fleetOf({ tasks: { grow: () => 'x'.repeat(payloadBytesMax + 1) } });
+  const caller = await fleetOf({
+    settings: { payloadBytesMax },
+    tasks: { grow: () => 'x'.repeat(payloadBytesMax + 1) },
+  });
   const task = await caller.submit({ type: 'grow' });
   expect(await task.outcome()).toMatchObject({
     status: 'failed',

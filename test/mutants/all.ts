@@ -10,6 +10,7 @@ import { instanceMessages } from './instance-messages.ts';
 import { leaderWork } from './leader-work.ts';
 import { groups } from './groups.ts';
 import { lifetime } from './lifetime.ts';
+import { values } from './values.ts';
 import { limits } from './limits.ts';
 import { liveness } from './liveness.ts';
 import { machines } from './machines.ts';
@@ -50,6 +51,7 @@ export const mutants: readonly Mutant[] = [
   ...waiting,
   ...repairs,
   ...lifetime,
+  ...values,
   ...machines,
   ...instanceMessages,
   ...versions,

@@ -81,6 +81,7 @@ const domainOrder = [
   ['statecharts', 'incidents', 'leadership'],
   'formats',
   'settings',
+  'values',
   'base',
 ];
 /** `FleetState`, `LedgerEvent`, `DecisionContext` and `Feature` are assembled from the types of all features. */
@@ -120,7 +121,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'election',
     'leader',
     ['reads', 'agent'],
-    ['ledger', 'output'],
+    ['ledger', 'output', 'values'],
     'heartbeats',
     'messaging',
   ]),

@@ -315,6 +315,7 @@ describe('an entry', () => {
     move: (input) =>
       bytesOf(input, { type: 'schedule.moved', id: input.name, nextAt: input.at, from: input.at }),
     id: ({ id }) => packedBytes(id),
+    reference: ({ at }) => packedBytes({ sequence: at, offset: 0, length: 262_144, hash: 'h'.repeat(22) }),
     output: (input) => bytesOf(input, wrote(input, [])),
     unsavedTry: (input) => bytesOf(input, wrote(input, [input.count])) - bytesOf(input, wrote(input, [])),
   };

@@ -33,7 +33,7 @@ export function addCancel(program: Command): void {
     async ({ fleet, print }, id, { force }) => {
       const status = await fleet.cancel(id, given({ force }));
       // The command has succeeded even if this client may not read the task.
-      const task = status === 'cancelled' ? null : await fleet.task(id).catch(() => null);
+      const task = status === 'cancelled' ? null : await fleet.task(id, { previews: true }).catch(() => null);
       print(
         { id, status },
         () => `task ${id} ${status === 'cancelled' ? 'is cancelled' : cancellingText(task)}`,

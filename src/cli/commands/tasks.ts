@@ -28,6 +28,7 @@ import { optionFacts } from '../../domain/tasks/option-fields.ts';
 import { OUTLINE_PREVIEW_LENGTH } from '../../domain/workflows/workflow-outline.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { shownChildren, workflowText } from '../output/workflow-text.ts';
+import type { PreviewView } from '../../wire/views/views.ts';
 
 interface Options extends TaskFilter {
   readonly newest?: true;
@@ -110,15 +111,20 @@ function durationCell(ms: number | undefined): Cell {
   return ms === undefined ? null : duration(ms);
 }
 
+function previewText({ text: start, bytes, hash }: PreviewView, length: number): string {
+  return clipped(hash === undefined ? start : `${bytes} bytes: ${start}`, length);
+}
+
 function rowOf(task: TaskView): Cell[] {
   const { id, type, status, target, priority, agent, attempt, submittedAt, error, result } = task;
-  const outcome = error === undefined ? brief(result) : clipped(errorText(error), 48);
+  const value = task.resultPreview === undefined ? brief(result) : previewText(task.resultPreview, 48);
+  const outcome = error === undefined ? value : clipped(errorText(error), 48);
   const times = [ago(submittedAt), durationCell(task.waitingMs), durationCell(task.runMs)];
   return [id, type, status, clipped(target ?? '', 32), priority, agent, attempt, ...times, outcome];
 }
 
 async function show({ fleet, shared, print }: Connected, id: string): Promise<void> {
-  const task = await fleet.task(id);
+  const task = await fleet.task(id, { previews: !shared.isJson });
   if (task.waiting === undefined) {
     print(task, () => taskText(task));
     return;
@@ -216,9 +222,12 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['proposal', task.proposal],
     [
       'payload',
-      task.payloadPreview === undefined ? brief(task.payload, 200) : clipped(task.payloadPreview.text, 200),
+      task.payloadPreview === undefined ? brief(task.payload, 200) : previewText(task.payloadPreview, 200),
     ],
-    ['result', brief(task.result, 200)],
+    [
+      'result',
+      task.resultPreview === undefined ? brief(task.result, 200) : previewText(task.resultPreview, 200),
+    ],
     ['error', task.error === undefined ? null : errorText(task.error)],
     ...repairFacts(task),
   ];

@@ -11,13 +11,19 @@ import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { charts } from '../../../actors/table.ts';
 import { HistoryChecker } from '../../domain/checks/history.ts';
+import { checkValues } from './check-values.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 
 export async function checkLedger(options: ConnectOptions, diagnostics: Diagnostics): Promise<Finding[]> {
   try {
     return await withArchive(options, async (archive) => {
       if (archive === null) return [];
-      await requireKnownFormat(archive);
-      return [await checkSnapshots(archive, diagnostics), await checkElections(archive)];
+      const state = await requireKnownFormat(archive);
+      return [
+        await checkSnapshots(archive, diagnostics),
+        await checkElections(archive),
+        ...(await checkValues(archive, state, diagnostics)),
+      ];
     });
   } catch (failure) {
     if (failure instanceof NewerFormat)
@@ -118,21 +124,22 @@ function causeOf({ events: [head] }: Entry): string | null {
 }
 
 /**
- * Checks that this release can read the ledger to its end.
+ * Checks that this release can read the ledger to its end, and returns the state there.
  * Throws `NewerFormat` if a newer release has written to the ledger. Other faults are left to the other checks.
  */
-function requireKnownFormat(archive: LedgerSource): Promise<void> {
+function requireKnownFormat(archive: LedgerSource): Promise<FleetState> {
   return unshortened(async () => {
     const { first, last } = await archive.ends();
     const checker = new HistoryChecker(charts);
     const base = await newestBase(archive, { first, last });
     if (base !== null) checker.begin(base);
     const from = checker.state.sequence + 1;
-    if (from < first) return;
+    if (from < first) return checker.state;
     await archive.read({ from, to: last }, (sequence, data) => {
       checker.add(recordOf(sequence, data));
       return checker.newerFormat === null ? 'more' : 'enough';
     });
     if (checker.newerFormat !== null) throw checker.newerFormat;
+    return checker.state;
   });
 }

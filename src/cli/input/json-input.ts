@@ -20,7 +20,7 @@ export function json(field: string): (text: string) => unknown {
   return (given) => {
     if (given !== '-' && !given.startsWith('@')) return fromArgument(field, given);
     const path = given === '-' || given === '@-' ? STANDARD_INPUT : expanded(given.slice(1));
-    const text = readText({ field, path, bytesMax: fileBytesMax.value });
+    const text = readText({ field, path, bytesMax: fileBytesMax[field === 'payload' ? 'payload' : 'value'] });
     const parsed = parseJson(text);
     if (parsed.ok) return parsed.value;
     const isJsonLines =

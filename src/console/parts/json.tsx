@@ -8,20 +8,25 @@ interface Props {
   readonly value: unknown;
   /** The API path of the full value, linked if the display is truncated. */
   readonly from: string;
+  /** Shown instead of a value that was not fetched. */
+  readonly preview?: { readonly text: string; readonly bytes: number } | undefined;
   /** Line width in characters. */
   readonly width?: number;
 }
 
-export function Json({ value, from, width = 46 }: Props) {
-  const { pieces, isCut } = piecesOf(value, { limit: SHOWN, width });
+export function Json({ value, from, preview, width = 46 }: Props) {
+  const { pieces, isCut } =
+    preview === undefined
+      ? piecesOf(value, { limit: SHOWN, width })
+      : { pieces: [{ text: preview.text, isName: false }], isCut: true };
   return (
     <pre tabIndex={0}>
       {pieces.map(({ text, isName }, index) => (isName ? <b key={index}>{text}</b> : text))}
       {isCut && (
         <>
           {' … '}
-          <a href={addressOf(from)} target="_blank" rel="noreferrer">
-            show the full value
+          <a class="accent" href={addressOf(from)} target="_blank" rel="noreferrer">
+            show the full value{preview !== undefined && ` (${preview.bytes.toLocaleString('en')} bytes)`}
           </a>
         </>
       )}

@@ -62,7 +62,7 @@ async function agents(text: string): Promise<readonly Finding[]> {
 
 async function tasks(text: string): Promise<readonly Finding[]> {
   const byId = /^[0-9A-Z]{26}$/i.test(text)
-    ? [await read<Task>(`tasks/${text.toUpperCase()}`)]
+    ? [await read<Task>(`tasks/${text.toUpperCase()}?previews=true`)]
     : await containing(text);
   const found = byId.map(({ task_id: id, task_type: type, target, status }): Finding => ({
     glyph: 'pending',

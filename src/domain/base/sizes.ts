@@ -68,6 +68,8 @@ export const bytesInEntry = {
   move: 130,
   /** An id in a list. */
   id: 32,
+  /** A reference to a record of the value stream. */
+  reference: 80,
   /** An `attempt.wrote` event without its log and its tries, and each of those tries. */
   output: 200,
   unsavedTry: 9,

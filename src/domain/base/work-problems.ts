@@ -14,6 +14,7 @@ export const workProblemCauses = [
   'failing_schedules',
   'skipping_schedules',
   'clock_went_back',
+  'value_stream',
 ] as const;
 
 /** At most one for each cause. */

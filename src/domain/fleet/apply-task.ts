@@ -31,6 +31,7 @@ import { followRetries, prepareRetry, renewEnds } from '../workflows/apply-retry
 import { hasRelations, relateEnded, relateNew, restartedSpec } from '../workflows/apply-relations.ts';
 import { emptyWorkflow } from '../workflows/workflow-state.ts';
 import { takeOver } from './apply-successor.ts';
+import { holdValue } from '../values/apply-values.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -113,6 +114,7 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
     changed: state.sequence,
   };
   state.tasks.set(spec.id, task);
+  holdValue(state, spec.payload, spec.id);
   state.bytes.kept += taskBytes(task);
   state.tasksCreated += 1;
   state.counts.tasks[status] += 1;
@@ -140,6 +142,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       endAttempt(state, task, { end: 'completed', error: null, lingers: false });
       if (event.successor !== undefined) (task.durable ??= emptyWorkflow()).successor = event.successor;
       task.result = event.result;
+      holdValue(state, event.result, event.id);
       task.valueBytes += valueBytes(event.result);
       task.endedAt = state.at;
       break;

@@ -22,6 +22,7 @@ import { applyOutput } from '../output/record-output.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
 import type { TaskId } from '../base/ids.ts';
 import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
+import { releaseValue } from '../values/apply-values.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -193,6 +194,8 @@ function dropTask(state: FleetState, id: TaskId): void {
   bytes.kept -= taskBytes(task);
   removeEnded(state, task);
   keepScopesOf(state, task);
+  releaseValue(state, task.spec.payload, id);
+  releaseValue(state, task.result, id);
   tasks.delete(id);
   if (task.status === 'failed') state.keysByWork.delete(id);
   counts.tasks[task.status] -= 1;

@@ -15,6 +15,7 @@ import { messagesFeature } from '../messages/messages-feature.ts';
 import { applyTask } from './apply-task.ts';
 import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
 import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
+import { valuesFeature } from '../values/values-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -47,6 +48,7 @@ const features = Object.values({
   incidents: incidentsFeature,
   lifetime: lifetimeFeature,
   messages: messagesFeature,
+  values: valuesFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

@@ -11,6 +11,7 @@ import { workflowsModel } from '../workflows/workflows-model.ts';
 import { incidentsModel } from '../incidents/incidents-model.ts';
 import { lifetimeModel } from '../workflows/lifetime-model.ts';
 import { messagesModel } from '../messages/messages-model.ts';
+import { valuesModel } from '../values/values-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -23,6 +24,7 @@ const models = {
   incidents: incidentsModel,
   lifetime: lifetimeModel,
   messages: messagesModel,
+  values: valuesModel,
 };
 
 export type FeatureName = keyof typeof models;

@@ -5,6 +5,7 @@
 import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import type { Member } from '../base/state.ts';
+import { isLargeValue } from '../values/references.ts';
 
 /** What each feature lets an agent receive. */
 const descriptions = {
@@ -13,6 +14,7 @@ const descriptions = {
   durable: 'tasks with saved values, messages or children',
   journal: 'workflows that record failures and the order of their steps',
   output: 'requests for output that a reader has missed',
+  largeValues: 'payloads that are fetched in parts',
 } as const;
 
 export type AgentFeature = keyof typeof descriptions;
@@ -26,6 +28,7 @@ export type FeaturesOf = (member: Member) => readonly string[] | null;
 /** The features needed to receive a task or vote of this type, with this JSON text as its payload or data. */
 export function featuresFor(type: string, json: unknown): AgentFeature[] {
   const features: AgentFeature[] = isIdName(type) ? [] : ['wideNames'];
+  if (isLargeValue(json)) return [...features, 'largeValues'];
   return hasReservedKey(json) ? [...features, 'anyKeys'] : features;
 }
 

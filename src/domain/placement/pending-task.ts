@@ -8,6 +8,7 @@ import { maxPayloadFor } from './message-size.ts';
 import type { Attempt, FleetState, Pause } from '../base/state.ts';
 import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
+import { isLargeValue } from '../values/references.ts';
 
 /** What placement reads of a task's durable state. */
 type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs'> & Versioned['durable'];
@@ -89,7 +90,8 @@ export function signatureOf(
 ): string {
   const { spec } = task;
   const maxPayload = maxPayloadFor(spec);
-  const sized = maxPayload === 0 ? spec.type : `${spec.type}>${maxPayload}`;
+  const size = isLargeValue(spec.payload) ? 'large' : maxPayload;
+  const sized = size === 0 ? spec.type : `${spec.type}>${size}`;
   const keyed = hasReservedKey(spec.payload) ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;
   const featured = keyed + variantOf(task);

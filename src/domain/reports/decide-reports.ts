@@ -17,6 +17,7 @@ import { endCancelled, endCompleted } from '../tasks/end-task.ts';
 import { endCleanup } from '../tasks/cleanup.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 import { successorSpec } from '../versions/task-versions.ts';
+import { refusalOfUpload } from '../values/decide-values.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
@@ -153,7 +154,9 @@ function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspend
 
 function complete(context: DecisionContext, task: Task, report: ReportOf<'completed'>): Refusal | null {
   const changes = report.changes === undefined ? null : finalChangesOf(task, report.changes);
-  const refusal = changes === null ? null : refusalOfFinal(context, task, changes);
+  const refusal =
+    refusalOfUpload(context.state, report.result) ??
+    (changes === null ? null : refusalOfFinal(context, task, changes));
   if (refusal !== null) return refusal;
   resumeIfLate(context, task);
   if (changes !== null) emitChanges(context, task, changes);

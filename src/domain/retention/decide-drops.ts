@@ -9,6 +9,7 @@ import type { FleetState } from '../base/state.ts';
 import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
 import { clientsBytesMaxOf, usedBytesOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesWithGate } from '../base/bytes.ts';
+import { isLargeValue } from '../values/references.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
@@ -44,6 +45,29 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
     excessBytes -= bytesWithGate(state, task);
     excess -= 1;
     ids.push(id);
+  }
+  dropTasks(context, ids);
+}
+
+/** Drops the oldest ended tasks that hold large values, failed ones last, until at most `bytesMax` are live. At most one batch. */
+export function decideDropForValues(context: DecisionContext, bytesMax: number): void {
+  const { state, at, isAwaited } = context;
+  if (state.liveValueBytes <= bytesMax) return;
+  const holders = new Set([...state.values.values()].flatMap((value) => [...value.holders] as TaskId[]));
+  const ended = [...holders]
+    .map((id) => present(state.tasks.get(id), 'task ', id))
+    .filter(({ spec, endedAt }) => (endedAt ?? at) + JUST_ENDED_MS <= at && isAwaited?.(spec.id) !== true)
+    .sort(
+      (a, b) =>
+        Number(a.status === 'failed') - Number(b.status === 'failed') || (a.endedAt ?? 0) - (b.endedAt ?? 0),
+    );
+  let excessBytes = state.liveValueBytes - bytesMax;
+  const ids: TaskId[] = [];
+  for (const { spec, result } of ended) {
+    if (excessBytes <= 0 || ids.length === DROP_BATCH_MAX) break;
+    for (const { hash, bytes } of [spec.payload, result].filter(isLargeValue))
+      excessBytes -= bytes / (state.values.get(hash)?.holders.size ?? 1);
+    ids.push(spec.id);
   }
   dropTasks(context, ids);
 }

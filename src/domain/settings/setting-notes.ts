@@ -127,7 +127,26 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     unit: 'ms',
     reason: 'Maximum backoff. The default rises to `retryBackoffMs` if that is higher.',
   },
-  payloadBytesMax: { unit: 'bytes', reason: "Maximum size of a payload, a result or a proposal's data." },
+  payloadBytesMax: {
+    unit: 'bytes',
+    reason:
+      "Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger payload or result goes to the value stream.",
+  },
+  valueBytesMax: {
+    unit: 'bytes',
+    reason:
+      'Maximum size of a payload or result in the value stream; it cannot be raised. If `payloadBytesMax` is set, that is the default, so the stream is not used.',
+  },
+  valueStreamBytesMax: {
+    unit: 'bytes',
+    reason:
+      "Size of a new value stream, or a quarter of the account's free storage if that is less. `nats stream edit` enlarges an existing one.",
+  },
+  valueGraceMs: {
+    unit: 'ms',
+    reason:
+      'How long the value stream keeps what is no longer needed. A backup must finish within this time.',
+  },
   submitTasksMax: { unit: 'tasks', reason: 'Maximum tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',

@@ -6,6 +6,7 @@ import { invalidFields, type FieldProblem } from '../base/errors.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
 import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from './retention.ts';
+import { VALUE_BYTES_MAX } from '../values/references.ts';
 
 /** See docs/reference/limits.md for meanings and units. Names that contain `Ms` are in milliseconds. */
 export type Settings = Readonly<typeof defaults>;
@@ -30,6 +31,9 @@ const defaults = {
   retryBackoffMs: 500,
   retryBackoffMsMax: 60_000,
   payloadBytesMax: 262_144,
+  valueBytesMax: VALUE_BYTES_MAX as number,
+  valueStreamBytesMax: 4_294_967_296,
+  valueGraceMs: 3_600_000,
   submitTasksMax: 1_000,
   tasksMax: 1_000_000,
   keptBytesMax: 201_326_592,
@@ -96,6 +100,8 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
     }
   }
   const settings = { ...defaults, ...derivedSettings({ ...defaults, ...values }), ...values };
+  if (!('valueBytesMax' in values) && 'payloadBytesMax' in values)
+    settings.valueBytesMax = Math.min(settings.payloadBytesMax, VALUE_BYTES_MAX);
   problems.push(...relations(settings, (name) => name in values));
   if (problems.length > 0) throw invalidFields(problems);
   return settings;
@@ -181,6 +187,7 @@ function relations(settings: Settings, isGiven: (name: Key) => boolean): FieldPr
       !isGiven('decidedProposalsBytesMax') || settings.decidedProposalsBytesMax >= settings.entryBytesMax,
       'must not be below entryBytesMax: a proposal must not be dropped as soon as it is decided',
     ],
+    ['valueBytesMax', settings.valueBytesMax <= VALUE_BYTES_MAX, `must not be above ${VALUE_BYTES_MAX}`],
     ['ledgerFullShare', settings.ledgerFullShare <= 1, 'must not be above 1'],
     ['quorum', settings.quorum <= 1, 'must not be above 1'],
     [

@@ -5,6 +5,7 @@ import type { EventOf, Naming, TaskSpec } from '../base/events.ts';
 import { timeOrderedId, type TaskId } from '../base/ids.ts';
 import { openProposal, type ProposalRequest } from '../votes/decide-proposals.ts';
 import { storableOptions } from './stored-options.ts';
+import { storeValue } from '../values/decide-values.ts';
 
 /** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */
 export interface TaskRequest extends Omit<TaskSpec, 'id' | 'maxRetries' | 'notBefore' | 'proposal'> {
@@ -32,7 +33,7 @@ export function createTask(context: DecisionContext, request: TaskRequest, namin
   const spec: { -readonly [Field in keyof TaskSpec]: TaskSpec[Field] } = {
     id,
     type: request.type,
-    payload: request.payload,
+    payload: storeValue(context, request.payload),
     priority: request.priority,
     requiredCapabilities: request.requiredCapabilities,
     target: request.target,

@@ -24,6 +24,7 @@ import { newWorkLimitOf } from '../capacity/capacity.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { cancelDescendants, hasOpenDescendants } from '../workflows/descendants.ts';
 import { keyedIn, planOf, submitOne } from './submit-task.ts';
+import { refusalOfUploads } from '../values/decide-values.ts';
 
 export type { TaskRequest };
 
@@ -54,6 +55,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   const approvals = created.map((task) => task.approval).filter((approval) => approval !== null);
   const refusal =
     refusalOf(context, approvals) ??
+    refusalOfUploads(context.state, created) ??
     requireFormatFor(context, created) ??
     refusalOfVersions(
       context,

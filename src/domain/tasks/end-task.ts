@@ -7,10 +7,12 @@ import type { Task } from '../base/state.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { createTask, type TaskRequest } from './create-task.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
+import { storeValue } from '../values/decide-values.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 
-export function endCompleted(context: DecisionContext, task: Task, result: unknown): void {
+export function endCompleted(context: DecisionContext, task: Task, reported: unknown): void {
+  const result = storeValue(context, reported);
   context.emit({ type: 'task.completed', id: task.spec.id, attempt: task.attempt, result });
   if (task.durable !== undefined) restartForUnread(context, task);
 }

@@ -1,6 +1,7 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
 import type { ErrorCause, TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
+import { isLargeValue } from '../values/references.ts';
 
 let cached = { text: '', pattern: /(?:)/ };
 
@@ -46,5 +47,6 @@ export function taskLength(task: Task): number {
 }
 
 function payloadOf({ spec: { payload } }: Task): string {
+  if (isLargeValue(payload)) return payload.preview;
   return typeof payload === 'string' && payload !== 'null' ? payload : '';
 }

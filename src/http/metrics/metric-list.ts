@@ -45,7 +45,7 @@ export const metricList = {
   conclave_fleet_health: gauge('fleet', '1 for the current health: healthy, degraded or unhealthy', 'health'),
   conclave_work_problems: gauge(
     'fleet',
-    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, fleet_full, snapshots_failing, overdue_schedules, failing_schedules, skipping_schedules, clock_went_back',
+    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, fleet_full, snapshots_failing, overdue_schedules, failing_schedules, skipping_schedules, clock_went_back, value_stream',
     'cause',
   ),
   conclave_capacity_used_ratio: gauge(
@@ -54,6 +54,11 @@ export const metricList = {
     'setting',
   ),
   conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has room'),
+  conclave_large_values: gauge('fleet', 'Payloads and results that retained tasks have in the value stream'),
+  conclave_large_value_bytes: gauge(
+    'fleet',
+    'Size of the large values, without the garbage that the stream still holds',
+  ),
   conclave_schedules: gauge('fleet', 'Schedules by state: active, paused', 'state'),
   conclave_schedule_ticks_total: counterBy(
     'fleet',

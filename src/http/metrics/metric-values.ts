@@ -125,6 +125,8 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     'conclave_task_messages_delayed',
     backlogs.reduce((sum, { messages }) => sum + messages.length, 0),
   );
+  fleet.setOne('conclave_large_values', readReplica.state.values.size);
+  fleet.setOne('conclave_large_value_bytes', readReplica.state.liveValueBytes);
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);
   fleet.set('conclave_agents', 'state', Object.entries(states));

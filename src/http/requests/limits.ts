@@ -2,9 +2,14 @@
  * Limits and timeouts of HTTP requests. Those for sockets and retained events are in `event-*.ts` and `upgrades.ts`, and the
  * fleet's own limits are in its settings.
  */
+import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 
 /** Maximum request body. The leader's `entryBytesMax` setting separately limits one submit. */
 export const BODY_BYTES_MAX = 1_048_576;
+/** Maximum body of a submit: the largest payload, and the rest of a request. */
+export const SUBMIT_BYTES_MAX = VALUE_BYTES_MAX + BODY_BYTES_MAX;
+/** Bytes of large request bodies and large values in responses that one server holds at once. */
+export const LARGE_BYTES_MAX = 2 * SUBMIT_BYTES_MAX;
 /** Headers and URL of a request together. */
 export const HEADER_BYTES_MAX = 16_384;
 /** Longest token that a browser can log in with, since the encrypted token must fit in a cookie. */

@@ -6,7 +6,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
-import { BODY_BYTES_MAX } from './limits.ts';
+import { BODY_BYTES_MAX, SUBMIT_BYTES_MAX } from './limits.ts';
 
 /** Error codes specific to HTTP. */
 export const httpKinds = {
@@ -123,7 +123,7 @@ function ofFramework(error: unknown): ProblemParts | undefined {
   if (code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
     return {
       code: 'TOO_LARGE',
-      detail: `the body is larger than ${BODY_BYTES_MAX} bytes; ${LARGE_VALUE_HINT}`,
+      detail: `the body is larger than ${BODY_BYTES_MAX} bytes, or ${SUBMIT_BYTES_MAX} for a submit; ${LARGE_VALUE_HINT}`,
     };
   }
   if (typeof statusCode !== 'number' || statusCode < 400 || statusCode >= 500) return undefined;

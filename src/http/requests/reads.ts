@@ -43,7 +43,7 @@ export interface Reads {
 export interface Wanted<L extends QueryName> {
   readonly look: L;
   readonly asked: NamedQueries[L]['asked'];
-  readonly bodyOf: (answer: NamedQueries[L]['answer']) => object;
+  readonly bodyOf: (answer: NamedQueries[L]['answer']) => object | Promise<object>;
 }
 
 export function readsOf(parts: {
@@ -70,11 +70,13 @@ export function readsOf(parts: {
     },
     async show({ request, reply }, wanted) {
       const when = whenOf(request.query);
-      if (when === null)
-        return answer(reply, wanted.bodyOf(look(readReplica.queries, wanted.look, wanted.asked)));
+      if (when === null) {
+        const { asOf, queries } = readReplica;
+        return answer(reply, await wanted.bodyOf(look(queries, wanted.look, wanted.asked)), asOf);
+      }
       const sight = await past.look(when, wanted.look, wanted.asked);
       if (sight.kind !== 'seen') throw unseen(when, sight);
-      return answer(reply, wanted.bodyOf(sight.answer), sight.asOf);
+      return answer(reply, await wanted.bodyOf(sight.answer), sight.asOf);
     },
     warningsFor: async (choice) => warningsField(await unmatchedNames(choice, readReplica.queries)),
     answer,

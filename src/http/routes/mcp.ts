@@ -8,7 +8,7 @@ import { MIN_SEQUENCE_WAIT_MS } from '../requests/limits.ts';
 import { ownKey } from '../requests/writes.ts';
 import { mcpHeaders } from '../schemas/header-schemas.ts';
 
-export function addMcpRoute(app: FastifyInstance, { writes, reads, output, until }: Backend): void {
+export function addMcpRoute(app: FastifyInstance, { writes, values, reads, output, until }: Backend): void {
   app.route({
     method: ['GET', 'POST', 'DELETE'],
     url: '/mcp',
@@ -24,6 +24,7 @@ export function addMcpRoute(app: FastifyInstance, { writes, reads, output, until
           sequence = Math.max(sequence, answer.sequence);
           return answer.value;
         },
+        readValue: (address, range) => values.readValue(address, range),
         output: async (id, options) => {
           // Output is read with this server's replica, which must not be behind what the leader has said.
           await until(request, MIN_SEQUENCE_WAIT_MS, () => reads.asOf.sequence >= sequence || undefined);

@@ -1,6 +1,6 @@
 /** Routes to submit, list, get, explain, cancel and retry tasks. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type { TaskInput } from '../../sdk/client.ts';
+import { type TaskInput, withLargeValues } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
 import type { RetryRequest } from '../../domain/tasks/decide-retry.ts';
 import { CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
@@ -18,6 +18,8 @@ import { exactly, examples, shapes } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { SUBMIT_BYTES_MAX } from '../requests/limits.ts';
+import { whenOf } from '../schemas/moment-query.ts';
 
 const path = '/coordination/tasks';
 const oneTask = { ...shapes.taskInput.schema, title: 'one task' };
@@ -58,11 +60,14 @@ interface ById {
   readonly Params: { readonly task_id: string };
 }
 
-export function addSubmit(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
+export function addSubmit(app: FastifyInstance, backend: Backend): void {
+  const { writes, reads, queries, freshKey, largeBodies } = backend;
   app.post<{ Body: object }>(
     path,
     {
       config: { scope: 'operate' },
+      bodyLimit: SUBMIT_BYTES_MAX,
+      preParsing: largeBodies.admit,
       validatorCompiler: compileEither({ field: 'tasks', without: oneTask, with: manyTasks }),
       schema: {
         operationId: 'createTask',
@@ -123,7 +128,7 @@ export function addTasks(app: FastifyInstance, { reads }: Backend): void {
   });
 }
 
-export function addTask(app: FastifyInstance, { reads, queries: fleet }: Backend): void {
+export function addTask(app: FastifyInstance, { reads, queries: fleet, values, largeBodies }: Backend): void {
   const schema = {
     operationId: 'getTask',
     tags: ['tasks'],
@@ -132,14 +137,19 @@ export function addTask(app: FastifyInstance, { reads, queries: fleet }: Backend
     querystring: queries.task,
     gives: answers('the task or, if it was continued, its latest successor', ref('Task')),
   };
-  app.get<ById & { Querystring: { readonly exact?: boolean } }>(
+  app.get<ById & { Querystring: { readonly exact?: boolean; readonly previews?: boolean } }>(
     `${path}/:task_id`,
     reading(reads, schema),
     (request, reply) => {
       const { task_id: id } = request.params;
-      const bodyOf = (task: TaskView | null): object => {
+      // The value stream has no past.
+      const isWhole = request.query.previews !== true && whenOf(request.query) === null;
+      const bodyOf = (task: TaskView | null): object | Promise<object> => {
         if (task === null) throw new ConclaveError('NOT_FOUND', fleet.missingTask(id));
-        return shapes.task.outward(task);
+        const bytes = (task.payloadPreview?.bytes ?? 0) + (task.resultPreview?.bytes ?? 0);
+        if (!isWhole || bytes === 0) return shapes.task.outward(task);
+        largeBodies.take(reply, bytes);
+        return withLargeValues(values, task).then((whole) => shapes.task.outward(whole));
       };
       const look = request.query.exact === true ? 'task' : 'latestTask';
       return reads.show({ request, reply }, { look, asked: id, bodyOf });

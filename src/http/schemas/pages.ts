@@ -44,7 +44,8 @@ const taskFilters = {
 export const queries = {
   /** The query of a request for a single item. */
   one: queryOf(someOf({}), {}),
-  task: queryOf(Closed({ exact: Type.Optional(Type.Boolean()) }), {
+  task: queryOf(Closed({ exact: Type.Optional(Type.Boolean()), previews: Type.Optional(Type.Boolean()) }), {
+    previews: says('do not fetch a large payload or result, which is then null beside its preview'),
     exact: says('the task with this id, even if it was continued; default: its latest successor'),
   }),
   tasks: queryOf(TasksSchema, {

@@ -20,7 +20,8 @@ export function parseBody(bytes: Uint8Array): unknown {
     depthMax: VALUE_DEPTH_MAX,
     outerLevels: DEPTH_MAX - VALUE_DEPTH_MAX,
   });
-  if (parsed.ok) return plain(parsed.value, { depthMax: DEPTH_MAX, isDecoded: true });
+  // The length of the body is limited already.
+  if (parsed.ok) return plain(parsed.value, { depthMax: DEPTH_MAX, bytesMax: Infinity, isDecoded: true });
   const [first = 'body', ...path] = parsed.path ?? [];
   throw invalidField(fieldOf(String(first), { ...parsed, path }), parsed.message);
 }

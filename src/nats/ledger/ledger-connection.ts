@@ -19,6 +19,7 @@ import type {
   RequestOutcome,
   EntryOutcome,
   Snapshots,
+  ValueStream,
 } from '../../ports.ts';
 import { fullnessOf } from '../streams/account.ts';
 import type { NatsConnection } from '../connection/client.ts';
@@ -45,6 +46,9 @@ import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { boundsOf, purgeUpTo } from '../streams/stream-bounds.ts';
 import { countStreams, domainOf, neverStored } from '../topology/stream-census.ts';
 import type { StreamConfig, DesiredStream } from '../streams/stream-config.ts';
+import { subjectsOf } from '../../wire/subjects.ts';
+import { given } from '../../domain/base/fields.ts';
+import { NatsValueStream } from './value-stream.ts';
 
 const rehearsalTimeoutMs = 2_000;
 /** How long the first append waits for a duplicate stream to answer, and how many times it makes that check. */
@@ -60,6 +64,8 @@ export interface NatsLedgerConnectionOptions {
   readonly snapshots: SnapshotSubjects;
   /** Whether saving a snapshot may create the snapshot stream. */
   readonly mayCreate: boolean;
+  readonly createLedger: boolean;
+  readonly address: { readonly fleet: string };
   readonly log: NatsLog;
   /** Receives the stream configuration each time the bounds are read. */
   readonly onConfig: (config: StreamConfig) => void;
@@ -83,6 +89,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   readonly #subject: string;
   readonly #onConfig: (config: StreamConfig) => void;
   readonly snapshots: Snapshots;
+  readonly values: ValueStream;
   readonly #listeners: (() => void)[] = [];
   readonly #duplicates: DuplicateWatch;
   #census: Promise<boolean> | null = null;
@@ -91,6 +98,8 @@ export class NatsLedgerConnection implements LedgerConnection {
   #hasBroken = false;
   /** These credentials may not read the account's info. */
   #isAccountHidden = false;
+  /** These credentials were refused a request about the value stream. */
+  #areValuesForbidden = false;
 
   constructor(nc: NatsConnection, options: NatsLedgerConnectionOptions) {
     this.#nc = nc;
@@ -103,6 +112,15 @@ export class NatsLedgerConnection implements LedgerConnection {
     const request = inDomain((message, done) => this.#request(message, done), options.jetstreamDomain);
     this.request = awaitingLargeReplies(request, () => this.#isClosed);
     this.snapshots = this.#snapshotsOf(options);
+    const subjects = subjectsOf(options.address.fleet);
+    this.values = new NatsValueStream({
+      subjects,
+      request: this.request,
+      log: options.log,
+      like: () => ({ replicas: this.replicas, ...given({ placement: options.desired.placement }) }),
+      mayCreate: options.mayCreate && options.createLedger,
+      isForbidden: () => this.#areValuesForbidden,
+    });
     const heard = (change: BusStatus): void => {
       if (!this.#isClosed) this.#hasBroken = change === 'closed' || change === 'offline';
       if (change === 'closed') this.#closed();
@@ -114,8 +132,10 @@ export class NatsLedgerConnection implements LedgerConnection {
       if (operation === 'publish') this.#mux.refused(subject);
       const isOfAccount = subject.endsWith('.API.INFO');
       this.#isAccountHidden ||= isOfAccount;
+      const isOfValues = subject.endsWith(`.${subjects.valueStream}`);
+      this.#areValuesForbidden ||= isOfValues;
       // A forbidden append is reported by the writer.
-      return isOfAccount || subject === this.#subject ? 'handled' : options.refused(refusal);
+      return isOfAccount || isOfValues || subject === this.#subject ? 'handled' : options.refused(refusal);
     });
   }
 

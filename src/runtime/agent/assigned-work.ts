@@ -79,6 +79,7 @@ export class AssignedWork {
       ledgerNow: () => standing().ledgerAt,
       output: this.#output,
       resultBytesMax: settings.payloadBytesMax,
+      largeResultBytesMax: Math.max(settings.valueBytesMax, settings.payloadBytesMax),
       report: (report) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
         const sent = reportFor(this.#reachableFormat, report);
@@ -91,6 +92,7 @@ export class AssignedWork {
       ...options,
       shortage,
       subject: subjects.agent('report', id),
+      inlineBytesMax: settings.payloadBytesMax,
       attempts: this.attempts,
       withOutput: (report) => this.#output.reported(report),
       onAnswered: onChanged,

@@ -17,13 +17,21 @@ import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
 import type { WorkflowAttempt } from './workflow-attempt.ts';
-import { keyOf, stop, type JournalControl, type Formats, type RunningAttempt } from './running-attempt.ts';
+import {
+  type JournalControl,
+  type Formats,
+  type RunningAttempt,
+  runningAttemptOf,
+  keyOf,
+  stop,
+} from './running-attempt.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../wire/messages/workflows.ts';
 import { writeLog, writeValue } from './handler-output.ts';
+import { fetchPayload, mayUpload } from './large-values.ts';
 
 export type { RunningTask };
 
@@ -43,6 +51,7 @@ const STOPPED = 'its agent has stopped';
 export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure'> {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
   readonly resultBytesMax: number;
+  readonly largeResultBytesMax: number;
   readonly onChanged: (running: number) => void;
   readonly onProgress: () => void;
   /** Longest time to delay a handler until its start is in the ledger, or null if it need not wait. */
@@ -103,38 +112,42 @@ export class Attempts {
   }
 
   start(assignments: readonly Assignment[], sentAt?: number, formats: Formats = {}): void {
-    const { clock, onChanged, report } = this.#options;
+    const { clock, onChanged } = this.#options;
+    const count = this.count;
     const startedAt = clock.now();
     const startedOnLedgerClock = clock.ledgerClock?.now() ?? startedAt;
-    const recordMs = this.#options.recordMs();
     const accepted: RunningAttempt[] = [];
     for (const assignment of assignments) {
-      const id = assignment.id as TaskId;
-      const { attempt } = assignment;
-      const isStartReported = recordMs !== null || assignment.isTimed === true;
-      const key = keyOf(id, attempt);
+      const key = keyOf(assignment.id, assignment.attempt);
       if (this.#running.has(key) || this.#ended.has(key)) continue;
-      const running: RunningAttempt = {
-        id,
-        attempt,
-        assignment,
-        abort: null,
-        progress: null,
-        startedAt,
-        startedOnLedgerClock,
-        sentAt,
-        formats,
-        durable: null,
-        isStartReported,
-        batch: null,
-      };
+      const running = runningAttemptOf(assignment, { startedAt, startedOnLedgerClock, sentAt, formats });
       this.#running.set(key, running);
       this.actors.started(key, running);
-      accepted.push(running);
-      if (isStartReported) report({ kind: 'started', id, attempt });
+      if (assignment.largePayload === undefined) accepted.push(running);
+      else this.#fetch(running, assignment.largePayload);
     }
-    if (accepted.length === 0) return;
-    onChanged(this.count);
+    if (accepted.length > 0) this.#schedule(accepted);
+    if (this.count !== count) onChanged(this.count);
+  }
+
+  #fetch(running: RunningAttempt, value: NonNullable<Assignment['largePayload']>): void {
+    fetchPayload({ ...this.#options, isStopped: () => this.#isStopped }, running, value, (payload) => {
+      if (this.#isStopped) return;
+      if (typeof payload === 'string') {
+        running.assignment.payload = payload;
+        this.#schedule([running]);
+      } else this.#end(payload);
+    });
+  }
+
+  #schedule(accepted: readonly RunningAttempt[]): void {
+    const { clock, report } = this.#options;
+    const recordMs = this.#options.recordMs();
+    for (const running of accepted) {
+      const { id, attempt, assignment } = running;
+      running.isStartReported = recordMs !== null || assignment.isTimed === true || running.isStartReported;
+      if (running.isStartReported) report({ kind: 'started', id, attempt });
+    }
     if (recordMs === null) this.#sayAfter(START_REPORT_MS);
     // Defer the handlers so that the assignment is acknowledged first: a handler may block or end this process.
     const timer = clock.setTimeout(() => {
@@ -316,13 +329,9 @@ export class Attempts {
 
   #completed(running: RunningAttempt, result: unknown): AgentReport {
     const { id, attempt } = running;
+    const bytesMax = this.#options[mayUpload(running) ? 'largeResultBytesMax' : 'resultBytesMax'];
     try {
-      return {
-        kind: 'completed',
-        id,
-        attempt,
-        result: resultToSend(result, this.#options.resultBytesMax),
-      };
+      return { kind: 'completed', id, attempt, result: resultToSend(result, bytesMax) };
     } catch (error) {
       // Fail permanently: the handler has done its work, and a retry would only repeat it.
       return this.#failed(running, error, true);

@@ -16,6 +16,7 @@ import {
 import { packed, packedToSend, unpacked } from '../../wire/encoding/packed.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../wire/validation/validator.ts';
+import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 
 type StoredForm = ReturnType<typeof packed>;
 
@@ -32,7 +33,12 @@ export function storedValue(value: unknown, field: string, bytesMax: number): St
 /** Like `storedValue`, for a result: this process only sends it. */
 export function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof packedToSend> {
   const field = 'result';
-  return limited(packedToSend(plain(result ?? null, { field, bytesMax: 4 * bytesMax })), field, bytesMax);
+  // `plain` counts at most one byte for each byte of the text.
+  const copy = plain(result ?? null, {
+    field,
+    bytesMax: Math.min(4 * bytesMax, Math.max(bytesMax, VALUE_BYTES_MAX)),
+  });
+  return limited(packedToSend(copy), field, bytesMax);
 }
 
 function limited<Text extends string | Uint8Array>(stored: Text, field: string, bytesMax: number): Text {

@@ -19,10 +19,10 @@ import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './r
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
+import { ResultUploads, type ResultUploadsOptions } from './large-values.ts';
+import { isUploadGone } from '../values/transfer.ts';
 
-export interface ReportOutboxOptions extends Pick<AgentDependencies, 'clock' | 'bus' | 'rejections' | 'log'> {
-  readonly subject: string;
-  readonly incarnation: string;
+export interface ReportOutboxOptions extends ResultUploadsOptions, Pick<AgentDependencies, 'log'> {
   readonly shortage: Shortage;
   /** Notified of attempts that are no longer ours, of starts that have been recorded, and of answers to commits. */
   readonly attempts: Pick<Attempts, 'stale' | 'recorded' | 'answered'>;
@@ -49,6 +49,7 @@ export class ReportOutbox {
   #inFlight: readonly AgentReport[] = [];
   #forget: (() => void) | null = null;
   readonly #next: Timeout;
+  readonly #uploads: ResultUploads;
   #isStopped = false;
   /** Halved each time the leader refuses a batch permanently, to isolate the offending report. */
   #batchMax = BATCH_MAX;
@@ -56,20 +57,31 @@ export class ReportOutbox {
   constructor(options: ReportOutboxOptions) {
     this.#options = options;
     this.#next = new Timeout(options.clock);
+    this.#uploads = new ResultUploads(options);
   }
 
   get pending(): number {
-    return this.#waiting.length + this.#inFlight.length;
+    return this.#waiting.length + this.#inFlight.length + this.#uploads.reports.size;
   }
 
   /** Whether an outcome of this attempt is queued or in flight. */
   carries(key: string): boolean {
     const isIt = (report: AgentReport): boolean =>
       isOutcome(report) && attemptKey(report.id, report.attempt) === key;
-    return this.pending > 0 && (this.#waiting.some(isIt) || this.#inFlight.some(isIt));
+    return (
+      this.pending > 0 &&
+      (this.#waiting.some(isIt) || this.#inFlight.some(isIt) || [...this.#uploads.reports].some(isIt))
+    );
   }
 
   add(report: AgentReport): void {
+    if (this.#uploads.isNeededBy(report)) {
+      this.#uploads.send(report, (sent) => {
+        for (const each of sent.kind === 'done' ? [sent.value] : this.#instead(report, sent.problem))
+          this.add(each);
+      });
+      return;
+    }
     this.#waiting.push(report);
     this.#schedule(0);
   }
@@ -90,6 +102,7 @@ export class ReportOutbox {
 
   stop(): void {
     this.#isStopped = true;
+    this.#uploads.stop();
   }
 
   /** A delay of 0 batches the reports of the current event-loop turn. */
@@ -142,7 +155,9 @@ export class ReportOutbox {
       if (answers[i] === 'stale') attempts.stale(id, attempt);
       else if (answers[i] === 'refused') {
         const refusal = refusals.find(({ index }) => index === i) ?? noReason;
-        for (const each of this.#instead(report, refusal)) this.add(each);
+        const original = isUploadGone(refusal) ? this.#uploads.originalOf(report) : undefined;
+        for (const each of original === undefined ? this.#instead(report, refusal) : [original])
+          this.add(each);
       } else if (kind === 'started') attempts.recorded(id, attempt);
       else if (kind === 'saved') attempts.answered(id, attempt, null);
     });

@@ -38,6 +38,27 @@ export interface RunningAttempt {
   leftBecause?: Error;
 }
 
+export function runningAttemptOf(
+  assignment: Assignment,
+  received: Pick<RunningAttempt, 'startedAt' | 'startedOnLedgerClock' | 'sentAt' | 'formats'>,
+): RunningAttempt {
+  return {
+    id: assignment.id as TaskId,
+    attempt: assignment.attempt,
+    assignment,
+    abort: null,
+    progress: null,
+    startedAt: received.startedAt,
+    startedOnLedgerClock: received.startedOnLedgerClock,
+    sentAt: received.sentAt,
+    formats: received.formats,
+    durable: null,
+    // Nothing is reported of an attempt that waits for its payload, so its run timeout does not begin.
+    isStartReported: assignment.largePayload !== undefined,
+    batch: null,
+  };
+}
+
 export type Formats = Pick<WorkMessage, 'format' | 'reachableFormat'>;
 
 /** What the agent tells a durable attempt. */

@@ -31,7 +31,7 @@ import { leaderQueries } from './leader-queries.ts';
 import { RequestQueue, type Phase } from './requests/request-queue.ts';
 import { LeaderRetention } from './watches/retention.ts';
 import { OutcomePolls } from './dispatch/outcome-polls.ts';
-import { WorkHealth } from './work-health/work-health.ts';
+import { workHealthOf, type WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
 import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
 import { cronCalendar } from '../reads/cron-calendar.ts';
@@ -39,6 +39,7 @@ import { ServerClockWatch } from './watches/server-clock.ts';
 import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';
 import { LeaderRoom } from './watches/room.ts';
+import { LeaderValues } from './values/leader-values.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -53,6 +54,7 @@ export class Leader {
   readonly room: LeaderRoom;
   readonly waits: OutcomePolls;
   readonly workHealth: WorkHealth;
+  readonly values: LeaderValues = new LeaderValues(this);
   /** Queries over the speculative state, including uncommitted entries. */
   readonly queries: Queries;
   readonly #members: MemberWatch;
@@ -92,7 +94,7 @@ export class Leader {
       ...announcementsIn(options.roster),
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
-    this.workHealth = this.#createWorkHealth();
+    this.workHealth = workHealthOf(this);
     this.queries = leaderQueries(this);
     this.#ledgerWatch = new LedgerWatch({ ...options, onClock: this.#serverClock.record });
     this.#formatWatch = new FormatWatch(this);
@@ -132,6 +134,7 @@ export class Leader {
     this.#members.askAll();
     this.directives.start();
     this.#formatWatch.start();
+    this.values.start();
   }
 
   get state(): FleetState {
@@ -254,6 +257,7 @@ export class Leader {
     this.#ledgerWatch.close();
     this.#formatWatch.close();
     this.#alarm.close();
+    this.values.close();
   }
 
   readonly #logDropped = (dropped: DroppedMessage): void => {
@@ -267,17 +271,6 @@ export class Leader {
     return by === null ? {} : { by };
   }
 
-  #createWorkHealth(): WorkHealth {
-    return new WorkHealth({
-      ...this.options,
-      fleet: this.options.subjects.fleet,
-      state: this.state,
-      capacity: () => this.room.capacity,
-      queueHeads: () => this.placement.queueHeads(),
-      memberState: (id) => this.liveness.stateOf(id),
-    });
-  }
-
   #applied(event: LedgerEvent): void {
     this.placement.observe(event);
     this.#alarm.observe(event);
@@ -286,6 +279,7 @@ export class Leader {
     this.room.queue.observe(event);
     this.workHealth.observe(event);
     this.instancePolls.logs.observe(event);
+    this.values.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }

@@ -10,6 +10,7 @@ import type { LineView } from '../../wire/views/history.ts';
 import type { WakeCause } from '../../domain/workflows/workflows-model.ts';
 import { addressText, dropText } from '../../domain/messages/messages-model.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
+import { isLargeValue } from '../../domain/values/references.ts';
 
 /** A line without its sequence, time and kind. */
 export type LineText = Pick<LineView, 'tone' | 'text' | 'detail' | 'about'>;
@@ -202,6 +203,7 @@ function attemptWords(attempt: number): string | null {
 
 /** Null if the handler returned nothing. */
 function resultWords(result: unknown): string | null {
+  if (isLargeValue(result)) return clipped(`${result.bytes} bytes: ${result.preview}`);
   const value = unpacked(result);
   return value === null || value === undefined ? null : clipped(JSON.stringify(value));
 }

@@ -32,7 +32,7 @@ import type {
   TaskView,
 } from '../../wire/views/views.ts';
 import type { Format } from '../../wire/encoding/codec.ts';
-import { unpacked, packed, safelyEncodedFor } from '../../wire/encoding/packed.ts';
+import { encodedFor, packed, safelyEncodedFor } from '../../wire/encoding/packed.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { TaskPace } from './statistics.ts';
 import { firstAttemptOf, runMsOf, waitedMsOf } from '../../domain/tasks/durations.ts';
@@ -43,6 +43,7 @@ import { unreadOf } from '../../domain/workflows/workflow-state.ts';
 import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../domain/tasks/cleanup.ts';
 import { given } from '../../domain/base/fields.ts';
+import { isLargeValue, largePreview } from '../../domain/values/references.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -66,7 +67,7 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
     type: spec.type,
     priority: spec.priority,
     target: spec.target,
-    payload: unpacked(spec.payload) ?? null,
+    payload: encodedFor('json', spec.payload) ?? null,
     requiredCapabilities: spec.requiredCapabilities,
     maxRetries: spec.maxRetries,
     runTimeoutMs: spec.runTimeoutMs,
@@ -77,6 +78,7 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
     progress,
     attempts: task.attempts.map(attemptView),
   });
+  if (isLargeValue(spec.payload)) Object.assign(view, { payloadPreview: largePreview(spec.payload) });
   if (task.output !== undefined) Object.assign(view, outputView(view.attempts, task.output));
   const [first, runMs] = [firstAttemptOf(task), runMsOf(task)];
   if (first !== undefined) Object.assign(view, { waitingMs: waitedMsOf(task, first) });
@@ -119,6 +121,7 @@ function withOutcome<T extends object>(
   view: T & { result?: unknown; error?: TaskError; unread?: number },
 ): T {
   if (task.status === 'completed') view.result = safelyEncodedFor(format, task.result) ?? null;
+  if (isLargeValue(task.result)) Object.assign(view, { resultPreview: largePreview(task.result) });
   if (task.error !== null) view.error = task.error;
   if (task.endedAt !== null && unreadOf(task.durable) > 0) view.unread = unreadOf(task.durable);
   return view;

@@ -20,7 +20,8 @@ export interface VerifyOptions extends Omit<ConnectOptions, 'settings'> {
 }
 
 /**
- * Verifies the ledger from its first entry to its last or, if it was compacted, from its oldest usable snapshot. Throws `NO_NATS`
+ * Verifies the ledger from its first entry to its last or, if it was compacted, from its oldest usable snapshot, and then
+ * every large value that it refers to. Throws `NO_NATS`
  * if it cannot be read, and `LEDGER_BROKEN` if no snapshot covers the purged entries.
  */
 export async function verifyLedger(options: VerifyOptions = {}): Promise<HistoryReport> {
@@ -30,6 +31,8 @@ export async function verifyLedger(options: VerifyOptions = {}): Promise<History
     return unshortened(() => check(archive, options));
   });
 }
+
+const PROBLEMS_SHOWN = 100;
 
 async function check(archive: LedgerSource, { onEntry, onProgress }: VerifyOptions): Promise<HistoryReport> {
   const checker = new HistoryChecker(charts);
@@ -48,7 +51,10 @@ async function check(archive: LedgerSource, { onEntry, onProgress }: VerifyOptio
     onProgress?.(record.sequence - from + 1, last - from + 1);
     return 'more';
   });
-  return checker.report();
+  const report = checker.report();
+  const { problems } = await archive.inspectValues(checker.state, true);
+  if (problems.length === 0) return report;
+  return { ...report, ok: false, problems: [...report.problems, ...problems].slice(0, PROBLEMS_SHOWN) };
 }
 
 /** Decodes payloads and results, which are stored as text. */

@@ -2,7 +2,7 @@
 import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { explainOlderRetry } from '../../compat/older-leader.ts';
-import { given } from '../../domain/base/fields.ts';
+import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
 import { asSent, received } from '../tasks/standard-schema.ts';
@@ -19,12 +19,16 @@ import {
   type TaskHandle,
   type TaskOutcome,
   type TaskPage,
+  type TaskViewOptions,
 } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { readOutput } from './output.ts';
 import type { Outbound } from '../requests/sends.ts';
 import { abortSignal, callback, flag } from '../options/option-values.ts';
 import type { TaskView } from '../../wire/views/views.ts';
+import { addressIn, withLargeValues } from '../requests/large-values.ts';
+import { plainAwait, untilAborted } from '../requests/awaiter.ts';
+import type { EndedView } from '../requests/outcome-poller.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -35,7 +39,8 @@ export function taskHandle<Result>(
   const outcome = async (options?: ResultOptions): Promise<TaskOutcome<Result>> => {
     const signal = signalIn(options);
     try {
-      const ended = await outcomes.wait(id, signal);
+      const view = await outcomes.wait(id, signal);
+      const ended = view.resultPreview === undefined ? view : await withResult(session, view, signal);
       const schema = type?.result ?? null;
       return schema === null
         ? (outcomeOf(ended) as TaskOutcome<Result>)
@@ -55,6 +60,26 @@ export function taskHandle<Result>(
     send: (message, options = {}) =>
       sendToTask(session, { id, ...versionFieldsOf(type) }, message, options, type),
   };
+}
+
+/** Like the wait for an outcome, this outlasts elections and a value stream that cannot be read. */
+async function withResult(session: FleetSession, view: EndedView, signal?: AbortSignal): Promise<EndedView> {
+  const address = addressIn(view, 'result');
+  if (address === null) return view;
+  const text = session.caller.readValue(address, {}, { timeoutMs: Infinity, wait: plainAwait, signal });
+  return { ...view, result: (await session.wait(untilAborted(text, signal))).toString() };
+}
+
+/** Options that are no object are ignored, since `task` may be passed as a callback that gets an index. */
+export async function readTask(
+  { caller }: FleetSession,
+  id: string,
+  given?: TaskViewOptions,
+): Promise<TaskView> {
+  const options: TaskViewOptions = isRecord(given) ? given : {};
+  checkNames<TaskViewOptions>(options, { previews: flag });
+  const task = await caller.call('task', { id });
+  return options.previews === true ? task : await withLargeValues(caller, task);
 }
 
 async function statusOf({ caller }: FleetSession, id: string): Promise<TaskView['status']> {

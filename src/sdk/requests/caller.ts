@@ -14,6 +14,7 @@ import {
   NOT_DONE,
   problem,
   type Problem,
+  problemOf,
 } from '../../domain/base/errors.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../../ports.ts';
 import { answered, type Answered } from '../../runtime/messaging/answered.ts';
@@ -36,6 +37,9 @@ import { atCall } from './stack.ts';
 import { plainAwait, type Awaiter } from './awaiter.ts';
 import { submitForOlderLeader } from '../../compat/older-leader.ts';
 import { addSuspendedCount } from '../../compat/older-leader.ts';
+import { VALUE_HEADER } from '../../wire/messages/values.ts';
+import type { ByteRange, Channel } from '../../runtime/values/transfer.ts';
+import { readValue, sentIn, submitLarge, type ValueAddress } from './large-values.ts';
 
 export interface CallerOptions {
   readonly ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
@@ -63,6 +67,10 @@ export interface AskOptions {
   readonly isRefusedSoon?: boolean;
   /** How long the leader may hold the request. Each try waits that much longer. Default 0. */
   readonly heldMs?: number;
+}
+
+interface TransferOptions extends AskOptions {
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Answer<Value = unknown> {
@@ -168,24 +176,74 @@ export class Caller {
    *
    * Whatever its timeout, a call with a key fails with `TIMEOUT` before the key can expire, since a later retry could run twice.
    */
-  async ask<V extends OperationName>(
+  ask<V extends OperationName>(
     operation: V,
     request: RequestBody<V>,
     options: AskOptions = {},
+  ): Promise<Answer<AnswerTo<V>>> {
+    return this.#ask(operation, request, options);
+  }
+
+  /** Reads a large payload or result. Each part is retried for as long as a call is. */
+  readValue(address: ValueAddress, range?: ByteRange, options: TransferOptions = {}): Promise<Buffer> {
+    const { wait = this.#options.wait ?? plainAwait } = options;
+    return wait(readValue(this.#channel('task', options), address, range));
+  }
+
+  #channel(operation: OperationName, { headers, timeoutMs, signal }: TransferOptions): Channel {
+    const { ports, subjects, rejections } = this.#options;
+    const patienceMs = timeoutMs ?? this.#options.timeoutMs;
+    const { bus, clock } = ports;
+    const subject = subjects.api(operation);
+    const stoppedBy = () =>
+      signal?.aborted === true ? problem('CLOSED', 'the call was aborted') : this.#end;
+    return { bus, clock, rejections, subject, headers, patienceMs, stoppedBy };
+  }
+
+  /** Repeats a submit that was too large, with its large payloads as uploads. */
+  #submitLarge<T>(request: object, refusal: unknown, options: AskOptions): Promise<T> {
+    const { wait = this.#options.wait ?? plainAwait } = options;
+    const inner = { ...options, wait: plainAwait };
+    return wait(
+      submitLarge(request, {
+        refusal,
+        channel: this.#channel('submit', options),
+        random: this.#options.ports.random,
+        keyWindow: () => this.#keyWindow(),
+        send: (body, isKnown) =>
+          this.#ask('submit', body as RequestBody<'submit'>, inner, isKnown) as Promise<T>,
+      }),
+    );
+  }
+
+  /** `isKnown` is given for a submit that names its uploads: all of its repeats share one key window. */
+  async #ask<V extends OperationName>(
+    operation: V,
+    request: RequestBody<V>,
+    options: AskOptions,
+    isKnown?: () => boolean,
   ): Promise<Answer<AnswerTo<V>>> {
     if (this.#end !== null) throw errorOf(this.#end);
     const { ports, subjects, electionPatienceMs = 0 } = this.#options;
     const { wait = this.#options.wait ?? plainAwait } = options;
     const { subject, body } = addressed(subjects, operation, request);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
-    const data = messageOf(operation, body, ports.bus.payloadBytesMax);
+    const mayUpload = operation === 'submit' && isKnown === undefined;
+    let data: Uint8Array;
+    try {
+      data = messageOf(operation, body, ports.bus.payloadBytesMax);
+    } catch (error) {
+      if (mayUpload && problemOf(error).code === 'TOO_LARGE') return this.#submitLarge(body, error, options);
+      throw error;
+    }
     const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
     headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
+    if (operation === 'outcomes') headers[VALUE_HEADER] = 'read';
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         operation,
         message: { subject, data, headers },
-        isKnown: 'key' in body ? this.#keyWindow() : () => true,
+        isKnown: 'key' in body ? (isKnown ?? this.#keyWindow()) : () => true,
         resolve,
         reject,
         isRefusedSoon: options.isRefusedSoon === true,
@@ -203,10 +261,12 @@ export class Caller {
       // `#read` validated the reply against the operation's schema.
       return (await wait(answered)) as Answer<AnswerTo<V>>;
     } catch (error) {
+      if (mayUpload && problemOf(error).code === 'TOO_LARGE')
+        return this.#submitLarge(sentIn(data), atCall(error), options);
       const older =
         withoutVersions(request, error) ??
         (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
-      if (older !== null) return this.ask(operation, older as RequestBody<V>, options);
+      if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, isKnown);
       throw atCall(error);
     }
   }

@@ -12,7 +12,7 @@ import type { ReceiptView } from '../../wire/messages/send.ts';
 export interface TaskInput extends TaskOptionValues {
   /** Type of the task, which selects the handler: a name like `scan` or `email.send`. */
   readonly type: string;
-  /** What the handler gets: anything that can be sent as JSON, up to `payloadBytesMax` (256 KiB). Default null. */
+  /** What the handler gets: anything that can be sent as JSON, up to `valueBytesMax` (32 MiB). Default null. */
   readonly payload?: unknown;
   /**
    * Who must approve the task before it runs: the fleet, or people. A task that is not approved fails with `NOT_APPROVED`.
@@ -106,6 +106,11 @@ export interface TaskHandle<Result = unknown, Message = unknown> {
   cancel(options?: CancelOptions): Promise<'cancelled' | 'cancelling'>;
   /** Sends the task a message, like `fleet.send`. Throws `INVALID` if it does not match the type's `messages`. */
   send(message: Message, options?: SendOptions): Promise<Receipt>;
+}
+
+export interface TaskViewOptions {
+  /** Does not fetch a large payload or result, which is then null beside its preview. Default false. */
+  readonly previews?: boolean | undefined;
 }
 
 export interface CancelOptions {

@@ -11,6 +11,8 @@ import type {
   EntryOutcome,
   Snapshots,
   Unavailable,
+  ValueStream,
+  ValueWriteOutcome,
 } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import type { PartStore } from '../../snapshots/parts.ts';
@@ -41,6 +43,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
   readonly #ledger: SimulatedLedger;
   readonly #link: Link;
   readonly snapshots: Snapshots;
+  readonly values: ValueStream = this.#valueStream();
   readonly #waiting = new Set<PendingRequest>();
   readonly #listeners: (() => void)[] = [];
   #isClosed = false;
@@ -124,6 +127,19 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     this.#isClosed = true;
     this.#record(`ledger connection lost: ${reason}`);
     this.#end(reason);
+  }
+
+  #valueStream(): ValueStream {
+    return {
+      describe: (done) => this.#read(() => this.#ledger.values.describe(), done),
+      create: (wanted, done) => this.#read(() => this.#ledger.values.create(wanted), done),
+      write: ({ id, data }, done) => {
+        const message = { id, data: new Uint8Array(data), hostId: this.#process.hostId };
+        this.#request<ValueWriteOutcome>((answer) => this.#ledger.values.write(message, answer), done);
+      },
+      read: (message, done) => this.#read(() => this.#ledger.values.read(message), done),
+      purge: (range, done) => this.#read(() => this.#ledger.values.purge(range), done),
+    };
   }
 
   #partStore(): PartStore {

@@ -10,6 +10,7 @@ import type { Laws } from '../engine/laws.ts';
 import { Hazards, take, type Whose } from './hazards.ts';
 import { SnapshotShelf } from './snapshot-shelf.ts';
 import { Stream, type Append, type StoredEntry } from './stream.ts';
+import { ValueShelf } from './value-shelf.ts';
 
 export interface AppendRequest extends Append {
   readonly hostId: string;
@@ -20,6 +21,7 @@ export class SimulatedLedger {
   readonly stream: Stream;
   /** The fleet's snapshot store. It is also unavailable while the stream has no leader. */
   readonly snapshots: SnapshotShelf;
+  readonly values: ValueShelf;
   readonly #laws: Laws;
   readonly #hazards: Hazards;
   readonly #holds: Whose[] = [];
@@ -33,6 +35,7 @@ export class SimulatedLedger {
     this.fleet = fleet;
     this.stream = stream;
     this.snapshots = new SnapshotShelf(stream, laws);
+    this.values = new ValueShelf(stream, laws);
     this.#laws = laws;
     this.#hazards = new Hazards({
       label: `ledger/${fleet}`,

@@ -8,6 +8,7 @@ import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
+import { isLargeValue } from '../../domain/values/references.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
@@ -63,8 +64,9 @@ function numbersIn(value: unknown): number {
   return count;
 }
 
-/** Converts a stored value to its form in a message of this format. */
+/** Converts a stored value to its form in a message of this format. A large value becomes null, beside its preview. */
 export function encodedFor(format: Encoding, stored: unknown): unknown {
+  if (isLargeValue(stored)) return format === 'columns' ? 'null' : null;
   return format === 'columns' ? stored : unpacked(stored);
 }
 

@@ -4,6 +4,7 @@ import { Closed } from '../views/views.ts';
 import { idempotencyKey, key, LONGEST_MS, Ms, Text, PersonName, TypeName } from './fields.ts';
 import { people } from './votes.ts';
 import { optionSchemas } from './task-options.ts';
+import { UploadId } from './values.ts';
 
 export const TaskSchema = Closed({
   type: TypeName,
@@ -22,9 +23,16 @@ export const TaskSchema = Closed({
 });
 export type TaskMessage = Static<typeof TaskSchema>;
 
+/** Only a submit can name an upload in place of a payload. */
+export const SubmittedTaskSchema = Closed({
+  ...TaskSchema.properties,
+  payloadUpload: Type.Optional(UploadId),
+});
+export type SubmittedTask = Static<typeof SubmittedTaskSchema>;
+
 /** A list of tasks, accepted all or none. */
 export const SubmitManySchema = Closed({
-  tasks: Type.Array(TaskSchema, { minItems: 1 }),
+  tasks: Type.Array(SubmittedTaskSchema, { minItems: 1 }),
   toEach: Type.Optional(
     Type.Boolean({
       description:

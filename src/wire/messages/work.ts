@@ -12,6 +12,7 @@ import {
 } from './workflows.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { ReportedOutputSchema } from './output.ts';
+import { UploadId } from './values.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
@@ -43,6 +44,8 @@ const OneReportSchema = Type.Union([
     kind: Type.Literal('completed'),
     ...ofAttempt,
     result: Type.Unknown(),
+    /** The result is this upload, and `result` is ignored. Only if the fleet can reach format 4. */
+    resultUpload: Type.Optional(UploadId),
     changes: Type.Optional(ChangesSchema),
     output,
   }),
@@ -108,6 +111,8 @@ export const InboxSchema = Type.Union([
         payload: Type.Unknown(),
         /** `payload` is null, and the agent takes it from its replica. Only after that incarnation has replied `hasPayloads`. */
         isPayloadOmitted: Type.Optional(Type.Boolean()),
+        /** `payload` is null, and the agent reads it in parts. Only to an agent with the feature `largeValues`. */
+        largePayload: Type.Optional(Type.Object({ bytes: Count, hash: Type.String() })),
         target: Type.Union([Type.String(), Type.Null()]),
         priority: Type.Integer(),
         /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */

@@ -72,10 +72,18 @@ export const ErrorViewSchema = Closed({
   stack: Type.Optional(Text('stack trace, one line per frame, innermost first')),
 });
 
+export const PreviewSchema = Described('stands for a value that was left out, and is null there', {
+  text: Text('the start of its JSON text'),
+  bytes: Count('size of its whole JSON text'),
+  hash: Type.Optional(Text('only of a value in the value stream: SHA-256 of its JSON text, in base64url')),
+});
+export type PreviewView = Shown<typeof PreviewSchema>;
+
 const outcomeFields = {
   id: Text('id of the task; ids sort by time of submission'),
   status: words(taskStatuses, 'task status'),
   result: Type.Optional(Type.Unknown({ description: "the handler's result; only of a completed task" })),
+  resultPreview: Type.Optional(PreviewSchema),
   error: Type.Optional(ErrorViewSchema),
   agent: Nullable(Text('an agent'), 'agent of the latest attempt; null before the first'),
   attempt: Count('number of the latest attempt, from 1; 0 before the first'),
@@ -124,12 +132,6 @@ export const RunningStepsSchema = Described('only while steps are running, from 
   names: Texts('the first 10 of them'),
   total: Count('how many are running'),
 });
-
-export const PreviewSchema = Described('stands for a value that was left out of a list, and is null there', {
-  text: Text('the start of its JSON text'),
-  bytes: Count('size of its whole JSON text'),
-});
-export type PreviewView = Shown<typeof PreviewSchema>;
 
 export const TickSchema = Described('only of a task that a schedule submitted', {
   schedule: Text('name of the schedule'),
@@ -216,7 +218,6 @@ const taskFields = {
     }),
   ),
   payloadPreview: Type.Optional(PreviewSchema),
-  resultPreview: Type.Optional(PreviewSchema),
   isShortened: Type.Optional(Flag('attempt errors were truncated and logs omitted to fit a NATS message')),
   traceparent: Type.Optional(Text('W3C traceparent of the task')),
 };

@@ -22,7 +22,7 @@ export function UserMachine({ type }: { readonly type: string }) {
   const { filter } = route.value;
   const of = filter['of'] ?? null;
   const path = of === null ? null : `tasks/${encodeURIComponent(of)}`;
-  const task = useFetched<Task>(path).data;
+  const task = useFetched<Task>(path, { previews: true }).data;
   const { data: workflow, problem: noInstance } = useFetched<Workflow>(path && `${path}/workflow`, {
     limit: 200,
   });

@@ -34,7 +34,7 @@ import { scopeText } from '../../parts/pausing.tsx';
 export function TaskPanel({ id }: { readonly id: string }) {
   const path = `tasks/${encodeURIComponent(id)}`;
   const exact = `${path}?exact=true`;
-  const { data: task, problem } = useFetched<Task>(exact);
+  const { data: task, problem } = useFetched<Task>(`${exact}&previews=true`);
   const { data: why } = useFetched<Explanation>(`${path}/explanation`);
   const terms = useTerms();
   if (task === null) return <Panel title="Task" state={problem ?? '…'} />;
@@ -59,7 +59,7 @@ export function TaskPanel({ id }: { readonly id: string }) {
           <header>
             <h2>Result</h2>
           </header>
-          <Json value={task.result} from={exact} />
+          <Json value={task.result} preview={task.result_preview} from={exact} />
         </section>
       )}
       <section class="region">
@@ -67,7 +67,7 @@ export function TaskPanel({ id }: { readonly id: string }) {
           <h2>Payload</h2>
           {task.result === undefined && <span>no result{task.ended_at === null ? ' yet' : ''}</span>}
         </header>
-        <Json value={task.payload} from={exact} />
+        <Json value={task.payload} preview={task.payload_preview} from={exact} />
       </section>
     </Panel>
   );

@@ -11,6 +11,7 @@ import { encodedFor } from '../../../wire/encoding/packed.ts';
 import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import type { Cancellation } from '../../../wire/messages/workflows.ts';
+import { isLargeValue } from '../../../domain/values/references.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -44,6 +45,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     target,
     priority,
   };
+  if (isLargeValue(payload)) assignment.largePayload = { bytes: payload.bytes, hash: payload.hash };
   if (isOmitted) assignment.isPayloadOmitted = true;
   if (runTimeoutMs !== null) assignment.isTimed = true;
   if (spec.tick !== undefined) assignment.tick = spec.tick;

@@ -8,7 +8,7 @@ import { chainOf, type TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { Clock, Incoming, TimerHandle } from '../../../ports.ts';
 import type { AwaitedResults } from './awaited-results.ts';
-import { fittingOutcomes } from '../requests/fitting.ts';
+import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
@@ -133,10 +133,14 @@ export class OutcomePolls {
     }
     const { requestQueue, retention } = this.#options;
     // Outcomes that do not fit are returned at once by the client's next request.
-    const sent = fittingOutcomes(outcomes, requestQueue.limitFor(message), question.format);
+    const sent = fittingOutcomes(
+      readableBy(message, outcomes),
+      requestQueue.limitFor(message),
+      question.format,
+    );
     retention.awaited.delivered(
       message,
-      sent.map(({ id }) => id),
+      sent.filter(isWhole).map(({ id }) => id),
     );
     requestQueue.answer(message, { outcomes: sent });
   }

@@ -37,7 +37,15 @@ import { changeMany } from './bulk.ts';
 import { wrongDeciders } from '../requests/deciders.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from '../leader.ts';
-import { fitting, fittingOutcomes, fittingProposal, fittingTask, type Limit } from '../requests/fitting.ts';
+import {
+  fitting,
+  fittingOutcomes,
+  fittingProposal,
+  fittingTask,
+  type Limit,
+  isWhole,
+  readableBy,
+} from '../requests/fitting.ts';
 import { bytesOfProposals } from '../requests/request-bytes.ts';
 import { nameOf, proposalRequest } from '../requests/submission.ts';
 import { answerFormat } from '../../messaging/respond.ts';
@@ -151,6 +159,7 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
           leader.requestQueue.reject(message, problem('TOO_LARGE', text));
           return;
         }
+        if (leader.values.serve(message, name)) return;
         const admitted = validator?.admit(message.data, message.headers) ?? { kind: 'ok', value: null };
         if (admitted.kind === 'ok') handle(admitted.value, message);
         else leader.requestQueue.reject(message, admitted.problem);
@@ -164,6 +173,8 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
       (body, message) => {
         if (operation === 'resume' && 'version' in (body as object))
           lowerVersion(leader, body as LowerMessage, message);
+        else if (operation === 'remove' && 'lostValues' in (body as object))
+          leader.values.acceptLoss(message);
         else if (isAdminCommand(operation)) order(leader, operation, body as AdminMessage, message);
         else handlers[operation](leader, body as never, message);
       },
@@ -296,10 +307,10 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
       const views = shown.map(({ id, task }) =>
         task === undefined ? null : Object.assign(outcomeView(latestOf(state, id) ?? task, format), { id }),
       );
-      const sent = fittingOutcomes(views, requestQueue.limitFor(message), format);
+      const sent = fittingOutcomes(readableBy(message, views), requestQueue.limitFor(message), format);
       const ended = shown
         .slice(0, sent.length)
-        .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') ? id : []));
+        .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') && isWhole(sent[i]) ? id : []));
       retention.awaited.delivered(message, ended);
       if (!sent.includes(null)) return { outcomes: sent };
       return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };

@@ -33,6 +33,8 @@ import { bytesOfChanges, inheritedBytesOf, readChanges } from '../requests/read-
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
+import { uploadGone } from '../../../domain/values/decide-values.ts';
+import { bytesOfValue } from '../requests/request-bytes.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -50,7 +52,7 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
     let read = withoutChanges(leader, agent, each, format);
     if (each.kind === 'completed') resultBytes += read.bytes;
     if ('output' in each) read = { ...read, bytes: read.bytes + reportedOutputBytes(each.output) };
-    if ('changes' in each) {
+    if ('changes' in each && read.report.kind !== 'refused') {
       read = withChanges(leader, read, each.changes, message);
       hasChanges = true;
     }
@@ -98,7 +100,8 @@ function replyOf(term: number, answers: readonly ReportAnswer[]): ReportReply {
 }
 
 /** `withChanges` replaces the changes, which are still as they were sent. */
-function withoutChanges({ options }: Leader, agent: AgentId, sent: WireReport, format: Format): Read {
+function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format: Format): Read {
+  if (sent.kind === 'completed' && sent.resultUpload !== undefined) return withUpload(leader, agent, sent);
   const each = sent as Report;
   if (each.kind === 'completed') {
     // Measure the stored size: as JSON, a result can be six times as long as in MessagePack.
@@ -112,12 +115,32 @@ function withoutChanges({ options }: Leader, agent: AgentId, sent: WireReport, f
   if (each.kind === 'late') return { report: each, bytes: Buffer.byteLength(each.step) };
   if (each.kind !== 'failed') return { report: each, bytes: 0 };
   const { id, attempt, error } = each;
-  options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
+  leader.options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
   // A deferral may add a pause, or the reason why it was not granted.
   const bytes =
     encode([error, each.blame ?? null], 'msgpack').length +
     (each.retryLater === undefined ? 0 : bytesInEntry.deferral);
   return { report: each, bytes };
+}
+
+function withUpload(
+  { values, state }: Leader,
+  name: AgentId,
+  { resultUpload = '', ...sent }: Extract<WireReport, { kind: 'completed' }>,
+): Read {
+  const each = sent as unknown as Extract<Report, { kind: 'completed' }>;
+  const task = state.tasks.get(each.id);
+  // A parent saves its child's result, and a successor has none.
+  if (task?.spec.parent !== undefined || sent.changes?.successor !== undefined)
+    return {
+      report: refused('TOO_LARGE', 'a child or a continued task cannot have a large result'),
+      bytes: 0,
+    };
+  const result = values.uploads.take({ field: 'result', name }, resultUpload);
+  // A repeat of a report that an earlier leader recorded needs no upload.
+  const isRepeat = task?.status === 'completed';
+  if (result === null) return { report: isRepeat ? each : uploadGone, bytes: 0 };
+  return { report: { ...each, result }, bytes: bytesOfValue(result) };
 }
 
 function withChanges(leader: Leader, read: Read, sent: Changes, message: Incoming): Read {

@@ -7,6 +7,12 @@ import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts'
 import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import type { FleetState, Member } from '../../../domain/base/state.ts';
 import { encode } from '../../../wire/encoding/codec.ts';
+import { isUploaded, uploadedBytes } from '../../../domain/values/references.ts';
+
+/** A payload or result, as text or as an upload. */
+export function bytesOfValue(stored: unknown): number {
+  return isUploaded(stored) ? uploadedBytes(stored) : Buffer.byteLength(stored as string);
+}
 
 /** Includes approvals. Excludes the `bytesInEntry.event` that the committer adds for each task. */
 export function bytesOfTasks(tasks: readonly TaskRequest[], state: FleetState): number {
@@ -14,7 +20,7 @@ export function bytesOfTasks(tasks: readonly TaskRequest[], state: FleetState): 
   const approvals: ProposalRequest[] = [];
   for (const task of tasks) {
     const { type, payload, target, traceparent = '', idempotencyKey, approval, options } = task;
-    bytes += bytesInEntry.task + type.length + Buffer.byteLength(payload as string) + traceparent.length;
+    bytes += bytesInEntry.task + type.length + bytesOfValue(payload) + traceparent.length;
     for (const name of task.requiredCapabilities) bytes += 2 + name.length;
     if (target !== null) bytes += Buffer.byteLength(target);
     if (idempotencyKey !== null) bytes += bytesInEntry.key + Buffer.byteLength(idempotencyKey);

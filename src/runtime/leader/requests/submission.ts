@@ -16,7 +16,12 @@ import type { Incoming } from '../../../ports.ts';
 import { decode, formatOf, type Format } from '../../../wire/encoding/codec.ts';
 import { digestOf, digestOfValue } from '../../../wire/encoding/digest.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
-import { SubmitManySchema, TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
+import {
+  SubmitManySchema,
+  SubmittedTaskSchema,
+  type TaskMessage,
+  type SubmittedTask,
+} from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
 import { storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
 import { decidersOf, wrongDeciders } from './deciders.ts';
@@ -24,6 +29,9 @@ import { identifyingOptions, storedOptionsIn } from '../../../domain/tasks/store
 import { normalizePerson } from '../../../lib/parse/name.ts';
 import { parseTime } from '../../../domain/tasks/run-at.ts';
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
+import { isUploaded, type UploadedValue } from '../../../domain/values/references.ts';
+import { uploadGone } from '../../../domain/values/decide-values.ts';
+import { bytesOfValue } from './request-bytes.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
@@ -41,12 +49,14 @@ export interface SubmissionOptions {
   readonly key: () => string;
   /** The submitter's name, recorded as the proposer of task approvals. Not called for other tasks. */
   readonly proposer: () => string;
+  /** The sender's finished upload with this id, or null. Default: it has none. */
+  readonly upload?: (id: string) => UploadedValue | null;
 }
 
 /** Stands for the agent until the task is expanded, so that a key's digest does not depend on which agents are alive. */
 const EACH_AGENT = '*';
 
-const one = validatorFor(TaskSchema);
+const one = validatorFor(SubmittedTaskSchema);
 const many = validatorFor(SubmitManySchema);
 
 export function readSubmission(message: Incoming, options: SubmissionOptions): Admitted<Submission> {
@@ -76,6 +86,13 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   const tasks = list.tasks.map((task) =>
     taskRequest(toEach ? { ...task, agent: EACH_AGENT } : task, format, options.proposer),
   );
+  for (const [i, { payloadUpload }] of list.tasks.entries()) {
+    if (payloadUpload === undefined) continue;
+    const payload = options.upload?.(payloadUpload) ?? null;
+    if (payload === null) return { kind: 'bad', problem: uploadGone.problem };
+    const task = { ...(tasks[i] as TaskRequest), payload };
+    tasks[i] = task.idempotencyKey === null ? task : { ...task, digest: digestOfTask(task) };
+  }
   const wrong = limitsOf(tasks, options.settings);
   if (wrong !== null) return { kind: 'bad', problem: wrong };
   const content =
@@ -128,9 +145,10 @@ export function limitsOf(
   }
   let total = 0;
   for (const [i, task] of tasks.entries()) {
-    const size = Buffer.byteLength(task.payload as string);
+    const size = bytesOfValue(task.payload);
     total += size;
-    if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
+    if (size > payloadBytesMax && !isUploaded(task.payload))
+      return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
   }
   return total > entryBytesMax ? tooLarge('a submit', entryBytesMax, total) : null;
 }
@@ -164,7 +182,8 @@ function comparable({ digest: _, traceparent: __, approval, options, ...request 
   return {
     ...request,
     runAt: undefined,
-    payload: unpacked(request.payload),
+    payload: isUploaded(request.payload) ? undefined : unpacked(request.payload),
+    payloadHash: isUploaded(request.payload) ? request.payload.hash : undefined,
     approval: approval === null ? null : { ...approval, proposer: '' },
     options: options === undefined ? undefined : identifyingOptions(options),
   };
@@ -217,7 +236,7 @@ export function proposalRequest(body: ProposeMessage): ProposalRequest {
 }
 
 /** The checks of a submitted task that its schema cannot express. `toEach`: the task is to be submitted once for every agent. */
-function taskConflicts(task: TaskMessage, toEach: boolean): FieldProblem[] {
+function taskConflicts(task: SubmittedTask, toEach: boolean): FieldProblem[] {
   const { approval, runAt, backoff } = task;
   const found = approval === undefined ? [] : [...wrongDeciders(approval, 'approval.')];
   if (runAt !== undefined) {
@@ -243,5 +262,7 @@ function taskConflicts(task: TaskMessage, toEach: boolean): FieldProblem[] {
     });
   if (task.maxDelayMs !== undefined && task.replaces !== true)
     found.push({ field: 'maxDelayMs', message: 'requires replaces' });
+  if (task.payloadUpload !== undefined && (task.payload !== undefined || approval !== undefined))
+    found.push({ field: 'payloadUpload', message: 'must not be given with payload or approval' });
   return found;
 }

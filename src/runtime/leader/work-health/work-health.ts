@@ -26,6 +26,7 @@ import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState } from '../../../domain/base/state.ts';
 import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
+import type { LeaderOptions } from '../options.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -33,6 +34,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly roster: Pick<Roster, 'get'>;
   readonly log: Log;
   readonly capacity: () => Capacity;
+  readonly valueProblem?: () => WorkProblem | null;
 }
 
 /** A problem that comes and goes, or whose subject changes, is logged at most this often. */
@@ -81,6 +83,7 @@ export class WorkHealth {
       overdueSchedules(state, at),
       ...troubledSchedules(fleet, state, at, cronCalendar),
       clockProblem(fleet, state, at),
+      this.#options.valueProblem?.() ?? null,
     ].flatMap((problem) => (problem === null ? [] : [withinLimits(problem)]));
     this.#logChanges(problems, now);
     return problems;
@@ -110,6 +113,27 @@ export class WorkHealth {
       log.info({ cause }, 'a problem that degraded the fleet has ended');
     }
   }
+}
+
+interface CheckedLeader {
+  readonly options: LeaderOptions;
+  readonly state: WorkHealthOptions['state'];
+  readonly room: { readonly capacity: Capacity };
+  readonly values: { readonly keeper: { readonly problem: WorkProblem | null } };
+  readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
+  readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
+}
+
+export function workHealthOf(leader: CheckedLeader): WorkHealth {
+  return new WorkHealth({
+    ...leader.options,
+    fleet: leader.options.subjects.fleet,
+    state: leader.state,
+    capacity: () => leader.room.capacity,
+    valueProblem: () => leader.values.keeper.problem,
+    queueHeads: () => leader.placement.queueHeads(),
+    memberState: (id) => leader.liveness.stateOf(id),
+  });
 }
 
 /** A longer text would make the whole heartbeat invalid. */

@@ -1,8 +1,11 @@
 /** Read-only access to a ledger's bounds, snapshots and entries. Failures throw `NO_NATS`, or the error of a broken stream. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import type { Ledger, LedgerConnection, StoredSnapshot } from '../../../ports.ts';
+import type { Ledger, LedgerConnection, StoredSnapshot, Unavailable } from '../../../ports.ts';
 import { silentLog, type Log } from '../../messaging/log.ts';
 import { Shortened, type Ends, type PastSource, type Sequences } from './source.ts';
+import { attempt, run } from '../../../coroutine.ts';
+import type { ValueState } from '../../../domain/values/values-model.ts';
+import { inspectValues, type ValuesReport } from '../../values/records.ts';
 
 /**
  * Bytes per read. The broker sends several times this much before the read is stopped, and closes a connection that has too
@@ -61,6 +64,17 @@ export class LedgerSource implements PastSource {
     const loaded = await answerOf(store.loadSnapshot.bind(store, name));
     if (loaded.kind !== 'unavailable') return loaded.kind === 'snapshot' ? loaded.data : null;
     throw new ConclaveError('NO_NATS', `a snapshot cannot be read: ${loaded.reason}`);
+  }
+
+  /** Compares the value stream with this state. `isThorough` also reads every live record. */
+  async inspectValues(state: ValueState, isThorough: boolean): Promise<ValuesReport> {
+    const stream = (await this.#open())?.values;
+    if (stream === undefined) return { stream: null, problems: [] };
+    const report = await answerOf<ValuesReport | Unavailable>((done) =>
+      run(attempt(inspectValues(stream, state, isThorough)), done),
+    );
+    if ('problems' in report) return report;
+    throw new ConclaveError('NO_NATS', `the value stream cannot be read: ${report.reason}`);
   }
 
   async entry(sequence: number): Promise<Uint8Array | null> {

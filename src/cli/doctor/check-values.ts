@@ -1,0 +1,54 @@
+/** Checks the value stream against the ledger. A fleet that has never needed one gets a finding only if it could not have one. */
+import type { FleetState } from '../../domain/base/state.ts';
+import { mebibytes } from '../../domain/capacity/ledger-size.ts';
+import { streamShares } from '../../domain/values/stream-room.ts';
+import { limitsOf } from '../../nats/streams/account.ts';
+import { reasonOf } from '../../nats/errors.ts';
+import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
+import type { LedgerSource } from '../../runtime/reads/index.ts';
+import type { Diagnostics } from './diagnostics.ts';
+import { error, ok, unknown, warning, type Finding } from './finding.ts';
+
+const check = 'value stream';
+
+export async function checkValues(
+  archive: LedgerSource,
+  state: FleetState,
+  diagnostics: Diagnostics,
+): Promise<Finding[]> {
+  if (state.valueStream === null) return checkRoom(diagnostics);
+  const name = diagnostics.subjects.valueStream;
+  try {
+    const { stream, problems } = await archive.inspectValues(state, false);
+    if (stream === null || problems.length > 0)
+      return [
+        error(check, problems.join('; '), `restore ${name} from a backup, or run \`conclave accept-loss\``),
+      ];
+    const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;
+    if (stream.bytes < streamShares.payload * stream.bytesMax) return [ok(check, found)];
+    return [
+      warning(
+        check,
+        `${found}; large payloads are refused`,
+        `enlarge it: \`nats stream edit ${name} --max-bytes\``,
+      ),
+    ];
+  } catch (failure) {
+    return [
+      unknown(
+        check,
+        reasonOf(failure),
+        `check the configuration of ${name}, and this user's permissions for it`,
+      ),
+    ];
+  }
+}
+
+/** Nothing is wrong with a fleet that has no large values, so this is no warning. */
+function checkRoom({ account, ledgerStream, settings }: Diagnostics): Finding[] {
+  if (account.kind !== 'answer' || ledgerStream.kind !== 'answer') return [];
+  const replicas = numberAt(objectAt(ledgerStream.body, 'config'), 'num_replicas') ?? 1;
+  if (limitsOf(account.body, replicas)?.streamsFree !== 0) return [];
+  const found = `none, and the account allows no further stream, so a value has at most ${settings.payloadBytesMax} bytes`;
+  return [ok(check, found)];
+}

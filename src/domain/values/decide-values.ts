@@ -1,0 +1,89 @@
+/** Decisions about the value stream. Its rules are in docs/internals/design.md. */
+import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
+import { lowestLive } from './apply-values.ts';
+import { isUploaded, type UploadedValue } from './references.ts';
+import { mismatchOf, type StreamFacts } from './stream-room.ts';
+import type { Move, ValueState } from './values-model.ts';
+import { bytesInEntry } from '../base/sizes.ts';
+
+/** The field that a refusal names if the sender must upload its values again. */
+export const UPLOAD_FIELD = 'upload';
+
+export const uploadGone: Refusal = refused(
+  'NOT_FOUND',
+  'the leader does not have this upload, or no longer: upload the value again',
+  [{ field: UPLOAD_FIELD, message: 'must be repeated' }],
+);
+
+/** Call before `storeValue`. An upload that the seal has overtaken may be purged, so it must be repeated. */
+export function refusalOfUpload({ valueStream }: ValueState, stored: unknown): Refusal | null {
+  if (!isUploaded(stored)) return null;
+  const isUsable =
+    valueStream?.id === stored.stream &&
+    stored.records.every(({ sequence }) => sequence > valueStream.sealed);
+  return isUsable ? null : uploadGone;
+}
+
+export function refusalOfUploads(state: ValueState, tasks: readonly { payload: unknown }[]): Refusal | null {
+  return tasks.some(({ payload }) => refusalOfUpload(state, payload) !== null) ? uploadGone : null;
+}
+
+/** Returns the form in which a task holds this value. The caller must emit the event that holds it next. */
+export function storeValue(context: DecisionContext, stored: unknown): unknown {
+  if (!isUploaded(stored)) return stored;
+  const { hash, bytes, preview, records } = stored;
+  if (!isCurrent(context.state, stored)) context.emit({ type: 'value.stored', hash, bytes, records });
+  return { hash, bytes, preview };
+}
+
+function isCurrent({ values }: ValueState, { hash, records }: UploadedValue): boolean {
+  return values.get(hash)?.records === records;
+}
+
+export function decideSeal(context: DecisionContext, upTo: number): void {
+  const { valueStream } = context.state;
+  if (valueStream !== null && upTo > valueStream.sealed) context.emit({ type: 'values.sealed', upTo });
+}
+
+/** Records the copies of the records that are still where they were copied from. The others are garbage. */
+export function decideMoves(context: DecisionContext, copies: readonly Move[]): void {
+  const { values, valueStream } = context.state;
+  const sealed = valueStream?.sealed ?? Infinity;
+  const moves = copies.filter(
+    ({ hash, index, from, to }) => values.get(hash)?.records[index]?.sequence === from && to > sealed,
+  );
+  if (moves.length === 0) return;
+  context.mayBreak?.(moves.length * 2 * bytesInEntry.reference);
+  context.emit({ type: 'values.moved', moves });
+}
+
+/** Releases the sealed messages below the first live one. */
+export function decideRelease(context: DecisionContext): void {
+  const { state } = context;
+  if (state.valueStream === null) return;
+  const upTo = Math.min(state.valueStream.sealed, lowestLive(state) - 1);
+  if (upTo > state.valueStream.released) context.emit({ type: 'values.released', upTo });
+}
+
+/** The sequence up to which releases are older than the grace, or null if none is. */
+export function purgeableUpTo({ state, settings, at }: DecisionContext): number | null {
+  const due = state.valueStream?.releases.findLast((each) => each.at + settings.valueGraceMs <= at);
+  return due?.upTo ?? null;
+}
+
+/** Gives up the values that the stream lacks, and returns their number. `found` and `last` are as in `mismatchOf`. */
+export function decideLoss(
+  context: DecisionContext,
+  found: StreamFacts | null,
+  last: number,
+): Verdict<number> {
+  const { state } = context;
+  if (mismatchOf(state, found, Math.min(last, state.valueStream?.last ?? 0)) === null) return accepted(0);
+  if (found !== null && found.id !== state.valueStream?.id)
+    return refused('CONFLICT', 'the value stream is not the one that the ledger refers to: delete it first');
+  const intact = (): number => [...state.values.values()].filter(({ records }) => records.length > 0).length;
+  const before = intact();
+  const kept = found === null ? null : { first: found.first, last: found.last };
+  context.emit({ type: 'values.lost', kept, ...context.asked });
+  return accepted(before - intact());
+}

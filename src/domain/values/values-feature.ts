@@ -1,0 +1,81 @@
+/** How the events of the value stream are applied and checked. */
+import { assert } from '../../lib/assert.ts';
+import type { Feature, InvariantCheck } from '../base/feature.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import {
+  applyLoss,
+  applyMove,
+  applyStored,
+  changeStream,
+  lengthOf,
+  lowestLive,
+  streamOf,
+} from './apply-values.ts';
+import { isLargeValue, type LargeValue } from './references.ts';
+
+export const valuesFeature: Feature<'values'> = {
+  apply: {
+    'values.opened': (state, { stream: id }) => {
+      assert(state.valueStream === null, 'the value stream is opened twice');
+      state.valueStream = { id, last: 0, sealed: 0, released: 0, releases: [] };
+    },
+    'value.stored': applyStored,
+    'values.sealed': (state, { upTo }) => {
+      const { sealed, last } = streamOf(state);
+      assert(upTo > sealed, 'the seal moves back');
+      changeStream(state, { sealed: upTo, last: Math.max(last, upTo) });
+    },
+    'values.moved': (state, { moves }) => {
+      for (const move of moves) applyMove(state, move);
+    },
+    'values.released': (state, { upTo }) => {
+      const { sealed, releases } = streamOf(state);
+      assert(upTo <= sealed && upTo < lowestLive(state), 'messages that can be referred to are released');
+      changeStream(state, { released: upTo, releases: [...releases, { upTo, at: state.at }] });
+    },
+    'values.purged': (state, { upTo }) => {
+      changeStream(state, { releases: streamOf(state).releases.filter((each) => each.upTo > upTo) });
+    },
+    'values.lost': applyLoss,
+  },
+  checkState: (state, check) => {
+    checkTable(state, check);
+    for (const task of state.tasks.values()) checkHeld(state, task, check);
+  },
+  checkChanges: (state, check, { tasks }) => {
+    checkTable(state, check);
+    for (const id of tasks) checkHeld(state, state.tasks.get(id), check);
+  },
+};
+
+function largeValuesOf(task: Task | undefined): LargeValue[] {
+  return [task?.spec.payload, task?.result].filter(isLargeValue);
+}
+
+function checkHeld({ values }: FleetState, task: Task | undefined, check: InvariantCheck): void {
+  const id = task?.spec.id ?? '';
+  for (const { hash } of largeValuesOf(task))
+    check(values.get(hash)?.holders.has(id) === true, `task ${id} is no holder of its value ${hash}`);
+}
+
+function checkTable({ values, valueStream, liveValueBytes, tasks }: FleetState, check: InvariantCheck): void {
+  const { released = 0, sealed = 0, last = 0 } = valueStream ?? {};
+  check(released <= sealed && sealed <= last, 'the value stream is released or sealed too far');
+  let live = 0;
+  for (const { hash, bytes, records, holders } of values.values()) {
+    live += lengthOf(records);
+    check(records.length === 0 || lengthOf(records) === bytes, `value ${hash} is incomplete`);
+    check(
+      records.every(({ sequence }) => sequence > released && sequence <= last),
+      `value ${hash} has a dangling reference`,
+    );
+    check(holders.size > 0, `nothing holds value ${hash}`);
+    for (const id of holders)
+      check(
+        largeValuesOf(tasks.get(id as TaskId)).some((each) => each.hash === hash),
+        `task ${id} does not have value ${hash}`,
+      );
+  }
+  check(live === liveValueBytes, `liveValueBytes wrongly says ${liveValueBytes}`);
+}

@@ -1,0 +1,304 @@
+/**
+ * The leader's access to the value stream: its connection, its creation, and whether it matches the ledger. Nothing is connected or
+ * created until the fleet needs it. While the stream does not match, nothing is created, written or purged.
+ */
+import { obstacleTo, requireFormat } from '../../../domain/formats/format.ts';
+import { commandText, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import type { DecisionContext } from '../../../domain/base/decision.ts';
+import { problem, type Problem } from '../../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import { streamOf } from '../../../domain/values/apply-values.ts';
+import { VALUES_FORMAT, type Reference } from '../../../domain/values/references.ts';
+import { mismatchOf, streamShares, type StreamFacts } from '../../../domain/values/stream-room.ts';
+import type {
+  LedgerConnection,
+  OpenOutcome,
+  Unavailable,
+  ValueCreateOutcome,
+  ValuePurgeOutcome,
+  ValueStream,
+  ValueStreamInfo,
+  ValueWriteOutcome,
+} from '../../../ports.ts';
+import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../../coroutine.ts';
+import { readRecord } from '../../values/records.ts';
+import type { Committer } from '../committer.ts';
+import type { LeaderOptions } from '../options.ts';
+import type { Phase, RequestQueue } from '../requests/request-queue.ts';
+import type { LeaderRetention } from '../watches/retention.ts';
+
+/** What the parts that handle large values need of the leader. */
+export interface ValuesLeader {
+  readonly options: LeaderOptions;
+  readonly state: FleetState;
+  readonly committer: Committer;
+  readonly requestQueue: RequestQueue;
+  readonly retention: LeaderRetention;
+  readonly phase: Phase;
+  context(): DecisionContext;
+  whileLeading(what: string, run: () => void): void;
+}
+
+type RequestKind = 'describe' | 'write' | 'read' | 'purge';
+
+/** Requests of one kind have failed from `since` until `at`, in monotonic time. */
+interface Fault {
+  readonly reason: string;
+  readonly since: number;
+  readonly at: number;
+}
+
+/** After a creation was refused, requests get the same answer for this long. */
+const REFUSED_MS = 10_000;
+/** How long a failed request, or a value for which there was no room, counts against the stream. */
+const REMEMBERED_MS = 30_000;
+/** A shorter fault may be a fail-over of the broker, and does not degrade the fleet. */
+const FAULT_MS = 5_000;
+
+export class StreamKeeper {
+  readonly #leader: ValuesLeader;
+  #connection: LedgerConnection | null = null;
+  readonly #connecting: ((outcome: OpenOutcome) => void)[] = [];
+  readonly #opening: ((refusal: Problem | null) => void)[] = [];
+  /** As last described, plus what was written since. Null unless the stream matched the ledger then. */
+  #facts: StreamFacts | null = null;
+  #written = 0;
+  #mismatch: string | null = null;
+  readonly #faults = new Map<RequestKind, Fault>();
+  #refusal: { readonly problem: Problem; readonly until: number } | null = null;
+  #fullUntil = -Infinity;
+  #isClosed = false;
+
+  constructor(leader: ValuesLeader) {
+    this.#leader = leader;
+  }
+
+  /** Null while the stream must not be used. */
+  get facts(): StreamFacts | null {
+    return this.#facts;
+  }
+
+  get isFull(): boolean {
+    return this.#now < this.#fullUntil;
+  }
+
+  /** The size of a record that this broker can store and return. */
+  get recordBytes(): number {
+    return Math.min(262_144, Math.floor(this.#leader.options.bus.payloadBytesMax / 2));
+  }
+
+  get problem(): WorkProblem | null {
+    const { fleet, valueStream: name } = this.#leader.options.subjects;
+    const about = (text: string, remedy: string): WorkProblem => ({
+      cause: 'value_stream',
+      subject: name,
+      count: 1,
+      text: `the value stream ${name} ${text}`,
+      remedy,
+    });
+    if (this.#leader.state.valueStream === null) return null;
+    if (this.#mismatch !== null)
+      return about(
+        `${this.#mismatch}, so tasks with large values wait`,
+        `restore it from a backup, or give up those values with ${commandText(fleet, 'accept-loss')}`,
+      );
+    const fault = [...this.#faults.values()].find(
+      ({ since, at }) => at - since >= FAULT_MS && this.#now - at < REMEMBERED_MS,
+    );
+    if (fault !== undefined)
+      return about(`cannot be used: ${fault.reason}`, `run ${commandText(fleet, 'doctor')}`);
+    const { bytes = 0, bytesMax = Infinity } = this.#facts ?? {};
+    if (!this.isFull && bytes < streamShares.payload * bytesMax) return null;
+    return about(
+      `holds ${bytes} of ${bytesMax} bytes, and refuses large values`,
+      `enlarge it with \`nats stream edit ${name} --max-bytes\`, or wait until ended tasks have been collected`,
+    );
+  }
+
+  /** Call when a value is refused for lack of room. */
+  foundFull(): void {
+    this.#fullUntil = this.#now + REMEMBERED_MS;
+  }
+
+  /** Runs steps that use the stream. They end as `unavailable` if it cannot be used, or the term is over. */
+  run<T>(steps: Coroutine<T>, done: (outcome: T | Unavailable) => void): void {
+    run(attempt(steps), done);
+  }
+
+  /** Makes a decision, and resumes once everything applied is committed. A term that ends first never resumes. */
+  *commit(decide: (context: DecisionContext) => void): Coroutine<void> {
+    const leader = this.#leader;
+    yield (done) => {
+      leader.whileLeading('the value stream', () => decide(leader.context()));
+      if (leader.phase === 'leading') leader.committer.afterCommit(() => done(null));
+    };
+  }
+
+  /** Calls `done` with null once the stream is ready for a write, creating it if the fleet has none. */
+  open(done: (refusal: Problem | null) => void): void {
+    if (this.#facts !== null) done(null);
+    else if (this.#refusal !== null && this.#now < this.#refusal.until) done(this.#refusal.problem);
+    else if (this.#opening.push(done) === 1)
+      this.run(this.#open(), (outcome) => {
+        const refusal = outcome !== null && 'kind' in outcome ? unusable(outcome) : outcome;
+        for (const each of this.#opening.splice(0)) each(refusal);
+      });
+  }
+
+  /** Compares the stream with the ledger. Returns what the broker has, which is null if it has no such stream. */
+  *inspect(): Coroutine<StreamFacts | null> {
+    const { state } = this.#leader;
+    const [known, written] = [state.valueStream, this.#written];
+    const info = yield* this.#watched(
+      'describe',
+      this.#ask<ValueStreamInfo>((stream, done) => stream.describe(done)),
+    );
+    const found = info.kind === 'found' ? info : null;
+    if (known === null || known.id !== state.valueStream?.id) return found;
+    this.#mismatch = mismatchOf(state, found, Math.min(known.last, state.valueStream.last));
+    const isSound = found !== null && this.#mismatch === null;
+    this.#facts = isSound ? { ...found, bytes: found.bytes + this.#written - written } : null;
+    return found;
+  }
+
+  /** Forgets what was found, after the ledger's idea of the stream has changed. */
+  reset(): void {
+    this.#facts = this.#mismatch = null;
+    this.#faults.clear();
+  }
+
+  /** Stores one message, and returns its sequence. */
+  *write(data: Uint8Array): Coroutine<number> {
+    const { id, last } = yield* this.#usable();
+    const { sequence } = yield* this.#watched(
+      'write',
+      this.#ask<ValueWriteOutcome>((stream, done) => stream.write({ id, data }, done)),
+    );
+    this.#written += data.length;
+    // The stream has lost its end since it was inspected.
+    if (sequence <= last) this.#facts = null;
+    if (this.#facts === null) throw new Abandoned('it does not match the ledger');
+    this.#facts = { ...this.#facts, bytes: this.#facts.bytes + data.length };
+    return sequence;
+  }
+
+  *read(record: Reference): Coroutine<Uint8Array> {
+    const { id } = yield* this.#usable();
+    return yield* this.#watched('read', this.#record(id, record));
+  }
+
+  *purge(upTo: number): Coroutine<void> {
+    const { id } = yield* this.#usable();
+    yield* this.#watched(
+      'purge',
+      this.#ask<ValuePurgeOutcome>((stream, done) => stream.purge({ id, upTo }, done)),
+    );
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#connection?.close();
+  }
+
+  get #now(): number {
+    return this.#leader.options.clock.now();
+  }
+
+  *#usable(): Coroutine<{ readonly id: string; readonly last: number }> {
+    if (this.#facts === null) yield* this.inspect();
+    if (this.#facts === null) throw new Abandoned(`it ${this.#mismatch ?? 'is missing'}`);
+    return streamOf(this.#leader.state);
+  }
+
+  *#open(): Coroutine<Problem | null> {
+    const { state, options } = this.#leader;
+    if (state.valueStream === null) {
+      const obstacle = formatObstacle(this.#leader.context());
+      if (obstacle !== null) return notOffered(obstacle);
+      const bytesMax = options.settings.valueStreamBytesMax;
+      const created = yield* this.#ask<ValueCreateOutcome>((stream, done) =>
+        stream.create({ id: options.random.id(), bytesMax }, done),
+      );
+      // Values are written only to a stream that the ledger knows, so these belong to another ledger.
+      if (created.kind === 'refused' || created.last > 0) {
+        const name = options.subjects.valueStream;
+        const refusal = notOffered(
+          created.kind === 'refused'
+            ? `the value stream ${name} cannot be created: ${created.reason}`
+            : `the value stream ${name} belongs to another ledger; delete it with \`nats stream rm\``,
+        );
+        options.log.warn({}, refusal.message);
+        this.#refusal = { problem: refusal, until: this.#now + REFUSED_MS };
+        return refusal;
+      }
+      yield* this.commit((context) => {
+        if (requireFormat(context, VALUES_FORMAT, 'a large value') === null)
+          context.emit({ type: 'values.opened', stream: created.id });
+      });
+    }
+    yield* this.#usable();
+    return null;
+  }
+
+  *#ask<T extends { readonly kind: string }>(
+    ask: (stream: ValueStream, done: (outcome: T) => void) => void,
+  ): Coroutine<Exclude<T, { readonly kind: 'unavailable' }>> {
+    const stream = yield* this.#stream();
+    return available(yield* answerTo<T>((done) => ask(stream, done)));
+  }
+
+  /** Notes whether requests of this kind succeed. */
+  *#watched<T>(kind: RequestKind, steps: Coroutine<T>): Coroutine<T> {
+    try {
+      const result = yield* steps;
+      this.#faults.delete(kind);
+      return result;
+    } catch (error) {
+      if (!(error instanceof Abandoned)) throw error;
+      const [fault, at] = [this.#faults.get(kind), this.#now];
+      const since = fault !== undefined && at - fault.at < REMEMBERED_MS ? fault.since : at;
+      this.#faults.set(kind, { reason: error.message, since, at });
+      throw error;
+    }
+  }
+
+  *#record(id: string, record: Reference): Coroutine<Uint8Array> {
+    const data = yield* readRecord(yield* this.#stream(), id, record);
+    if (data === null) throw new Abandoned(`message ${record.sequence} is missing`);
+    return data;
+  }
+
+  /** Records would delay the ledger's appends, so they have a connection of their own. */
+  *#stream(): Coroutine<ValueStream> {
+    if (this.#isClosed) throw new Abandoned('the term has ended');
+    if (this.#connection?.isClosed === false) return this.#connection.values;
+    const opened = yield* answerTo<OpenOutcome>((done) => {
+      if (this.#connecting.push(done) > 1) return;
+      this.#leader.options.ledger.connect((outcome) => {
+        if (outcome.kind === 'opened') this.#connection = outcome.connection;
+        if (this.#isClosed) this.#connection?.close();
+        for (const each of this.#connecting.splice(0)) each(outcome);
+      });
+    });
+    if (opened.kind === 'broken') throw new Abandoned(opened.error.message);
+    return available(opened).connection.values;
+  }
+}
+
+/** The refusal while the stream cannot be used. The sender retries. */
+export function unusable({ reason }: Unavailable): Problem {
+  return problem('LIMIT_REACHED', `the value stream cannot be used now: ${reason}`);
+}
+
+function notOffered(why: string): Problem {
+  return problem(
+    'TOO_LARGE',
+    `a value above payloadBytesMax needs the value stream, but ${why}; ${LARGE_VALUE_HINT}`,
+  );
+}
+
+function formatObstacle(context: DecisionContext): string | null {
+  const obstacle = context.state.format < VALUES_FORMAT ? obstacleTo(context, VALUES_FORMAT) : null;
+  return obstacle === null ? null : `that needs ledger format ${VALUES_FORMAT}, and ${obstacle}`;
+}

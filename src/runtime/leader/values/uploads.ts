@@ -1,0 +1,240 @@
+/**
+ * Receives large values in parts, and writes them to the value stream. An upload is soft state of one term: it reaches the ledger only
+ * with the submit or report that names it, after the stream has acknowledged all of it.
+ */
+import { createHash, type Hash } from 'node:crypto';
+import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import { PREVIEW_LENGTH, type Reference, type UploadedValue } from '../../../domain/values/references.ts';
+import { streamShares } from '../../../domain/values/stream-room.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { Incoming } from '../../../ports.ts';
+import type { Coroutine } from '../../../coroutine.ts';
+import { digestOf } from '../../../wire/encoding/digest.ts';
+import type { UploadMessage, UploadReply } from '../../../wire/messages/values.ts';
+import { partBytesWithin } from '../../values/transfer.ts';
+import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
+
+/** Clients upload payloads, and agents results. */
+export interface Uploader {
+  readonly field: 'payload' | 'result';
+  /** The agent's id, or the client's name. Empty for a client without one, whose uploads only their random ids protect. */
+  readonly name: string;
+}
+
+interface Upload {
+  readonly field: Uploader['field'];
+  readonly stream: string;
+  readonly bytes: number;
+  readonly hash: Hash;
+  readonly records: Reference[];
+  received: number;
+  /** Received, and not yet acknowledged by the stream. */
+  pending: Buffer;
+  preview: string;
+  /** The requests that wait for the write in flight. */
+  readonly waiting: Incoming[];
+  /** Set once all of it is stored. */
+  value: UploadedValue | null;
+  isUsed: boolean;
+  expiresAt: number;
+}
+
+/** Unfinished uploads of clients, and as many of agents. Each holds at most a record and a part. */
+const UNFINISHED_MAX = 64;
+const UPLOADS_MAX = 10_000;
+const WAITING_MAX = 4;
+/** How long an upload is kept without a part, or after its use, for a retry. */
+const IDLE_MS = 15_000;
+/** How long a finished upload waits for its submit, which may have other values to upload first. */
+const UNUSED_MS = 300_000;
+const NOTHING = Buffer.alloc(0);
+const busy = problem('LIMIT_REACHED', 'too many large values are being uploaded; retry later');
+
+export class Uploads {
+  readonly #leader: ValuesLeader;
+  readonly #keeper: StreamKeeper;
+  readonly #uploads = new Map<string, Upload>();
+
+  constructor(leader: ValuesLeader, keeper: StreamKeeper) {
+    this.#leader = leader;
+    this.#keeper = keeper;
+  }
+
+  /** The lowest sequence of an upload that is still wanted. Sealing it would only make its sender start again. */
+  get lowestSequence(): number {
+    let lowest = Infinity;
+    for (const { records, isUsed } of this.#current())
+      if (!isUsed) lowest = Math.min(lowest, records[0]?.sequence ?? Infinity);
+    return lowest;
+  }
+
+  /** The finished upload that a submit or report names, or null. */
+  take(from: Uploader, id: string): UploadedValue | null {
+    const upload = this.#find(keyOf(from, id));
+    if (upload === undefined || upload.value === null) return null;
+    upload.isUsed = true;
+    upload.expiresAt = this.#now + IDLE_MS;
+    return upload.value;
+  }
+
+  clear(): void {
+    this.#uploads.clear();
+  }
+
+  receive(from: Uploader, body: UploadMessage, message: Incoming): void {
+    const { requestQueue } = this.#leader;
+    const key = keyOf(from, body.upload);
+    const tooLarge = this.#refusalOfSize(from, body.bytes);
+    if (tooLarge !== null) {
+      requestQueue.refuse(message, tooLarge);
+      return;
+    }
+    this.#keeper.open((closed) => {
+      const refusal = closed ?? (this.#find(key) === undefined ? this.#begin(key, from, body.bytes) : null);
+      const upload = this.#uploads.get(key);
+      if (refusal !== null || upload === undefined) requestQueue.refuse(message, refusal ?? busy);
+      else this.#add(upload, body, message);
+    });
+  }
+
+  get #now(): number {
+    return this.#leader.options.clock.now();
+  }
+
+  get #partBytes(): number {
+    const { settings, bus } = this.#leader.options;
+    const fitting = partBytesWithin(Math.min(settings.entryBytesMax, bus.payloadBytesMax));
+    return Math.min(this.#keeper.recordBytes, fitting);
+  }
+
+  /** Forgets an upload that has expired, or that the seal has overtaken. */
+  #find(key: string): Upload | undefined {
+    const upload = this.#uploads.get(key);
+    if (upload === undefined) return undefined;
+    const sealed = this.#leader.state.valueStream?.sealed ?? Infinity;
+    const isOver = upload.expiresAt <= this.#now || (upload.records[0]?.sequence ?? Infinity) <= sealed;
+    if (isOver) this.#uploads.delete(key);
+    return isOver ? undefined : upload;
+  }
+
+  #current(): Upload[] {
+    return [...this.#uploads.keys()].flatMap((key) => this.#find(key) ?? []);
+  }
+
+  #refusalOfSize({ field }: Uploader, bytes: number): Problem | null {
+    const { valueBytesMax, payloadBytesMax, entryBytesMax } = this.#leader.options.settings;
+    if (field === 'payload' && bytes <= payloadBytesMax)
+      return invalid([
+        { field: 'bytes', message: `must be above ${payloadBytesMax}: send a smaller payload itself` },
+      ]);
+    // Its references must fit into one entry.
+    const listable = Math.floor(entryBytesMax / 2 / bytesInEntry.reference) * this.#keeper.recordBytes;
+    const bytesMax = Math.min(Math.max(valueBytesMax, payloadBytesMax), listable);
+    if (bytes <= bytesMax) return null;
+    return problem(
+      'TOO_LARGE',
+      `the ${field} has ${bytes} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`,
+    );
+  }
+
+  #begin(key: string, { field }: Uploader, bytes: number): Problem | null {
+    const { facts } = this.#keeper;
+    const unfinished = this.#current().filter(({ value }) => value === null);
+    const peers = unfinished.filter((each) => each.field === field);
+    if (facts === null || peers.length >= UNFINISHED_MAX || this.#uploads.size >= UPLOADS_MAX) return busy;
+    const bytesMax = Math.floor(streamShares.value * facts.bytesMax);
+    if (bytes > bytesMax)
+      return problem(
+        'TOO_LARGE',
+        `the ${field} has ${bytes} bytes; the limit is ${bytesMax}, a fifth of the value stream; enlarge the stream`,
+      );
+    const promised = unfinished.reduce(
+      (sum, each) => sum + each.bytes - each.received + each.pending.length,
+      0,
+    );
+    if (facts.bytes + promised + bytes > streamShares[field] * facts.bytesMax) {
+      this.#keeper.foundFull();
+      return problem(
+        'LIMIT_REACHED',
+        `the value stream is full: it holds ${facts.bytes} of ${facts.bytesMax} bytes`,
+      );
+    }
+    this.#uploads.set(key, {
+      field,
+      stream: facts.id,
+      bytes,
+      hash: createHash('sha256'),
+      records: [],
+      received: 0,
+      pending: NOTHING,
+      preview: '',
+      waiting: [],
+      value: null,
+      isUsed: false,
+      expiresAt: this.#now + IDLE_MS,
+    });
+    return null;
+  }
+
+  #add(upload: Upload, { bytes, offset = 0, data = '' }: UploadMessage, message: Incoming): void {
+    const { requestQueue } = this.#leader;
+    const part = Buffer.from(data, 'base64');
+    const wrong = this.#wrongWith(upload, { bytes, offset, data }, part);
+    if (wrong !== null || upload.waiting.length >= WAITING_MAX) {
+      requestQueue.refuse(message, wrong ?? busy);
+      return;
+    }
+    if (upload.value === null) upload.expiresAt = this.#now + IDLE_MS;
+    if (upload.waiting.push(message) > 1) return;
+    if (offset === upload.received && upload.pending.length < this.#keeper.recordBytes) {
+      upload.hash.update(part);
+      upload.received += part.length;
+      upload.pending = upload.pending.length === 0 ? part : Buffer.concat([upload.pending, part]);
+    }
+    this.#keeper.run(this.#flush(upload), (failed) => {
+      const reply: UploadReply = { received: upload.received, partBytes: this.#partBytes };
+      for (const each of upload.waiting.splice(0)) {
+        if (failed === undefined) requestQueue.answer(each, reply);
+        else requestQueue.refuse(each, unusable(failed));
+      }
+    });
+  }
+
+  #wrongWith(
+    upload: Upload,
+    sent: { bytes: number; offset: number; data: string },
+    part: Buffer,
+  ): Problem | null {
+    const wrong = (field: string, message: string): Problem => invalid([{ field, message }]);
+    if (sent.bytes !== upload.bytes)
+      return wrong('bytes', `must be ${upload.bytes}, as when the upload began`);
+    // The decoder skips what is not base64.
+    if (part.length !== Buffer.byteLength(sent.data, 'base64')) return wrong('data', 'must be base64');
+    if (sent.offset + part.length > upload.bytes) return wrong('data', 'goes beyond `bytes`');
+    return null;
+  }
+
+  /** Writes every full record, and the last one. What a failed write leaves is written when the sender retries. */
+  *#flush(upload: Upload): Coroutine<undefined> {
+    const { recordBytes } = this.#keeper;
+    const isWhole = upload.received === upload.bytes;
+    while (upload.pending.length >= (isWhole ? 1 : recordBytes)) {
+      const data = upload.pending.subarray(0, recordBytes);
+      const sequence = yield* this.#keeper.write(data);
+      if (upload.records.length === 0)
+        upload.preview = firstCharacters(data.toString('utf8', 0, 8 * PREVIEW_LENGTH), PREVIEW_LENGTH);
+      upload.records.push({ sequence, offset: 0, length: data.length, hash: digestOf(data) });
+      upload.pending = upload.pending.length === data.length ? NOTHING : upload.pending.subarray(data.length);
+    }
+    if (!isWhole || upload.value !== null) return;
+    const { bytes, preview, stream, records } = upload;
+    upload.value = { hash: upload.hash.copy().digest('base64url'), bytes, preview, stream, records };
+    upload.expiresAt = this.#now + UNUSED_MS;
+  }
+}
+
+function keyOf({ field, name }: Uploader, id: string): string {
+  return `${field} ${id} ${name}`;
+}

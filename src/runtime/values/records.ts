@@ -1,0 +1,53 @@
+/** Reads records from the value stream, for the leader and for `conclave verify`. */
+import type { Reference } from '../../domain/values/references.ts';
+import { liveRecords, mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
+import type { ValueState } from '../../domain/values/values-model.ts';
+import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
+import { answerTo, available, type Coroutine } from '../../coroutine.ts';
+import { digestOf } from '../../wire/encoding/digest.ts';
+
+/** The record's bytes as they are stored, or null if its message is missing. Throws `Abandoned`. */
+export function* readRecord(
+  stream: ValueStream,
+  id: string,
+  { sequence, offset, length }: Reference,
+): Coroutine<Uint8Array | null> {
+  const read = available(yield* answerTo<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
+  return read.kind === 'message' ? read.data.subarray(offset, offset + length) : null;
+}
+
+export function isIntact(data: Uint8Array, { hash }: Reference): boolean {
+  return digestOf(data) === hash;
+}
+
+export interface ValuesReport {
+  /** Null if the ledger or the broker has no value stream. */
+  readonly stream: StreamFacts | null;
+  readonly problems: readonly string[];
+}
+
+/** Compares the stream with the state. `isThorough` also reads every live record. Throws `Abandoned`. */
+export function* inspectValues(
+  stream: ValueStream,
+  state: ValueState,
+  isThorough: boolean,
+): Coroutine<ValuesReport> {
+  const known = state.valueStream;
+  if (known === null) return { stream: null, problems: [] };
+  const info = available(yield* answerTo<ValueStreamInfo>((done) => stream.describe(done)));
+  const found = info.kind === 'found' ? info : null;
+  const mismatch = mismatchOf(state, found, known.last);
+  if (mismatch !== null) return { stream: found, problems: [`the value stream ${mismatch}`] };
+  const damaged = new Map<string, string>();
+  for (const record of isThorough ? liveRecords(state) : []) {
+    const data = yield* readRecord(stream, known.id, record);
+    if (data !== null && isIntact(data, record)) continue;
+    const [task = ''] = state.values.get(record.value)?.holders ?? [];
+    const how = data === null ? 'is missing' : 'is damaged';
+    damaged.set(
+      record.value,
+      `message ${record.sequence} of the value stream, which task ${task} needs, ${how}`,
+    );
+  }
+  return { stream: found, problems: [...damaged.values()] };
+}

@@ -1,0 +1,87 @@
+/** Large payloads and results through HTTP and MCP. */
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
+import { expect, test } from 'vitest';
+import { SUBMIT_BYTES_MAX } from '../../src/http/requests/limits.ts';
+import { assistantOn } from '../support/mcp-client.ts';
+import { until } from '../support/until.ts';
+import { problemLike, root, withSites } from './site.ts';
+
+interface Part {
+  readonly text: { readonly untrusted: string };
+  readonly next_offset: number | null;
+}
+
+const start = withSites();
+const agents = [{ id: 'ada', tasks: { echo: ({ payload }: { payload: unknown }) => payload } }];
+
+async function completed(payload: unknown) {
+  const site = await start({ agents });
+  const created = await site.call(`${root}/tasks`, { json: { task_type: 'echo', payload } });
+  expect(created).toMatchObject({ status: 201, body: { payload: null } });
+  const id = String(created.body['task_id']);
+  const path = `${root}/tasks/${id}`;
+  await until(async () => (await site.call(`${path}?previews=true`)).body['status'] === 'completed');
+  return { ...site, id, path };
+}
+
+test('a task has its large values whole, and a list, the past and the metrics have their size', async () => {
+  const payload = { some_text: 'é'.repeat(1_000_000) };
+  const bytes = Buffer.byteLength(JSON.stringify(payload));
+  const { call, path } = await completed(payload);
+  const { body } = await call(path);
+  expect(JSON.stringify([body['payload'], body['result']]) === JSON.stringify([payload, payload])).toBe(true);
+  const previews = { result: null, payload_preview: { bytes }, result_preview: { bytes } };
+  expect((await call(`${root}/tasks`)).body.items).toMatchObject([previews]);
+  expect((await call(`${path}?at=${(body['as_of'] as { sequence: number }).sequence}`)).body).toMatchObject(
+    previews,
+  );
+  expect((await call('/metrics')).text).toMatch(new RegExp(`^conclave_large_value_bytes\\S* ${bytes}$`, 'm'));
+});
+
+test('a model gets a preview, and reads the value in parts', async () => {
+  const payload = '😀é'.repeat(50_000);
+  const { http, id } = await completed(payload);
+  const transport = new StreamableHTTPClientTransport(new URL('/mcp', http.url));
+  const { call } = await assistantOn(transport, { revision: '2025-11-25' });
+  const preview = { bytes: 300_002, text: { untrusted: expect.stringMatching(/^"😀é/) } };
+  expect(await call('wait_for_task', { id })).toMatchObject({ status: 'completed', result_preview: preview });
+  expect(await call('explain_task', { id })).toMatchObject({ payload_preview: preview });
+  let text = '';
+  for (let offset: number | null = 0; offset !== null;) {
+    const part = (await call('read_value', { id, offset })) as Part;
+    text += part.text.untrusted;
+    offset = part.next_offset;
+  }
+  expect(text === JSON.stringify(payload)).toBe(true);
+});
+
+test('a body above the limit is refused unread, and so is one beyond the memory budget', async () => {
+  const { http, call } = await start({ agents });
+  /** Announces a body, and sends none of it. */
+  const announce = (bytes: number) => {
+    const headers = { 'Content-Type': 'application/json', 'Content-Length': bytes, Expect: '100-continue' };
+    const sent = request(`${http.url}${root}/tasks`, { method: 'POST', headers, agent: false });
+    sent.on('error', () => undefined).flushHeaders();
+    return sent;
+  };
+  const [refused] = await once(announce(SUBMIT_BYTES_MAX + 1), 'response');
+  expect(refused.statusCode).toBe(413);
+  const held = [announce(SUBMIT_BYTES_MAX), announce(SUBMIT_BYTES_MAX)];
+  await Promise.all(held.map((each) => once(each, 'continue')));
+  expect((await call(`${root}/tasks`, { json: { task_type: 'echo' } })).status).toBe(201);
+  const json = { task_type: 'echo', payload: 'x'.repeat(1_100_000) };
+  const [busy] = await once(announce(2_000_000), 'response');
+  expect(busy.statusCode).toBe(429);
+  for (const each of held) each.destroy();
+  await until(async () => (await call(`${root}/tasks`, { json }).catch(() => null))?.status === 201);
+  const chunked = request(`${http.url}${root}/tasks`, {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json' },
+  });
+  chunked.write(JSON.stringify(json));
+  expect((await once(chunked.end(), 'response'))[0].resume().statusCode).toBe(201);
+  const approved = await call(`${root}/tasks`, { json: { ...json, approval: {} } });
+  expect(approved).toMatchObject(problemLike(413, 'TOO_LARGE'));
+});

@@ -1,0 +1,131 @@
+/** The rules of the value stream. */
+import { of, type Mutant, type Tests } from './mutant.ts';
+
+const stream = (title: string): Tests => of('simulation/value-stream', title);
+const large = (title: string): Tests => of('simulation/large-values', title);
+const unit = (title: string): Tests => of('unit/value-stream', title);
+const decisions = 'src/domain/values/decide-values.ts';
+const keeper = 'src/runtime/leader/values/stream-keeper.ts';
+const endpoints = 'src/runtime/leader/values/leader-values.ts';
+const uploads = 'src/runtime/leader/values/uploads.ts';
+
+const rows: readonly Omit<Mutant, 'rule'>[] = [
+  {
+    breaks: 'an upload below the seal is accepted',
+    file: decisions,
+    find: 'sequence > valueStream.sealed',
+    replace: 'sequence > 0',
+    tests: unit('an upload at or below the seal, or to another stream, is refused'),
+  },
+  {
+    breaks: 'an upload to another stream is accepted',
+    file: decisions,
+    find: 'valueStream?.id === stored.stream',
+    replace: 'valueStream !== null',
+    tests: unit('an upload at or below the seal, or to another stream, is refused'),
+  },
+  {
+    breaks: 'a copy replaces a reference that has changed meanwhile',
+    file: decisions,
+    find: 'records[index]?.sequence === from',
+    replace: 'records[index] !== undefined',
+    tests: unit('a copy is recorded only if its record is still where it was'),
+  },
+  {
+    breaks: 'messages that are still live are released',
+    file: decisions,
+    find: 'lowestLive(state) - 1',
+    replace: 'Infinity',
+    tests: unit('a release stops below the first live message and at the seal'),
+  },
+  {
+    breaks: 'a release is purged before its grace has passed',
+    file: decisions,
+    find: 'each.at + settings.valueGraceMs <= at',
+    replace: 'each.at <= at',
+    tests: stream('purges the values of dropped tasks, but not before the grace has passed'),
+  },
+  {
+    breaks: 'a release is purged before it is committed',
+    file: keeper,
+    find: 'leader.committer.afterCommit(() => done(null))',
+    replace: 'done(null)',
+    tests: stream('a leader whose release is not stored purges nothing'),
+  },
+  {
+    breaks: 'a value leaves the state with its first holder',
+    file: 'src/domain/values/apply-values.ts',
+    find: ' || value.holders.size > 0',
+    replace: '',
+    tests: large('is stored once for all tasks that hold it, until the last is dropped'),
+  },
+  {
+    breaks: 'an earlier release covers sequences that are used again after a loss',
+    file: 'src/domain/values/apply-values.ts',
+    find: 'upTo: Math.min(upTo, last), at',
+    replace: 'upTo, at',
+    tests: stream(
+      'accepting the loss of its end keeps the other values, and no earlier release purges new ones',
+    ),
+  },
+  {
+    breaks: 'a stream that does not match the ledger is written',
+    file: keeper,
+    find: 'found !== null && this.#mismatch === null',
+    replace: 'found !== null',
+    tests: stream('while the stream %s, tasks wait and nothing is written'),
+  },
+  {
+    breaks: "another ledger's stream is adopted",
+    file: keeper,
+    find: ' || created.last > 0',
+    replace: '',
+    tests: stream("another ledger's stream is neither written nor purged"),
+  },
+  {
+    breaks: 'a purge reaches a stream with another id',
+    file: 'src/nats/ledger/value-stream.ts',
+    find: 'filter: this.#options.subjects.values(id), ',
+    replace: '',
+    tests: of('conformance/nats', 'ignores requests that name the id of another stream'),
+  },
+  {
+    breaks: 'payloads take the room of results',
+    file: uploads,
+    find: 'streamShares[field]',
+    replace: 'streamShares.result',
+    tests: stream(
+      'a full stream refuses payloads and degrades the fleet, while tasks still end or are cancelled',
+    ),
+  },
+  {
+    breaks: "a client uses another's upload",
+    file: uploads,
+    find: '`${field} ${id} ${name}`',
+    replace: '`${field} ${id}`',
+    tests: large('only its uploader can use an upload'),
+  },
+  {
+    breaks: 'an agent reads the payload of any task',
+    file: endpoints,
+    find: 'body.attempt?.id === body.task && ',
+    replace: '',
+    tests: large('an agent reads and uploads only for its current attempts'),
+  },
+  {
+    breaks: 'a damaged record is served',
+    file: endpoints,
+    find: 'isIntact(data, record)',
+    replace: 'data.length > 0',
+    tests: stream('a damaged record fails its task alone, also after compaction has moved it'),
+  },
+  {
+    breaks: 'an agent that cannot fetch a large payload gets null',
+    file: 'src/domain/formats/agent-features.ts',
+    find: "[...features, 'largeValues']",
+    replace: 'features',
+    tests: large('an agent that has not announced the feature gets no large payload'),
+  },
+];
+
+export const values: readonly Mutant[] = rows.map((row) => ({ rule: 'value stream', ...row }));

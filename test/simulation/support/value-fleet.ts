@@ -1,0 +1,99 @@
+/** A simulated fleet in which a few kilobytes are a large value, so that tests reach the stream's limits quickly. */
+import { expect, onTestFinished } from 'vitest';
+import { charts } from '../../../actors/table.ts';
+import type { Entry, EventOf, EventType } from '../../../src/domain/base/events.ts';
+import { violations } from '../../../src/domain/checks/invariants.ts';
+import { canonical } from '../../../src/domain/checks/state-hash.ts';
+import { applyEntry } from '../../../src/domain/fleet/apply.ts';
+import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
+import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
+import type { JoinOptions, Handler } from '../../../src/index.ts';
+import { simulateFleet } from '../../../src/simulation/index.ts';
+import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
+import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
+
+export const [SECOND, MINUTE] = [1_000, 60_000];
+/** With this `max_payload`, a record has 32 KiB. */
+const MAX_PAYLOAD = 65_536;
+export const STREAM_BYTES = 2_000_000;
+
+export const smallSettings = {
+  entryBytesMax: 32_000,
+  payloadBytesMax: 8_000,
+  valueBytesMax: 300_000,
+  valueStreamBytesMax: STREAM_BYTES,
+  valueGraceMs: 20 * SECOND,
+};
+
+/** Text of about this many bytes, with characters of every width. Different salts give different texts. */
+export function textOf(bytes: number, salt: number | string = 0): string {
+  const unit = `${salt}·é😀"\n`;
+  return unit.repeat(Math.ceil(bytes / Buffer.byteLength(JSON.stringify(unit).slice(1, -1))));
+}
+
+const handlers: Record<string, Handler> = {
+  echo: ({ payload }) => payload,
+  length: ({ payload }) => String(payload).length,
+  make: ({ payload }) => textOf(Number(payload), 'made'),
+};
+
+interface Options extends Pick<JoinOptions, 'settings' | 'slots'> {
+  readonly tasks?: Record<string, Handler>;
+  readonly ids?: readonly string[];
+  readonly seed?: number;
+}
+
+/** After every entry, each live reference must point at a stored message, unless the test has damaged the stream. */
+export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...options }: Options = {}) {
+  const simulation = simulateFleet({ seed, payloadBytesMax: MAX_PAYLOAD, skipsIdleTime: false });
+  const ledger = simulation.world.ledger('default');
+  const shelf = ledger.values;
+  const [state, entries, dangling] = [emptyState(), [] as Entry[], new Set<string>()];
+  const checks = { isDamaged: false };
+  const checkReferences = (): void => {
+    for (const { hash, records } of checks.isDamaged ? [] : state.values.values())
+      if (records.some(({ sequence }) => shelf.contents?.messages.has(sequence) !== true)) dangling.add(hash);
+  };
+  ledger.stream.consume(1, {
+    hear: ({ data, sequence }) => {
+      const entry = decodeEntry(data) as Entry;
+      entries.push(entry);
+      checkReferences();
+      applyEntry(state, entry, sequence, charts);
+      checkReferences();
+    },
+    gone: () => undefined,
+  });
+  const settings = { ...smallSettings, ...options.settings };
+  const tasks = { ...handlers, ...options.tasks };
+  const join = (id: string, more: Partial<JoinOptions> = {}) =>
+    simulation.joinFleet({ id, slots, tasks, settings, ...more });
+  for (const id of ids) await join(id);
+  const fleet = await simulation.connectFleet();
+  onTestFinished(() => {
+    expect(simulation.report().problems).toEqual([]);
+    expect([...dangling]).toEqual([]);
+    expect(violations(state)).toEqual([]);
+    const stored = encode(snapshotOf(state, { lastHash: '' }), 'msgpack');
+    expect(canonical(restore(decodeTrusted(stored)).state)).toBe(canonical(state));
+  });
+  const events = <T extends EventType>(type: T): EventOf<T>[] =>
+    entries.flatMap((entry) => entry.events.filter((each): each is EventOf<T> => each.type === type));
+  const { bus } = simulation.world.host('stranger').ports('default');
+  /** Sends JSON as a program in another language would. */
+  const ask = (
+    subject: string,
+    body: object,
+    headers: Record<string, string> = {},
+  ): Promise<Record<string, string>> =>
+    simulation.settled(
+      new Promise((resolve) => {
+        const data = Buffer.from(JSON.stringify(body));
+        bus.request({ subject: `conclave.default.${subject}`, data, headers, timeoutMs: 5_000 }, (outcome) =>
+          resolve(outcome.kind === 'reply' ? JSON.parse(Buffer.from(outcome.data).toString()) : outcome),
+        );
+      }),
+    );
+  const reasons = async (): Promise<string> => (await fleet.status()).reasons.join('\n');
+  return { ...simulation, fleet, ledger, shelf, state, entries, events, checks, join, ask, reasons };
+}
