@@ -13,6 +13,7 @@ export default defineConfig({
     index: 'src/index.ts',
     testing: 'src/simulation/index.ts',
     machines: 'src/machines/index.ts',
+    ai: 'src/ai/index.ts',
     command: 'src/cli/main.ts',
     // Runs in a thread of its own.
     past: 'src/http/past/thread.ts',

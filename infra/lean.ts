@@ -6,14 +6,15 @@ import type { Plugin, RolldownOptions } from 'rolldown';
 const root = join(import.meta.dirname, '..');
 export const modules = join(root, 'node_modules');
 
-const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+const { dependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly dependencies: Readonly<Record<string, string>>;
+  readonly peerDependencies: Readonly<Record<string, string>>;
 };
 
 export const lean = {
   platform: 'node',
   // Declared dependencies are loaded from the user's node_modules; all other packages are bundled.
-  external: new RegExp(`^(${Object.keys(dependencies).join('|')})(/|$)`),
+  external: new RegExp(`^(${Object.keys({ ...dependencies, ...peerDependencies }).join('|')})(/|$)`),
   plugins: [unused()],
   output: {
     // This entry point has no native addon, which searches the system when it is loaded and cannot be bundled by users. It also

@@ -43,6 +43,7 @@ const sources = [
   'src/runtime/agent/handler-context.ts',
   'src/runtime/agent/running-task.ts',
   'src/sdk/steps/steps.ts',
+  'src/ai/options.ts',
 ];
 
 /** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
@@ -88,6 +89,11 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'StepFunctions',
   ],
   ['Options of receive', '', 'ReceiveOptions'],
+  [
+    'Options of durable',
+    'From `conclave/ai`; see [the AI SDK in a workflow](../guides/ai-sdk.md).',
+    'DurableOptions',
+  ],
   ['Options of RetryLater', '', 'RetryLaterOptions'],
   [
     'Argument of whileLeading',

@@ -9,6 +9,7 @@ export default {
     index: 'dist/types/src/index.d.ts',
     testing: 'dist/types/src/simulation/index.d.ts',
     machines: 'dist/types/src/machines/index.d.ts',
+    ai: 'dist/types/src/ai/index.d.ts',
   },
   // A user's machine is assignable only to the types of their own XState, so `conclave/machines` imports those.
   external: (id, importer = '') =>

@@ -1,4 +1,4 @@
-/** The package's main entry point. The others are `conclave/machines` and `conclave/testing`. */
+/** The package's main entry point. The others are `conclave/machines`, `conclave/ai` and `conclave/testing`. */
 export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/base/errors.ts';
 export type { Decision, Entry, Profile, Weighting } from './domain/base/events.ts';
 export type { FsyncPolicy } from './domain/health/durability.ts';

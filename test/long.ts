@@ -25,6 +25,7 @@ export const longFiles: readonly string[] = [
   'test/package/projects.test.ts',
   'test/http/instances.test.ts',
   'test/package/runtimes.test.ts',
+  'test/ai/version-7.test.ts',
   'test/compat/xstate.test.ts',
   'test/http/scopes.test.ts',
   'test/integration/doctor.test.ts',

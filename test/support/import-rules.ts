@@ -148,6 +148,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
   'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
+  'src/ai/': [...belowSdk, 'src/sdk/', 'src/machines/values.ts', 'src/machines/stored.ts', 'npm:ai'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],
   // The worker thread loads only what rebuilds historical state.
@@ -159,7 +160,14 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/cli/doctor/': anything,
   'src/cli/try-agent/': anything,
   'src/index.ts': ['src/', 'actors/'],
-  'examples/': ['src/index.ts', 'src/simulation/index.ts', 'src/machines/index.ts', 'npm:', 'node:'],
+  'examples/': [
+    'src/index.ts',
+    'src/simulation/index.ts',
+    'src/machines/index.ts',
+    'src/ai/index.ts',
+    'npm:',
+    'node:',
+  ],
   'bench/': [
     ...anything,
     'test/support/browser.ts',

@@ -17,6 +17,7 @@ const validators = [
   'src/index.ts',
   'src/simulation/index.ts',
   'src/machines/index.ts',
+  'src/ai/index.ts',
   'src/cli/main.ts',
   'src/console/main.tsx',
 ];

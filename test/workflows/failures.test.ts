@@ -191,6 +191,34 @@ describe('the tries of a step', () => {
     expect(tries).toEqual([1, 2, 3, 3, 'once']);
   });
 
+  test('pause for what retryAfter returns without using a retry, and end when it returns false', async () => {
+    const tries: number[][] = [];
+    const answers = [HOUR, HOUR, undefined, false];
+    const { outcome } = await stage({
+      work: ({ attempt: run }, { step }) =>
+        step('a', ({ attempt }) => fail(String(tries.push([run, attempt]))), {
+          retries: 5,
+          retryAfter: (error) => answers[Number(error.message) - 1],
+        }),
+    });
+    expect(await outcome('work', { maxRetries: 0 })).toMatchObject({ error: { message: '4' } });
+    expect(tries).toEqual([
+      [1, 1],
+      [2, 1],
+      [3, 1],
+      [3, 2],
+    ]);
+  });
+
+  test('fail the attempt, where no catch sees it, if retryAfter returns no time', async () => {
+    const { outcome } = await stage({
+      work: (_, { step }) => step('a', () => fail(), { retryAfter: () => NaN }).catch(() => 'caught'),
+    });
+    expect(await outcome('work', { maxRetries: 0 })).toMatchObject({
+      error: { code: 'INVALID', message: expect.stringContaining('result of retryAfter') },
+    });
+  });
+
   test('end at timeoutMs, which aborts the signal', async () => {
     const signals: AbortSignal[] = [];
     const { outcome } = await stage({

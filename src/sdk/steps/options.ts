@@ -53,6 +53,7 @@ export function checkedStepOptions(options: StepOptions): StepOptions {
       'a whole number from 0',
     ),
     backoff: must(isBackoff, 'like { firstMs: 500, maxMs: 60_000 }, with times above 0'),
+    retryAfter: must((value) => typeof value === 'function', 'a function'),
     timeoutMs: durationCheck,
     errors: must(isClasses, 'a list of error classes'),
     schema: schemaCheck,

@@ -15,7 +15,7 @@ import { unstorable } from './ending.ts';
 import { asCancelled, failedEnd, interruptedEnd } from './ends.ts';
 import type { Journal } from './journal.ts';
 import { forever, type End, type Operation, type Settlement, type StepTry } from './operation.ts';
-import { checkedStepOptions } from './options.ts';
+import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from './step-scope.ts';
 import type { StepOptions, TryInfo } from './steps.ts';
@@ -56,7 +56,10 @@ export function step(
     return {
       errors: options.errors,
       cancellable: options.cancellable,
-      needsOrder: (options.retries ?? 0) > 0 ? 'the option retries of step' : undefined,
+      needsOrder:
+        (options.retries ?? 0) > 0
+          ? 'the option retries of step'
+          : options.retryAfter && 'the option retryAfter of step',
       replay: (saved, operation) => replayed(described, saved, operation),
       run: (operation) => run(described, operation),
     };
@@ -111,7 +114,13 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (deferralOf(error) !== null) return journal.fail(error, operation);
     if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
-    const isLast = tries > retries || isFinal(journal, error) || isCancelled;
+    let askedMs: number | false | undefined;
+    try {
+      askedMs = isFinal(journal, error) || isCancelled ? false : askedPause(step, error);
+    } catch (thrown) {
+      return journal.fail(thrown, operation);
+    }
+    const isLast = askedMs === false || (askedMs === undefined && tries > retries);
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
     else await abandon(journal, current, error);
     if (!journal.open.has(operation)) return forever();
@@ -121,7 +130,8 @@ async function run(step: Step, operation: Operation): Promise<End> {
       return attempt.cancellation === null ? end : asCancelled(end);
     }
     attempt.tryEnded(current, 'withdrawn');
-    until = attempt.now() + pauseMs(step, tries);
+    until = attempt.now() + (typeof askedMs === 'number' ? askedMs : pauseMs(step, tries));
+    if (askedMs !== undefined) tries -= 1;
     noteTries(journal, operation, tries, {
       until,
       error: firstCharacters(taskErrorOf(error).message, ERROR_LENGTH_MAX),
@@ -220,6 +230,11 @@ async function succeeded(
 /** Only a cancellation or a time limit of the task reaches the handler. */
 function interrupted(journal: Journal, operation: Operation, error: unknown): End | Promise<never> {
   return journal.attempt.interruption?.isVisible === true ? failedEnd(error) : journal.fail(error, operation);
+}
+
+function askedPause({ retryAfter }: Step, error: unknown): number | false | undefined {
+  const asked = retryAfter?.(error);
+  return asked === undefined || asked === false ? asked : waitMs(asked, 'result of retryAfter');
 }
 
 function isFinal({ failures }: Journal, error: unknown): boolean {

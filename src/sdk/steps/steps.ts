@@ -91,6 +91,11 @@ export interface StepOptions extends CancellableOptions {
   readonly retries?: number | undefined;
   /** The pause before the first retry, which doubles up to `maxMs`. Each is shortened by up to half, at random. Default 500 ms and 60 s. */
   readonly backoff?: TaskOptions['backoff'];
+  /**
+   * Is given the error of a failed try. A number pauses the step for that many milliseconds and uses no retry, as for a rate limit.
+   * `false` ends the tries. Default, or if it returns undefined: `retries` and `backoff` apply.
+   */
+  readonly retryAfter?: ((error: unknown) => number | false | undefined) | undefined;
   /** Time limit of each try. Then its signal is aborted, and it fails with `TIMEOUT`. Default none. */
   readonly timeoutMs?: number | undefined;
   /** Error classes that `instanceof` must recognise on replay. Built-in classes need no listing. Default none. */

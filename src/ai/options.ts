@@ -1,0 +1,79 @@
+/** The options of `durable`, and their checks. */
+import { invalidField } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { checkedOptions, checkedStepOptions } from '../sdk/steps/options.ts';
+import type { StepOptions } from '../sdk/steps/steps.ts';
+
+export interface DurableOptions {
+  /** Begins the names of its steps, and has up to 80 characters. Each further use in a task adds a number. Default `ai`. */
+  readonly name?: string | undefined;
+  /** Gets the text of a streamed model call as it arrives, inside its step, and not on replay. Pass `write`. Default none. */
+  readonly onText?: ((text: string) => void) | undefined;
+  /**
+   * Waits for the approval of a tool call, for example with `ask`. Default: writes and saves `{ type, toolName, toolCallId, input }`,
+   * and waits for the message `{ type, approved, reason }` with the same `type`.
+   */
+  readonly approve?: ((request: ApprovalRequest) => PromiseLike<Approval>) | undefined;
+  /** By the name of a tool: `retries`, `backoff`, `timeoutMs` and `errors` of its step, or `{ workflow: true }`. Default none. */
+  readonly tools?: Readonly<Record<string, ToolOptions>> | undefined;
+  /** Groups whose `starts` limits hold each model call. An agent must handle `permits`. Default none. */
+  readonly limits?: readonly ModelLimit[] | undefined;
+}
+
+export interface ToolOptions extends Pick<StepOptions, 'retries' | 'backoff' | 'timeoutMs' | 'errors'> {
+  /** The tool is not a step: it may use steps and waits, and runs again on replay. */
+  readonly workflow?: boolean | undefined;
+}
+
+export interface ApprovalRequest {
+  /** A name for the wait, which is unique in the task. */
+  readonly name: string;
+  readonly toolName: string;
+  readonly toolCallId: string;
+  readonly input: unknown;
+}
+
+export interface Approval {
+  readonly approved: boolean;
+  /** Shown to the model if the call is denied. */
+  readonly reason?: string | undefined;
+}
+
+export interface ModelLimit {
+  /** Such as `llm:acme`. */
+  readonly group: string;
+  /** A call costs 1 of `requests`. Of `tokens`, it costs a quarter of its prompt's characters plus `maxOutputTokens`. */
+  readonly counts: 'requests' | 'tokens';
+}
+
+const NAME_LENGTH_MAX = 80;
+
+/** Throws `INVALID`. */
+export function checkOptions(options: DurableOptions): void {
+  const known = { name: true, onText: true, approve: true, tools: true, limits: true } as const;
+  const { name = 'ai', tools = {}, limits = [] } = checkedOptions(options, known, "{ name: 'answer' }");
+  if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
+    throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
+  for (const field of ['onText', 'approve'] as const)
+    if (options[field] !== undefined && typeof options[field] !== 'function')
+      throw invalidField(field, 'must be a function');
+  if (!isRecord(tools)) throw invalidField('tools', 'must be an object like { search: { retries: 3 } }');
+  for (const [toolName, tool] of Object.entries(tools)) checkTool(toolName, tool);
+  const isLimit = (limit: unknown): boolean =>
+    isRecord(limit) &&
+    typeof limit['group'] === 'string' &&
+    (limit['counts'] === 'requests' || limit['counts'] === 'tokens');
+  if (!Array.isArray(limits) || !limits.every(isLimit))
+    throw invalidField(
+      'limits',
+      "must be a list like [{ group: 'llm:acme', counts: 'requests' }], or with 'tokens'",
+    );
+}
+
+function checkTool(name: string, tool: ToolOptions): void {
+  const known = { workflow: true, retries: true, backoff: true, timeoutMs: true, errors: true } as const;
+  const { workflow, ...ofStep } = checkedOptions(tool, known, '{ retries: 3 }');
+  checkedStepOptions(ofStep);
+  if (workflow === true && Object.keys(ofStep).length > 0)
+    throw invalidField(`tools.${name}`, 'is workflow code, so it takes no options of a step');
+}

@@ -1,0 +1,198 @@
+/** A tool call as a step, after its approval. */
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { firstCharacters } from '../lib/cut-text.ts';
+import { DoNotRetry } from '../runtime/agent/attempts.ts';
+import { deferralOf } from '../runtime/agent/retry-later.ts';
+import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import { digestOf } from '../wire/encoding/digest.ts';
+import { anyOf, type Generation } from './generation.ts';
+import type { Approval, ApprovalRequest } from './options.ts';
+import { loaded, stored, withMarks } from './stored.ts';
+
+interface ExecuteOptions {
+  readonly toolCallId: string;
+  readonly abortSignal?: AbortSignal | undefined;
+}
+
+export interface Tool {
+  readonly execute?: (input: unknown, options: ExecuteOptions) => unknown;
+  readonly needsApproval?: unknown;
+}
+
+export interface ToolStep {
+  /** Unique in the task. A tool that is workflow code begins the names of its steps and waits with it. */
+  readonly name: string;
+  /** The idempotency key of the tool's effects. Null in a tool that is workflow code, whose steps have their own. */
+  readonly key: string | null;
+}
+
+/** What a tool has returned or thrown. */
+type Outcome = { readonly output: unknown } | { readonly error: unknown };
+
+const TOOL_NAME_LENGTH_MAX = 64;
+const stepKey = Symbol.for('conclave.ai.step');
+
+/** `stepOf(options)` takes the second argument of a tool's `execute`, and returns the `name` and `key` of that call. */
+export function stepOf(options: object): ToolStep {
+  const step = (options as { readonly [stepKey]?: ToolStep })[stepKey];
+  if (step === undefined)
+    throw invalidField('options', 'must be the second argument of a tool that runs under durable()');
+  return step;
+}
+
+export class ToolCalls {
+  readonly #generation: Generation;
+  readonly #tools: Readonly<Record<string, Tool>>;
+  /** The calls, by round and id, that need an approval. The SDK is told that they need none, or it would end its loop. */
+  readonly #gated = new Set<string>();
+
+  constructor(generation: Generation, tools: Readonly<Record<string, Tool>>) {
+    this.#generation = generation;
+    this.#tools = tools;
+    const unknown = Object.keys(generation.options.tools ?? {}).find((name) => !Object.hasOwn(tools, name));
+    if (unknown !== undefined) throw invalidField(`tools.${unknown}`, 'is not one of the tools of this call');
+  }
+
+  tools(): Record<string, Tool> {
+    return Object.fromEntries(
+      Object.entries(this.#tools).map(([name, tool]) => [name, this.#wrap(name, tool)]),
+    );
+  }
+
+  /** Wraps `toolApproval` of version 7: a function of the call, or a status or function for each tool. */
+  approvals(given: unknown): unknown {
+    if (typeof given === 'function')
+      return (options: { readonly toolCall: ExecuteOptions & { readonly toolName: string } }) =>
+        this.#decide(options.toolCall.toolName, options.toolCall.toolCallId, given, [options]);
+    if (!isRecord(given)) return given;
+    const wrap = (name: string, rule: unknown) => (input: unknown, options: ExecuteOptions) =>
+      this.#decide(name, options.toolCallId, rule, [input, options]);
+    const rules = Object.entries(given).filter(([, rule]) => rule !== undefined && rule !== null);
+    return Object.fromEntries(rules.map(([name, rule]) => [name, wrap(name, rule)]));
+  }
+
+  #wrap(toolName: string, tool: Tool): Tool {
+    const { execute, needsApproval } = tool;
+    // The client or the provider runs it.
+    if (execute === undefined) return tool;
+    return {
+      ...tool,
+      ...(needsApproval !== undefined && {
+        needsApproval: (input: unknown, options: ExecuteOptions) =>
+          this.#decide(toolName, options.toolCallId, needsApproval, [input, options]),
+      }),
+      execute: (input, options) =>
+        this.#generation.guarded(async () => {
+          const name = this.#nameOf(toolName, '');
+          const { toolCallId } = options;
+          if (this.#gated.has(`${this.#generation.round} ${toolCallId}`))
+            await this.#approve({ name: `${name}/approval`, toolName, toolCallId, input });
+          const run = (step: ToolStep, abortSignal = options.abortSignal): Promise<unknown> =>
+            lastOf(execute.call(tool, input, { ...options, abortSignal, [stepKey]: step } as ExecuteOptions));
+          if (this.#generation.options.tools?.[toolName]?.workflow === true) return run({ name, key: null });
+          return this.#step(name, toolName, (key, signal) =>
+            run({ name, key }, anyOf(signal, options.abortSignal)),
+          );
+        }),
+    };
+  }
+
+  #nameOf(toolName: string, suffix: string): string {
+    return this.#generation.nameIn(firstCharacters(toolName, TOOL_NAME_LENGTH_MAX) + suffix);
+  }
+
+  /** A rule that is a function is a step, so that a replay cannot skip an approval that is still open. */
+  async #decide(
+    toolName: string,
+    toolCallId: string,
+    rule: unknown,
+    args: readonly unknown[],
+  ): Promise<unknown> {
+    const generation = this.#generation;
+    const status: unknown =
+      typeof rule !== 'function'
+        ? rule
+        : await generation.guarded(() =>
+            generation.context.step(this.#nameOf(toolName, '/rule'), (): unknown =>
+              Reflect.apply(rule, undefined, args),
+            ),
+          );
+    const type = isRecord(status) ? status['type'] : status;
+    const isRunHere = Object.hasOwn(this.#tools, toolName) && this.#tools[toolName]?.execute !== undefined;
+    if (!isRunHere || (type !== true && type !== 'user-approval')) return status ?? undefined;
+    this.#gated.add(`${generation.round} ${toolCallId}`);
+    return undefined;
+  }
+
+  async #approve(request: ApprovalRequest): Promise<void> {
+    const { approve = (request) => this.#receiveApproval(request) } = this.#generation.options;
+    const approval: unknown = await approve(request);
+    if (isRecord(approval) && approval['approved'] === true) return;
+    const reason = isRecord(approval) ? approval['reason'] : undefined;
+    throw new Error(`The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`);
+  }
+
+  async #receiveApproval({ name, toolName, toolCallId, input }: ApprovalRequest): Promise<Approval> {
+    const { step, write, receive } = this.#generation.context;
+    // The type is unique in the fleet, so that a repeated answer cannot approve another call.
+    const { type } = await step(`${name} request`, ({ key }) => {
+      const request = { type: `approval:${digestOf(key)}`, toolName, toolCallId, input };
+      write(request);
+      return request;
+    });
+    return receive(name, { type, schema: anyApproval });
+  }
+
+  async #step(
+    name: string,
+    toolName: string,
+    run: (key: string, signal: AbortSignal) => Promise<unknown>,
+  ): Promise<unknown> {
+    const { workflow: _, ...options } = this.#generation.options.tools?.[toolName] ?? {};
+    const field = `result of tool ${toolName}`;
+    const result = await this.#generation.context.step(
+      name,
+      async ({ key, signal, attempt }) => {
+        let outcome: Outcome;
+        try {
+          outcome = { output: await run(key, signal) };
+        } catch (error) {
+          const isLast = attempt > (options.retries ?? 0) || error instanceof DoNotRetry;
+          if (!isLast || signal.aborted || deferralOf(error) !== null) throw error;
+          outcome = { error };
+        }
+        return this.#stored(outcome, field);
+      },
+      options,
+    );
+    const outcome = loaded(result, field, options.errors) as Outcome;
+    if ('error' in outcome) throw withMarks(outcome.error);
+    return outcome.output;
+  }
+
+  /** The tool has had its effect, so neither the model nor a retry may take this for its failure. */
+  #stored(outcome: Outcome, field: string): unknown {
+    try {
+      return stored(outcome, field);
+    } catch (cause) {
+      if (!(cause instanceof ConclaveError)) throw cause;
+      const error = new DoNotRetry(cause.message, { cause });
+      this.#generation.stop(error);
+      throw error;
+    }
+  }
+}
+
+/** Replaces the type's `messages`. Anything but `approved: true` is a denial. */
+const anyApproval: StandardSchema<unknown, Approval> = {
+  '~standard': { version: 1, vendor: 'conclave', validate: (value) => ({ value: value as Approval }) },
+};
+
+/** The result of a tool that yields preliminary results is the last one. */
+async function lastOf(result: unknown): Promise<unknown> {
+  if (typeof result !== 'object' || result === null || !(Symbol.asyncIterator in result)) return result;
+  let last: unknown;
+  for await (const each of result as AsyncIterable<unknown>) last = each;
+  return last;
+}
