@@ -38,9 +38,11 @@ export function explainOlderRetry(error: unknown): unknown {
   return rejects(error, 'from') ? needsUpgrade('a retry from a step', error) : error;
 }
 
-/** Likewise for `waitMs` in `send` and `workflow`. */
+/** Likewise for `isFollowed` in `send`, and `waitMs` in `workflow`. */
 export function explainOlderPoll(error: unknown): unknown {
-  return rejects(error, 'waitMs') ? needsUpgrade('waiting for the snapshots of an instance', error) : error;
+  return rejects(error, 'waitMs') || rejects(error, 'isFollowed')
+    ? needsUpgrade('waiting for the snapshots of an instance', error)
+    : error;
 }
 
 function rejects(error: unknown, name: string): boolean {

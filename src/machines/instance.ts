@@ -17,7 +17,7 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
 import { sendByName, sendChecks } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { followSnapshots, untilTaken, type HeldReceipt } from '../sdk/requests/instances.ts';
+import { followSnapshots, untilTaken } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import { atCall } from '../sdk/requests/stack.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
@@ -188,10 +188,10 @@ export function instanceOf(
       checkNames<RequestOptions>(options, { ...sendChecks, ...waitChecks });
       const { timeoutMs, signal, ...sending } = options;
       signal?.throwIfAborted();
-      const send = (): Promise<HeldReceipt> =>
+      const send = (): Promise<Receipt> =>
         withChecked(event, (message) =>
           sendByName(session, definition, { type, name, message }, sending, (each) =>
-            session.sends.held(each),
+            session.sends.followed(each),
           ),
         );
       return snapshotOf(chart, await request(session, `${type} ${name}`, send, { timeoutMs, signal }));
@@ -230,7 +230,7 @@ export function instanceOf(
 async function request(
   session: FleetSession,
   title: string,
-  send: () => Promise<HeldReceipt>,
+  send: () => Promise<Receipt>,
   options: WaitForOptions,
 ): Promise<InstanceRecord> {
   const isLimited = options.timeoutMs !== undefined || options.signal !== undefined;

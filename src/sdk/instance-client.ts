@@ -42,8 +42,8 @@ export async function openInstanceClient(
   return {
     request: async (to, message, sending) => {
       const receipt = await ('id' in to
-        ? sends.held({ ...to, message, idempotencyKey: sending.idempotencyKey })
-        : sendByName(session, null, { ...to, message }, sending, (outbound) => sends.held(outbound)));
+        ? sends.followed({ ...to, message, idempotencyKey: sending.idempotencyKey })
+        : sendByName(session, null, { ...to, message }, sending, (outbound) => sends.followed(outbound)));
       return present(instanceView(await untilTaken(session.polling, receipt)), 'state of task ', receipt.id);
     },
     check: async (of) => {

@@ -1,4 +1,5 @@
 /** Requests to an instance and subscriptions to it under the shipped roles. */
+import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { connectFleet, joinFleet, startHttpServer, type ConclaveError } from '../../src/index.ts';
@@ -49,6 +50,15 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
   });
   expect(await response.json()).toMatchObject({ value: 'shut' });
   await expect.poll(() => values).toEqual(['open', 'shut']);
+
+  // The permission to send must not be enough to read.
+  const { user, pass } = server.login('shop');
+  const raw = await connect({ servers: server.url, user, pass, inboxPrefix: `_INBOX_client.${fleet}.shop` });
+  onTestFinished(() => raw.close());
+  const body = JSON.stringify({ type: 'door', name: 'front', message: push, isFollowed: true });
+  const reply = await raw.request(`conclave.${fleet}.api.send`, body, { timeout: 30_000 });
+  expect(reply.json()).toMatchObject({ number: 3 });
+  expect(reply.string()).not.toMatch(/open|shut/);
 
   await expect(grace.request(push)).rejects.toMatchObject({ code: 'FORBIDDEN' });
   const refusal = await new Promise<ConclaveError>((error) => bob.subscribe({ error }));

@@ -56,9 +56,8 @@ function recorded(instance: Awaited<ReturnType<typeof start>>['instance']) {
 const upTo = (last: number): number[] => Array.from({ length: last + 1 }, (_, i) => i);
 
 describe('request', () => {
-  test('starts the instance and gets its snapshot in one round trip', async () => {
+  test('starts the instance and gets its snapshot without waiting for a poll to time out', async () => {
     const { instance, world } = await start({ isStarted: false });
-    world.broker.mute('ada', workflowSubject, 'lost');
     const before = world.now;
     const first = await instance.request(add, { orStart: null });
     expect(first).toEqual({

@@ -52,10 +52,7 @@ export interface Writes {
 export function writesOf(parts: { readonly caller: Caller; readonly readReplica: ReadReplica }): Writes {
   const { caller, readReplica } = parts;
   const ask: Writes['ask'] = (request, operation, body) =>
-    caller.ask(operation, body, {
-      headers: headersOf(request),
-      heldMs: (body as { waitMs?: number }).waitMs ?? 0,
-    });
+    caller.ask(operation, body, { headers: headersOf(request) });
   return {
     ask,
     async write({ request, reply }, operation, body, fieldOf = (field) => field) {

@@ -8,9 +8,10 @@ import {
   type SendMessage,
   type WorkflowQuery,
   type WorkflowView,
+  type ReceiptView,
 } from '../../wire/messages/send.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
-import { RECEIPT_WAIT_MS, untilTaken, type HeldReceipt } from '../../sdk/client.ts';
+import { untilTaken } from '../../sdk/client.ts';
 import { instanceView } from '../../wire/messages/instances.ts';
 import type { Sendable } from '../../wire/operations.ts';
 import type { Backend } from '../backend.ts';
@@ -144,19 +145,19 @@ async function store(
   { writes, freshKey }: Backend,
   exchange: Exchange,
   outgoing: Outgoing,
-): Promise<HeldReceipt> {
+): Promise<ReceiptView> {
   const body = { ...outgoing, ...keysOf(exchange.request, freshKey, writes) };
   try {
     return (await writes.write(exchange, 'send', body, (field) =>
       fieldPath(shapes.namedMessage, field),
-    )) as HeldReceipt;
+    )) as ReceiptView;
   } catch (error) {
     if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw explainOlderPoll(error);
     throw new ConclaveError(error.code, error.message.replace('with orStart', 'with or_start'));
   }
 }
 
-function stored({ reads }: Backend, reply: FastifyReply, answer: HeldReceipt): object {
+function stored({ reads }: Backend, reply: FastifyReply, answer: ReceiptView): object {
   return reads.answer(reply, shapes.receipt.outward(answer));
 }
 
@@ -174,8 +175,7 @@ async function requestSnapshot(
   reply.raw.once('close', giveUp);
   if (shutdown.hasBegun) giveUp();
   try {
-    const waitMs = Math.min(RECEIPT_WAIT_MS, timeoutMs);
-    const answer = await store(backend, { request, reply }, { ...outgoing, waitMs });
+    const answer = await store(backend, { request, reply }, { ...outgoing, isFollowed: true });
     const snapshot = await untilTaken(polling, answer, stop.signal).catch((error: unknown) => {
       if (error === stop.signal.reason) return null;
       throw error;

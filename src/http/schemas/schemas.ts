@@ -163,7 +163,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
       orStart: says('the payload and options of a task to start if no open task has the name'),
       key: hidden,
       idempotencyKey: hidden,
-      waitMs: hidden,
+      isFollowed: hidden,
     },
   ],
   [SendSchema.properties.orStart, { payload: says('input for the handler: any JSON') }],

@@ -29,30 +29,10 @@ export interface Polling {
   readonly clock: Clock;
 }
 
-/** How long the leader holds the reply to a request's message. Short, since the sender does not know yet that it is stored. */
-export const RECEIPT_WAIT_MS = 1_000;
 const POLL_WAIT_MS = 5_000;
 /** Delay after a failed poll. */
 const RETRY_MS = 1_000;
 const asking: AskOptions = { timeoutMs: 60_000, heldMs: POLL_WAIT_MS, wait: plainAwait };
-
-/** The reply to a message whose sender waits for its effect. */
-export type HeldReceipt = ReceiptView & { readonly delivery?: MessageDelivery };
-type OneMessage = Exclude<RequestBody<'send'>, { readonly messages: unknown }>;
-
-/** Stores the message. If its recipient reads it soon, as it usually does, the same reply has the snapshot. */
-export async function sendAndHold(
-  caller: Pick<Caller, 'call'>,
-  outgoing: OneMessage,
-  options: AskOptions,
-): Promise<HeldReceipt> {
-  const held = { ...options, heldMs: RECEIPT_WAIT_MS };
-  try {
-    return (await caller.call('send', { ...outgoing, waitMs: RECEIPT_WAIT_MS }, held)) as HeldReceipt;
-  } catch (error) {
-    throw explainOlderPoll(error);
-  }
-}
 
 /**
  * Resolves with the first snapshot that includes the message, decoded. Throws `ALREADY_ENDED` if the instance has ended or failed
@@ -60,11 +40,10 @@ export async function sendAndHold(
  */
 export async function untilTaken(
   client: Polling,
-  receipt: HeldReceipt,
+  receipt: Pick<ReceiptView, 'id' | 'number'>,
   signal?: AbortSignal,
 ): Promise<InstanceRecord> {
-  let latest: MessageDelivery = receipt.delivery ?? { ...receipt, status: 'waiting' };
-  if (latest.status !== 'waiting') return snapshotIn(latest);
+  let latest: MessageDelivery = { ...receipt, status: 'waiting' };
   signal?.throwIfAborted();
   await new Promise<void>((resolve, reject) => {
     const end = (settle: () => void): void => {

@@ -4,12 +4,12 @@ import type { Sendable } from '../../wire/operations.ts';
 import type { SendMessage } from '../../wire/messages/send.ts';
 import { Batcher } from './batcher.ts';
 import type { AskOptions } from './caller.ts';
-import { sendAndHold, type HeldReceipt } from './instances.ts';
+import { explainOlderPoll } from '../../compat/older-leader.ts';
 import type { SubmitsOptions } from './submits.ts';
 import type { Receipt } from '../tasks/task.ts';
 import { plainAwait } from './awaiter.ts';
 
-export type Outbound = Sendable<Omit<SendMessage, 'key' | 'waitMs'>>;
+export type Outbound = Sendable<Omit<SendMessage, 'key' | 'isFollowed'>>;
 
 /** A client remembers its latest message to at least this many addresses. */
 const REMEMBERED = 10_000;
@@ -39,11 +39,14 @@ export class Sends {
     return (await this.#send([outbound], { wait: plainAwait }))[0] as Receipt;
   }
 
-  /** Like `one`, but the reply may also tell what came of the message. It is not batched, since it would wait for the slowest. */
-  async held(outbound: Outbound): Promise<HeldReceipt> {
+  /** Like `one`, but the leader keeps the recipient's snapshots for the poll that follows. */
+  async followed(outbound: Outbound): Promise<Receipt> {
     const { caller, random } = this.#options;
     this.#batcher.flush();
-    const receipt = await sendAndHold(caller, { ...outbound, key: random.id() }, { wait: plainAwait });
+    const body = { ...outbound, key: random.id(), isFollowed: true } as const;
+    const receipt = (await caller.call('send', body, { wait: plainAwait }).catch((error: unknown) => {
+      throw explainOlderPoll(error);
+    })) as Receipt;
     this.#remember(outbound, receipt);
     return receipt;
   }

@@ -23,7 +23,7 @@ import { Id, TypeName } from './fields.ts';
 /** Name and kind of the saved value in which an instance keeps its state. */
 export const MACHINE = 'machine';
 
-export const WaitMs = Type.Integer({ minimum: 0, maximum: 30_000 });
+const WaitMs = Type.Integer({ minimum: 0, maximum: 30_000 });
 
 /** A long poll. It has either `id`, or `type` and `name`. */
 export const InstancePollSchema = Closed({

@@ -5,7 +5,6 @@ import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
 import { Label, StartSchema, versionFields, WakeSchema } from './workflows.ts';
 import { Id, key, page, preview, TypeName } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
-import { WaitMs } from './instances.ts';
 import {
   Closed,
   Count,
@@ -54,8 +53,8 @@ export const SendSchema = Closed({
         'a message to the same address with the same key is stored once, until the key window (1 h) after its recipient has ended',
     }),
   ),
-  /** Holds the reply up to this long, until the recipient has read the message. The reply then has a `delivery`. */
-  waitMs: Type.Optional(WaitMs),
+  /** The sender will poll for the snapshot. The reply does not have it, since a user who may send need not be allowed to read. */
+  isFollowed: Type.Optional(Type.Literal(true)),
 });
 export type SendMessage = Static<typeof SendSchema>;
 

@@ -80,15 +80,15 @@ export class InstancePolls {
       const address = id === undefined ? { type, name } : { id };
       this.#hold(message, waitMs, { address, look: this.#snapshotsFor(message, poll), onRefusal });
     } else if (id === undefined) onRefusal(invalidField('message', 'needs an id'));
-    else this.#holdDelivery(message, { id, number }, waitMs, { bodyOf: (delivery) => delivery, onRefusal });
+    else this.#holdDelivery(message, { id, number }, waitMs, onRefusal);
   }
 
-  /** Holds the reply to a message that has been committed. Whatever happens, the client gets the receipt. */
-  holdReceipt(message: Incoming, receipt: MessageReceipt, waitMs: number): void {
-    const onRefusal = (): void => this.#options.requestQueue.answer(message, receipt);
-    const bodyOf = (delivery: MessageDelivery): object => ({ ...receipt, delivery });
-    if (this.#isFull) onRefusal();
-    else this.#holdDelivery(message, receipt, waitMs, { bodyOf, onRefusal });
+  /** Keeps the snapshots of a message's recipient until the sender polls for them. */
+  follow({ id }: MessageReceipt): void {
+    if (this.#isFull || !this.#options.state.tasks.has(id)) return;
+    const watch = this.logs.watch({ id }, () => undefined);
+    this.#lease(watch);
+    watch.close();
   }
 
   /** The clients ask the next leader. */
@@ -120,21 +120,21 @@ export class InstancePolls {
     message: Incoming,
     { id, number }: Pick<MessageDelivery, 'id' | 'number'>,
     waitMs: number,
-    reply: Pick<Question, 'onRefusal'> & { readonly bodyOf: (delivery: MessageDelivery) => object },
+    onRefusal: Question['onRefusal'],
   ): void {
     const look: Question['look'] = (watch, isLast) => {
       const { snapshot, ...delivery } = watch.deliveryOf(number);
       if (delivery.id !== id) {
-        this.#holdDelivery(message, delivery, waitMs, reply);
+        this.#holdDelivery(message, delivery, waitMs, onRefusal);
         return passedOn;
       }
       const continues = delivery.status === 'waiting';
       if (continues && !isLast) return null;
-      const whole =
+      const body =
         snapshot === undefined ? delivery : { ...delivery, snapshot: encodedIn(message, snapshot) };
-      return { body: reply.bodyOf(whole), continues };
+      return { body, continues };
     };
-    this.#hold(message, waitMs, { address: { id }, look, onRefusal: reply.onRefusal });
+    this.#hold(message, waitMs, { address: { id }, look, onRefusal });
   }
 
   #hold(message: Incoming, waitMs: number, { address, look, onRefusal }: Question): void {

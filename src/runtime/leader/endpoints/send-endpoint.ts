@@ -27,12 +27,12 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     const to = id === undefined ? { type, name } : { id: id as TaskId };
     return { to, ...readOutgoing({ ...sent, to }, at, { message, settings }) };
   };
-  let letters: AddressedMessage[];
+  let messages: AddressedMessage[];
   let bytes = 0;
   try {
-    letters =
+    messages =
       'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
-    for (const outgoing of letters) bytes += bytesOfOutgoing(outgoing, leader.state);
+    for (const outgoing of messages) bytes += bytesOfOutgoing(outgoing, leader.state);
     checkSize('the request', bytes, entryBytesMaxOf(settings, bus));
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
@@ -41,17 +41,18 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   }
   const request =
     'idempotencyKey' in body
-      ? keyedRequest(leader.state, body.idempotencyKey, letters[0] as AddressedMessage)
+      ? keyedRequest(leader.state, body.idempotencyKey, messages[0] as AddressedMessage)
       : nameOf(body, message.data, () => random.id());
-  const starts = letters.filter(({ start }) => start !== null && holderOf(leader.state, start) === undefined);
+  const starts = messages.filter(
+    ({ start }) => start !== null && holderOf(leader.state, start) === undefined,
+  );
   if (starts.length > 0) leader.retention.makeRoom(starts.length);
-  const waitMs = 'messages' in body ? undefined : body.waitMs;
   leader.requestQueue.decide<readonly MessageReceipt[]>(message, {
     bytes,
-    decide: (context) => decideSend(context, request, letters),
+    decide: (context) => decideSend(context, request, messages),
     view: (receipts) => ('messages' in body ? { receipts } : receipts[0]),
-    ...(waitMs !== undefined && {
-      hold: ([receipt]) => leader.instancePolls.holdReceipt(message, receipt as MessageReceipt, waitMs),
+    ...('isFollowed' in body && {
+      onCommitted: ([receipt]) => leader.instancePolls.follow(receipt as MessageReceipt),
     }),
   });
 }

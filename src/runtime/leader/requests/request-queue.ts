@@ -17,8 +17,8 @@ import { isOlderClient, withoutSuspended } from '../../../compat/older-client.ts
 export interface Request<T> {
   readonly decide: (context: DecisionContext) => Verdict<T>;
   readonly view: (value: T) => unknown;
-  /** Called after the commit in place of the reply, which it must send or hold. */
-  readonly hold?: (value: T) => void;
+  /** Called after the commit, before the reply. */
+  readonly onCommitted?: (value: T) => void;
   /** Upper bound of its size in an entry. Default: the message length. */
   readonly bytes?: number;
   /** Number of events that it may emit, if that is large. */
@@ -103,8 +103,8 @@ export class RequestQueue {
         return;
       }
       this.#wait(bytes, request.isRefusal?.(verdict.value) === true, () => {
-        if (request.hold === undefined) this.answer(message, request.view(verdict.value));
-        else request.hold(verdict.value);
+        request.onCommitted?.(verdict.value);
+        this.answer(message, request.view(verdict.value));
       });
     });
   }
