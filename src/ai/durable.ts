@@ -5,11 +5,11 @@ import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
 import { anyOf, Generation } from './generation.ts';
 import { durableModel, type Model } from './model-call.ts';
 import { checkOptions, type DurableOptions } from './options.ts';
-import { ToolCalls, type Tool } from './tool-call.ts';
+import { ToolCalls, type AiTool } from './tool-call.ts';
 
 interface CallOptions {
   readonly model?: Model | string;
-  readonly tools?: Readonly<Record<string, Tool>>;
+  readonly tools?: Readonly<Record<string, AiTool>>;
   readonly toolApproval?: unknown;
   readonly maxRetries?: number;
   readonly abortSignal?: AbortSignal;

@@ -15,7 +15,7 @@ interface ExecuteOptions {
   readonly abortSignal?: AbortSignal | undefined;
 }
 
-export interface Tool {
+export interface AiTool {
   readonly execute?: (input: unknown, options: ExecuteOptions) => unknown;
   readonly needsApproval?: unknown;
 }
@@ -43,18 +43,18 @@ export function stepOf(options: object): ToolStep {
 
 export class ToolCalls {
   readonly #generation: Generation;
-  readonly #tools: Readonly<Record<string, Tool>>;
+  readonly #tools: Readonly<Record<string, AiTool>>;
   /** The calls, by round and id, that need an approval. The SDK is told that they need none, or it would end its loop. */
   readonly #gated = new Set<string>();
 
-  constructor(generation: Generation, tools: Readonly<Record<string, Tool>>) {
+  constructor(generation: Generation, tools: Readonly<Record<string, AiTool>>) {
     this.#generation = generation;
     this.#tools = tools;
     const unknown = Object.keys(generation.options.tools ?? {}).find((name) => !Object.hasOwn(tools, name));
     if (unknown !== undefined) throw invalidField(`tools.${unknown}`, 'is not one of the tools of this call');
   }
 
-  tools(): Record<string, Tool> {
+  tools(): Record<string, AiTool> {
     return Object.fromEntries(
       Object.entries(this.#tools).map(([name, tool]) => [name, this.#wrap(name, tool)]),
     );
@@ -72,7 +72,7 @@ export class ToolCalls {
     return Object.fromEntries(rules.map(([name, rule]) => [name, wrap(name, rule)]));
   }
 
-  #wrap(toolName: string, tool: Tool): Tool {
+  #wrap(toolName: string, tool: AiTool): AiTool {
     const { execute, needsApproval } = tool;
     // The client or the provider runs it.
     if (execute === undefined) return tool;
@@ -126,7 +126,7 @@ export class ToolCalls {
   }
 
   async #approve(request: ApprovalRequest): Promise<void> {
-    const { approve = (request) => this.#receiveApproval(request) } = this.#generation.options;
+    const { approve = this.#receiveApproval.bind(this) } = this.#generation.options;
     const approval: unknown = await approve(request);
     if (isRecord(approval) && approval['approved'] === true) return;
     const reason = isRecord(approval) ? approval['reason'] : undefined;

@@ -164,7 +164,9 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
     const caught: boolean[] = [];
     const { outcome } = await stage({
       work: async (_, context) => {
-        await generate(context, { model }).catch((error) => caught.push(ai.APICallError.isInstance(error)));
+        await generate(context, { model }).catch((error: unknown) =>
+          caught.push(ai.APICallError.isInstance(error)),
+        );
         await context.sleep('later', HOUR);
       },
     });
@@ -197,7 +199,7 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
     const caught: unknown[] = [];
     const { fleet, pass } = await stage([
       defineTask('work', { cleanupMs: HOUR }).handle((_, context) =>
-        generate(context, { model, tools }).catch((error) => void caught.push(error)),
+        generate(context, { model, tools }).catch((error: unknown) => void caught.push(error)),
       ),
     ]);
     const task = await fleet.submit({ type: 'work' });
@@ -258,7 +260,7 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
 
 /** What a page shows in the end. */
 async function valuesOf(task, follow = true) {
-  let shown: any[] = [];
+  let shown = [];
   for await (const piece of task.output({ follow })) {
     if (piece.kind === 'value') shown.push(piece);
     if (piece.kind === 'restart')
@@ -297,7 +299,7 @@ test('stores bytes in proportion to the conversation', async () => {
     );
     const { fleet, outcome } = await stage({
       work: async (_, context) =>
-        void (await ways.streamText(context, { model, tools: { next: toolOf(() => 1) } })),
+        (await ways.streamText(context, { model, tools: { next: toolOf(() => 1) } })).text,
     });
     return JSON.stringify((await fleet.workflow((await outcome('work')).id)).saved).length;
   };
@@ -326,7 +328,7 @@ test('does not let a repeated approval approve the next call with the same id', 
   let paid = 0;
   const tools = { pay: toolOf(() => (paid += 1), { needsApproval: true }) };
   const { fleet, pass } = await stage({
-    work: async (_, context) => void (await ways.generateText(context, { model, tools })),
+    work: async (_, context) => (await ways.generateText(context, { model, tools })).text,
   });
   const task = await fleet.submit({ type: 'work' });
   await pass(1_000);
@@ -383,7 +385,7 @@ test.each([
     permits,
     defineTask('work').handle(
       async (_, context) =>
-        void (await ways.generateText(context, call, { limits: [{ group: 'llm:acme', counts }] })),
+        (await ways.generateText(context, call, { limits: [{ group: 'llm:acme', counts }] })).text,
     ),
   ]);
   await fleet.limit('llm:*', { starts, perMs: MINUTE });

@@ -30,7 +30,6 @@ const counter = defineMachine('counter', machine, { defaults });
 const events = z.object({ type: z.enum(['add', 'work', 'spend', 'boom', 'end', 'other']) });
 const strict = defineMachine('counter', machine, { defaults, events });
 const add = { type: 'add' };
-const workflowSubject = 'conclave.default.api.workflow';
 
 async function start({ agents = ['ada'], seed = 1, log = silentLog as Log, isStarted = true } = {}) {
   const simulation = simulateFleet({ seed });

@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url';
 
 const other = process.env['AI_PACKAGE'];
-export const ai: typeof import('ai') = await import(other === undefined ? 'ai' : pathToFileURL(other).href);
+export const ai = await import(other === undefined ? 'ai' : pathToFileURL(other).href);
 export const isVersion7 = 'isStepCount' in ai;
 
 const usage = { inputTokens: { total: 10 }, outputTokens: { total: 5 } };
@@ -26,15 +26,15 @@ export function apiError(statusCode: number, more: object = {}) {
 }
 
 /** The script gets the number of earlier answers in the prompt, and the number of this request. It returns the answer's parts. */
-export function scriptedModel(script: (round: number, request: number) => any[]) {
-  const prompts: any[][] = [];
+export function scriptedModel(script: (round: number, request: number) => object[]) {
+  const prompts: object[][] = [];
   const answer = ({ prompt }) => {
     prompts.push(prompt);
     const content = script(prompt.filter(({ role }) => role === 'assistant').length, prompts.length);
     const unified = content.some(({ type }) => type === 'tool-call') ? 'tool-calls' : 'stop';
     return { content, finishReason: { unified, raw: unified }, request: { body: prompt } };
   };
-  const model: any = {
+  const model = {
     specificationVersion: 'v3',
     provider: 'script',
     modelId: 'script',
