@@ -133,4 +133,9 @@ export const longFiles: readonly string[] = [
   'test/machines/fleet-equivalence.test.ts',
   'test/machines/equivalence.test.ts',
   'test/machines/actor-tasks.test.ts',
+  'test/simulation/snapshotter-crashes.test.ts',
+  'test/simulation/large-requests.test.ts',
+  'test/http/machines.test.ts',
+  'test/integration/bounded-retention.test.ts',
+  'test/http/values.test.ts',
 ];

@@ -37,7 +37,7 @@ async function follow(heading: string, servers: string, cwd: string): Promise<vo
     .join('\n')
     .split('\n')
     .filter((line) => line.startsWith('nats '));
-  expect(lines).toHaveLength(2);
+  expect(lines).toHaveLength(3);
   const hasCommand = !(await execa('nats', ['--version'], { reject: false })).failed;
   for (const line of lines) {
     const [, , operation, ...names] = line.split(' ');
@@ -53,14 +53,16 @@ test('a fleet restored from a backup continues its tasks on a new server', async
     rmSync(folder, { recursive: true });
   });
   const before = await start(lost().url);
-  const waiting = await before.fleet.submit({ type: 'sort', payload: [2, 1] });
+  // Large enough for the value stream.
+  const payload = [2, 1, 'x'.repeat(300_000)];
+  const waiting = await before.fleet.submit({ type: 'sort', payload });
   let done = 0;
   const nc = await connect({ servers: lost().url });
   onTestFinished(() => nc.close());
   const { streams } = await nc.jetstreamManager();
   await until(async () => {
     const tasks = await before.fleet.submitMany(
-      Array.from({ length: 20 }, (_, payload) => ({ type: 'double', payload })),
+      Array.from({ length: 20 }, (_, i) => ({ type: 'double', payload: i })),
     );
     for (const task of tasks) await task.result();
     done += tasks.length;
@@ -73,7 +75,7 @@ test('a fleet restored from a backup continues its tasks on a new server', async
   const after = await start(fresh().url);
   const { tasks } = await after.fleet.status();
   expect(tasks.byStatus).toMatchObject({ pending: 1, completed: done });
-  expect((await after.fleet.task(waiting.id)).payload).toEqual([2, 1]);
+  expect((await after.fleet.task(waiting.id)).payload).toEqual(payload);
   const task = await after.fleet.submit({ type: 'double', payload: 21 });
   expect(await task.result()).toBe(42);
 });

@@ -10,12 +10,14 @@ const lib = join(import.meta.dirname, '../../dist/lib');
 
 test('the package requires only its own files, Node modules and dependencies, and no computed worker path', () => {
   const calls = readdirSync(lib)
-    .filter((file) => file.endsWith('.cjs'))
+    // Only the users of `conclave/ai` have the optional package that it requires.
+    .filter((file) => file.endsWith('.cjs') && file !== 'ai.cjs')
     .flatMap((file) => callsIn(parseAst(readFileSync(join(lib, file), 'utf8'))));
   const required = calls.flatMap(({ name, first }) =>
     name === 'require' && typeof first['value'] === 'string' ? first['value'] : [],
   );
   expect(required).toContain('node:worker_threads');
+  expect(required).not.toContain('./ai.cjs');
   const packages = required
     .filter((file) => !file.startsWith('./') && !isBuiltin(file))
     .map((file) => file.split('/')[0]);
