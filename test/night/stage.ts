@@ -53,7 +53,7 @@ export async function stage(story: StagedStory, { visitor }: StageOptions = {}):
     ...(visitor === undefined ? {} : { tokens: [visitor.entry] }),
   });
   const fleet = new Fleet(ports, story);
-  const heard = (id: string): Promise<void> => untilHeard(http, id, visitor?.token);
+  const heard: Heard = (id, repeat) => untilHeard(http, id, visitor?.token, repeat);
   const time = await fleet.standStill(heard);
   return {
     http,
@@ -87,13 +87,21 @@ async function store({ ledger }: NatsPorts, entries: readonly Uint8Array[]): Pro
   connection.close();
 }
 
+type Heard = (id: string, repeat?: () => void) => Promise<void>;
+
 /** Resolves when the server has received the agent's heartbeat. */
-async function untilHeard({ url }: HttpServer, id: string, token: string | undefined): Promise<void> {
+async function untilHeard(
+  { url }: HttpServer,
+  id: string,
+  token: string | undefined,
+  repeat?: () => void,
+): Promise<void> {
   const as = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   for (;;) {
     const answer = await fetch(`${url}/coordination/agents/${id}`, { headers: as });
     const { heard_ms_ago: age } = (await answer.json()) as { readonly heard_ms_ago?: number | null };
     if (typeof age === 'number' && age < INTERVAL_MS) return;
+    repeat?.();
     await delay(5);
   }
 }
@@ -121,7 +129,7 @@ class Fleet {
   }
 
   /** Sends each agent's last heartbeat at its scripted time, and then stops the clock. */
-  async standStill(heard: (id: string) => Promise<void>): Promise<{ readonly end: () => void }> {
+  async standStill(heard: Heard): Promise<{ readonly end: () => void }> {
     const flowing = performance.now.bind(performance);
     let stillAt = flowing() + LISTENED_MS;
     performance.now = () => stillAt;
@@ -129,7 +137,10 @@ class Fleet {
     for (const [index, member] of this.#members.entries()) {
       stillAt += silentMs - this.#silenceOf(member);
       silentMs = this.#silenceOf(member);
-      this.#beat(member, this.#story.now - silentMs);
+      const beat = (): void => this.#beat(member, this.#story.now - silentMs);
+      beat();
+      // A heartbeat is lost if the broker gets it before the HTTP server's subscription.
+      if (index === 0) await heard(member.id, beat);
       // Wait only for the last of simultaneous heartbeats, since one connection delivers in order.
       const next = this.#members[index + 1];
       if (next === undefined || this.#silenceOf(next) !== silentMs) await heard(member.id);
