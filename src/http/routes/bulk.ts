@@ -6,7 +6,7 @@ import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/client.
 import { checkMaySearch } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
-import { answers,  } from '../schemas/openapi.ts';
+import { answers } from '../schemas/openapi.ts';
 import { writing } from '../schemas/openapi.ts';
 import { asOf, examples, shapes } from '../schemas/schemas.ts';
 import { warningsJsonSchema } from '../../wire/views/warnings.ts';
