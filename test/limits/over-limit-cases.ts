@@ -320,7 +320,7 @@ const ofWorkflows: readonly Excess[] = [
     }),
   },
   {
-    limit: 'transitions for one event',
+    limit: 'transitions of one actor for one event',
     ...invalid,
     names: /10000 transitions/,
     exceed: machine((enqueue, times) => {
