@@ -176,8 +176,7 @@ export function instanceOf(
     await session.wait(checkedEvent(chart, copy));
     return send(copy);
   };
-  return {
-    ...handle,
+  const members: Omit<InstanceHandle, Exclude<keyof NamedHandle, 'send'>> = {
     send: (event, options) =>
       withChecked(event, async (checked) => {
         const receipt = await handle.send(checked, options);
@@ -225,6 +224,8 @@ export function instanceOf(
       await untilInState(session, { ...options, type, name, paths, mayBeDone, sentTo });
     },
   };
+  // On Node 20, a spread with added fields takes several times as long.
+  return Object.assign({}, handle, members);
 }
 
 async function request(

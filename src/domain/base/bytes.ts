@@ -23,8 +23,13 @@ export function taskBytes(task: Task): number {
   const { spec, valueBytes: values, attempts, error, output, durable } = task;
   let bytes = bytesInSnapshot.task + values + spec.type.length + (spec.target?.length ?? 0);
   for (const each of spec.requiredCapabilities) bytes += each.length;
-  for (const { agent, error: thrown, blame } of attempts)
-    bytes += bytesInSnapshot.attempt + agent.length + valueBytes(thrown) + valueBytes(blame);
+  bytes += attempts.length * bytesInSnapshot.attempt;
+  // This runs twice for every event of a task, and an instance has many attempts, nearly all without an error.
+  for (const attempt of attempts) {
+    bytes += attempt.agent.length;
+    if (attempt.error !== null) bytes += valueBytes(attempt.error);
+    if (attempt.blame !== undefined) bytes += valueBytes(attempt.blame);
+  }
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += workflowBytes(durable);
