@@ -5,7 +5,7 @@
  * Members are not counted, since their number and profiles are bounded.
  */
 import { sumOf } from '../../lib/sum.ts';
-import { bytesInSnapshot } from './sizes.ts';
+import { bytesInPage, bytesInSnapshot } from './sizes.ts';
 import type { FleetState, Remembered, Task } from './state.ts';
 import { valueBytes } from './value-bytes.ts';
 
@@ -34,7 +34,14 @@ export function taskBytes(task: Task): number {
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
+  if (task.logs !== undefined) bytes += logBytes(task);
+  if (task.segments !== undefined)
+    bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
   return bytes + valueBytes(error);
+}
+
+export function logBytes({ logs }: Pick<Task, 'logs'>): number {
+  return (logs?.history?.bytes ?? 0) + (logs?.output?.bytes ?? 0);
 }
 
 /** Bytes freed by dropping the task, including its approval proposal. */

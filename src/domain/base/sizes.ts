@@ -32,6 +32,12 @@ export const bytesInSnapshot = {
   windowNumber: 7,
 } as const;
 
+/** Like `bytesInSnapshot`, in the compressed pages that hold cold tasks. */
+export const bytesInPage = {
+  /** A part of a segment. */
+  part: 20,
+} as const;
+
 /** What the leader reserves in an entry before it decides. */
 export const bytesInEntry = {
   /** An entry without its events, including one request key. */

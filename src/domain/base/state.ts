@@ -28,6 +28,8 @@ import type { endStatuses, taskStatuses, memberStates } from './statuses.ts';
 import type { OutputRecord } from '../output/records.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { MessageReceipt } from './request-fields.ts';
+import type { Tail } from '../values/logs.ts';
+import type { LogKind, Segment } from '../values/segments.ts';
 
 export type { Pause } from '../pauses/pauses-model.ts';
 export type { Ballot, Proposal, ProposalStatus } from './proposal.ts';
@@ -117,6 +119,10 @@ export interface Task {
   durable?: WorkflowState;
   /** Only of a task that a version above the first has run, or that was lowered or retried with `fresh`. Format 4. */
   versions?: TaskVersions;
+  /** Its parts in the value stream. Format 4, and replaced, never changed in place, like the fields below. */
+  segments?: readonly Segment[];
+  /** The ends of its logs. */
+  logs?: Readonly<Partial<Record<LogKind, Tail>>>;
 }
 
 /** One term of leadership. */

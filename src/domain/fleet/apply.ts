@@ -23,6 +23,7 @@ import { keepIncident } from '../incidents/keep-incident.ts';
 import type { TaskId } from '../base/ids.ts';
 import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
 import { releaseValue } from '../values/apply-values.ts';
+import { releaseSegments } from '../values/segments.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -196,6 +197,7 @@ function dropTask(state: FleetState, id: TaskId): void {
   keepScopesOf(state, task);
   releaseValue(state, task.spec.payload, id);
   releaseValue(state, task.result, id);
+  if (task.segments !== undefined) releaseSegments(state, task);
   tasks.delete(id);
   if (task.status === 'failed') state.keysByWork.delete(id);
   counts.tasks[task.status] -= 1;

@@ -78,6 +78,8 @@ const addedFields = [
   'generation',
   'isRetriedWithParent',
   'versions',
+  'segments',
+  'logs',
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {

@@ -15,6 +15,14 @@ export interface HeldValue {
   readonly holders: Set<string>;
 }
 
+/** A message that holds segments of tasks. Replaced, never changed in place. */
+export interface Pack {
+  readonly sequence: number;
+  /** The length of the parts that were ever referred to, and of those that still are. */
+  readonly bytes: number;
+  readonly liveBytes: number;
+}
+
 /** From ledger time `at` on, nothing refers to a message at or below `upTo`. */
 export interface Release {
   readonly upTo: number;
@@ -64,7 +72,8 @@ export interface ValueState {
   /** Null until the first large value, and after its loss was accepted. */
   valueStream: KnownStream | null;
   readonly values: Map<string, HeldValue>;
-  /** Total length of the records of `values`. */
+  readonly packs: Map<number, Pack>;
+  /** Total length of the records of `values`, and of the live parts of `packs`. */
   liveValueBytes: number;
 }
 
@@ -115,6 +124,11 @@ export const valuesModel = defineModel<ValueEvents, ValueState>()({
       keyOf: ({ hash }: HeldValue) => hash,
       row: valueRow,
       copy: (value) => ({ ...value, holders: new Set(value.holders) }),
+    }),
+    packs: recordMap({
+      keyOf: ({ sequence }: Pack) => sequence,
+      row: rowOf<Pack>('a pack', { sequence: column.count, bytes: column.count, liveBytes: column.count }),
+      copy: 'shared',
     }),
     liveValueBytes: counter,
   },

@@ -1,0 +1,56 @@
+/**
+ * A task's append-only logs. `apply` appends to a bounded tail in memory, and the leader moves tails to the value stream as segments.
+ * Items are numbered from 0 within a task and kind.
+ */
+import { logBytes } from '../base/bytes.ts';
+import { addGrowth } from '../base/ended-tasks.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { segmentsOf, type LogKind } from './segments.ts';
+
+/** The items of a log that are in no segment yet. Replaced, never changed in place. */
+export interface Tail {
+  readonly first: number;
+  readonly items: readonly string[];
+  readonly bytes: number;
+}
+
+interface LogLimits {
+  /** Above this, a tail loses its oldest items. It gets there only while the value stream cannot be used. */
+  readonly tailBytes: number;
+  /** The oldest segment is dropped while the others have this many items, or this many bytes. */
+  readonly keptItems: number;
+  readonly keptBytes: number;
+}
+
+export const logLimits: Readonly<Record<LogKind, LogLimits>> = {
+  history: { tailBytes: 1_048_576, keptItems: 10_000, keptBytes: Infinity },
+  output: { tailBytes: 1_048_576, keptItems: Infinity, keptBytes: 16_777_216 },
+};
+
+const emptyTail: Tail = { first: 0, items: [], bytes: 0 };
+
+export function tailOf({ logs }: Pick<Task, 'logs'>, kind: LogKind): Tail {
+  return logs?.[kind] ?? emptyTail;
+}
+
+/** Counts the task's growth itself, so `applyTask` must not be measuring the task. Format 4. */
+export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: string): void {
+  const before = logBytes(task);
+  const tail = tailOf(task, kind);
+  const items = [...tail.items, text];
+  let bytes = tail.bytes + valueBytes(text);
+  let lost = 0;
+  for (; bytes > logLimits[kind].tailBytes && lost < items.length - 1; lost += 1)
+    bytes -= valueBytes(items[lost]);
+  const kept = lost === 0 ? items : items.slice(lost);
+  task.logs = { ...task.logs, [kind]: { first: tail.first + lost, items: kept, bytes } };
+  addGrowth(state, task, logBytes(task) - before);
+}
+
+/** The numbers of the oldest item that is kept, and of the next one to be appended. */
+export function logRangeOf(task: Task, kind: LogKind): { readonly first: number; readonly end: number } {
+  const tail = tailOf(task, kind);
+  const oldest = segmentsOf(task, kind).find(({ parts }) => parts.length > 0);
+  return { first: oldest?.first ?? tail.first, end: tail.first + tail.items.length };
+}

@@ -1,0 +1,79 @@
+/**
+ * The parts of a task that have moved to the value stream. Many tasks share one message, a pack, and the state counts the live bytes of
+ * each pack. A segment names another only by its id, so compaction copies segments without reading them.
+ */
+import { present } from '../../lib/assert.ts';
+import { sumOf } from '../../lib/sum.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import type { Reference } from './references.ts';
+import type { ValueState } from './values-model.ts';
+
+export type LogKind = 'history' | 'output';
+
+export interface Segment {
+  /** `core`: what a cold task needs back before it runs. `saved`: the values of stubs. */
+  readonly kind: 'core' | 'saved' | LogKind;
+  /** Unique within its task. */
+  readonly id: number;
+  /** The number of its first item in a log, or 0. */
+  readonly first: number;
+  readonly count: number;
+  /** Its bytes, in order. Empty once it is lost. */
+  readonly parts: readonly Reference[];
+}
+
+/** Stands in for a payload, result or saved value that is in a segment. */
+export interface Stub {
+  readonly segment: number;
+  readonly bytes: number;
+  /** Only of a payload. Placement needs it. */
+  readonly hasReservedKey?: true;
+}
+
+interface Segmented {
+  readonly segments?: readonly Segment[];
+}
+
+export function isMoved(stored: unknown): stored is Stub {
+  return typeof stored === 'object' && stored !== null && 'segment' in stored;
+}
+
+/** Like `valueBytes`, for a value that may have moved. */
+export function storedBytes(stored: unknown): number {
+  return isMoved(stored) ? stored.bytes : valueBytes(stored);
+}
+
+/** Oldest first. */
+export function segmentsOf({ segments = [] }: Segmented, kind: Segment['kind']): Segment[] {
+  return segments.filter((each) => each.kind === kind);
+}
+
+export function segmentBytes({ parts }: Pick<Segment, 'parts'>): number {
+  return sumOf(parts, ({ length }) => length);
+}
+
+/** What the task's segments take in the stream. */
+export function streamBytesOf({ segments = [] }: Segmented): number {
+  return sumOf(segments, segmentBytes);
+}
+
+/** Call when a task gets these parts (1) or gives them up (-1). A pack leaves the table with its last part. */
+export function countParts(state: ValueState, parts: readonly Reference[], sign: 1 | -1): void {
+  for (const { sequence, length } of parts) {
+    const pack = state.packs.get(sequence) ?? (sign === 1 ? { sequence, bytes: 0, liveBytes: 0 } : undefined);
+    const { bytes, liveBytes } = present(pack, 'a pack');
+    state.liveValueBytes += sign * length;
+    if (liveBytes + sign * length === 0) state.packs.delete(sequence);
+    else
+      state.packs.set(sequence, {
+        sequence,
+        bytes: sign === 1 ? bytes + length : bytes,
+        liveBytes: liveBytes + sign * length,
+      });
+  }
+}
+
+/** Call when the task is dropped. */
+export function releaseSegments(state: ValueState, { segments = [] }: Segmented): void {
+  for (const { parts } of segments) countParts(state, parts, -1);
+}
