@@ -30,7 +30,8 @@ function addFlag(command: Command, { flag, help, value }: OptionField): Command 
     case 'text':
       return command.option(`--${flag} <text>`, help, text(flag, { max: Infinity, ...value }));
     case 'flag':
-      return command.option(`--${flag}`, help);
+      command.option(`--${flag}`, help);
+      return value.opposite === undefined ? command : command.option(`--no-${flag}`, value.opposite);
     case 'name':
       return command.option(`--${flag} <name>`, help, name(flag, 'type'));
     case 'names':

@@ -1,6 +1,6 @@
 /** Handles a timer that is due. A timer that no longer applies emits nothing. */
 import { assertNever } from '../../lib/assert.ts';
-import { decideProposalsDrop, decideTasksDrop } from '../retention/decide-drops.ts';
+import { decideOwnDrop, decideProposalsDrop, decideTasksDrop } from '../retention/decide-drops.ts';
 import { timerSources } from './features.ts';
 import { fail } from '../tasks/decide-attempts.ts';
 import type { DecisionContext } from '../base/decision.ts';
@@ -48,6 +48,9 @@ export function decideTimer(context: DecisionContext, timer: Timer): void {
       }
       break;
     }
+    case 'task.drop':
+      decideOwnDrop(context, timer.id);
+      break;
     case 'tasks.drop':
       decideTasksDrop(context);
       break;

@@ -2,7 +2,12 @@
  * The leader's index of timers in ledger time. Deadlines are data in the state, so the index is rebuilt when a term starts. Each
  * task, member and record of a feature has at most one timer, which is removed when it no longer applies.
  */
-import { keptProposals, type RetentionSettings } from '../retention/decide-drops.ts';
+import {
+  JUST_ENDED_MS,
+  keptProposals,
+  keptUntil,
+  type RetentionSettings,
+} from '../retention/decide-drops.ts';
 import { KeyedHeap } from '../../lib/heap.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
 import type { TimerSource } from '../base/feature.ts';
@@ -23,6 +28,7 @@ export type Timer =
   | { readonly kind: 'task.timeout'; readonly at: number; readonly id: TaskId; readonly attempt: number }
   | { readonly kind: 'task.hungRetry'; readonly at: number; readonly id: TaskId }
   | { readonly kind: 'task.expiry'; readonly at: number; readonly id: TaskId }
+  | { readonly kind: 'task.drop'; readonly at: number; readonly id: TaskId }
   | { readonly kind: 'member.forget'; readonly at: number; readonly id: AgentId }
   | { readonly kind: 'feature'; readonly at: number; readonly source: string; readonly id: string }
   | { readonly kind: Drop; readonly at: number };
@@ -86,11 +92,12 @@ export class Timers {
       case 'task.failed':
       case 'task.completed':
       case 'task.cancelled':
-        this.#set(event.id, null);
+        this.#set(event.id, dropTimerOf(this.#state.tasks.get(event.id)));
         for (const source of timerSources)
           this.#watchRecord(source, source.changedByEnd?.(this.#state, event.id) ?? null);
         break;
       case 'tasks.dropped':
+        for (const each of event.ids) this.#set(each, null);
         this.#ended.dropped(event.ids.length);
         this.#failed.dropped(event.ids.length);
         break;
@@ -131,6 +138,8 @@ export class Timers {
       const retryMs = timerSources.find(({ name }) => name === timer.source)?.retryMs;
       return retryMs === undefined ? null : { ...timer, at: now + retryMs };
     }
+    // A client may be waiting for the outcome.
+    if (timer.kind === 'task.drop') return { ...timer, at: now + JUST_ENDED_MS };
     if (timer.kind === 'task.due') {
       // No event follows if the task still waits for its name.
       const due = this.#state.tasks.get(timer.id);
@@ -156,7 +165,8 @@ export class Timers {
   }
 
   #watchTask(task: Task | undefined): void {
-    if (task !== undefined) this.#set(task.spec.id, orExpiry(this.#state, task, timerOf(task, this.#state)));
+    if (task === undefined) return;
+    this.#set(task.spec.id, dropTimerOf(task) ?? orExpiry(this.#state, task, timerOf(task, this.#state)));
   }
 
   #watchRecord(source: TimerSource, id: string | null): void {
@@ -184,6 +194,11 @@ function orExpiry(state: FleetState, task: Task, timer: Timer | null): Timer | n
   return at === null || (timer !== null && timer.at < at)
     ? timer
     : { kind: 'task.expiry', at, id: task.spec.id };
+}
+
+function dropTimerOf(task: Task | undefined): Timer | null {
+  const at = task === undefined ? null : keptUntil(task);
+  return task === undefined || at === null ? null : { kind: 'task.drop', at, id: task.spec.id };
 }
 
 function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {

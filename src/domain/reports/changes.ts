@@ -18,6 +18,7 @@ import {
   TOO_MANY_VALUES,
   UNREAD_STARTS_MAX,
 } from '../base/workflow-bounds.ts';
+import { requireFormatOfOptions } from '../tasks/decide-tasks.ts';
 import { shortfallOf, shortfallText } from '../capacity/capacity.ts';
 import { namesakeOf, refusalOfName } from '../tasks/decide-names.ts';
 import {
@@ -136,10 +137,10 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
     return requireFormat(context, 4, 'a child or vote that is not cancellable');
   if (children.some(({ actor }) => actor !== undefined) || sends.some(({ type }) => isXStateType(type)))
     return requireFormat(context, 4, "a statechart's actor or route");
-  const refusal = refusalOfVersions(context, [
-    ...children.map(({ task }) => task.options),
-    ...versionFieldsOf(sends),
-  ]);
+  const tasks = children.map(({ task }) => task);
+  const refusal =
+    refusalOfVersions(context, [...tasks.map(({ options }) => options), ...versionFieldsOf(sends)]) ??
+    requireFormatOfOptions(context, [...tasks, ...sends.flatMap(({ start }) => start ?? [])], 3);
   if (refusal !== null) return refusal;
   return shown !== undefined || values.some(({ journal }) => journal !== undefined)
     ? requireFormat(context, 4, 'a workflow that records the order of its steps')

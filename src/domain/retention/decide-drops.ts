@@ -5,7 +5,7 @@ import type { ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
-import type { FleetState } from '../base/state.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
 import { clientsBytesMaxOf, usedBytesOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesWithGate } from '../base/bytes.ts';
@@ -15,11 +15,23 @@ export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
 
 /** A client may be about to ask for a result this young. It is not dropped for a request that is refused anyway. */
-const JUST_ENDED_MS = 5_000;
+export const JUST_ENDED_MS = 5_000;
 
 /** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
 export function decideTasksDrop(context: DecisionContext, keptOf = keptTasks): void {
   dropTasks(context, oldestToDrop(keptOf(context.state, context.settings, context.isAwaited), context.at));
+}
+
+/** The ledger time at which an ended task's own `keepMs` has passed, or null. */
+export function keptUntil({ spec, endedAt }: Task): number | null {
+  const keepMs = spec.options?.keepMs;
+  return keepMs === undefined || endedAt === null ? null : endedAt + Math.max(keepMs, JUST_ENDED_MS);
+}
+
+export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
+  const task = context.state.tasks.get(id);
+  const isDue = task !== undefined && (keptUntil(task) ?? Infinity) <= context.at;
+  if (isDue && context.isAwaited?.(id) !== true) dropTasks(context, [id]);
 }
 
 /** Whether `tasks` new tasks from a client would be refused for lack of room. */

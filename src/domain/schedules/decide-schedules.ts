@@ -15,7 +15,7 @@ import {
 } from '../base/decision.ts';
 import { invalid } from '../base/errors.ts';
 import type { TaskId } from '../base/ids.ts';
-import { refusalOfTask } from '../tasks/decide-tasks.ts';
+import { refusalOfTask, requireFormatOfOptions } from '../tasks/decide-tasks.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { tickAfter } from './calendar.ts';
 import { decideClock } from './decide-clock.ts';
@@ -62,6 +62,7 @@ export function decideSchedule(
     unreadClock(context, timings) ??
     requireFormatOfVoters(context, approval === null ? [] : [approval]) ??
     refusalOfVersions(context, [definition.task.options]) ??
+    requireFormatOfOptions(context, [definition.task], 3) ??
     requireFormatOf(context, name, timing);
   if (refusal !== null) return refusal;
   if (timings.some(isCron)) decideClock(context);

@@ -21,6 +21,7 @@ import { valueBytes } from '../base/value-bytes.ts';
 import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { noTask } from './missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
+import { requireFormatOfOptions } from './decide-tasks.ts';
 import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
 import { wakesFor } from '../workflows/workflow-state.ts';
 import {
@@ -76,6 +77,11 @@ export function decideSend(
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal =
     refusalOfVersions(context, versionFieldsOf(messages)) ??
+    requireFormatOfOptions(
+      context,
+      messages.flatMap(({ start }) => start ?? []),
+      3,
+    ) ??
     (messages.some(({ type }) => isXStateType(type))
       ? requireFormat(context, 4, ROUTE_EVENT)
       : requireFormat(context, 3, 'a message to a task'));

@@ -56,7 +56,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   const refusal =
     refusalOf(context, approvals) ??
     refusalOfUploads(context.state, created) ??
-    requireFormatFor(context, created) ??
+    requireFormatOfOptions(context, created) ??
     refusalOfVersions(
       context,
       created.map(({ options }) => options),
@@ -80,9 +80,16 @@ export function submitTick(context: DecisionContext, task: TaskRequest, tick: Ti
   return submitOne(context, { ...task, tick });
 }
 
-/** Raises the ledger format if the tasks' options need it. Call it after every other check, since it may emit an event. */
-function requireFormatFor(context: DecisionContext, tasks: readonly TaskRequest[]): Refusal | null {
-  const needed = formatNeededBy(tasks, context.state.format);
+/**
+ * Raises the ledger format if the tasks' options need it. Call it after every other check, since it may emit an event. `required`: a
+ * format that the caller requires anyway.
+ */
+export function requireFormatOfOptions(
+  context: DecisionContext,
+  tasks: readonly Pick<TaskRequest, 'options'>[],
+  required = 0,
+): Refusal | null {
+  const needed = formatNeededBy(tasks, Math.max(required, context.state.format));
   return needed === null ? null : requireFormat(context, needed.format, `the task option ${needed.name}`);
 }
 

@@ -19,7 +19,8 @@ type TextKind =
 
 type ListKind = { readonly kind: 'names' };
 
-type FlagKind = { readonly kind: 'flag' };
+/** `opposite`: the help of the command's `--no-` flag, if false is not the default. */
+type FlagKind = { readonly kind: 'flag'; readonly opposite?: string };
 
 /** A point in time, as `parseTimestamp` reads it. */
 type TimeKind = { readonly kind: 'time' };

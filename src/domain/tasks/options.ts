@@ -70,6 +70,15 @@ export interface TaskOptionValues {
   readonly minVersion?: number | undefined;
   /** Set by `defineMachine`. Like `minVersion`, which overrides it, except that a fleet below ledger format 4 drops it. Default 1. */
   readonly machineVersion?: number | undefined;
+  /**
+   * Drops the task this long after its end, but no sooner than after 5 s. It only shortens the fleet's retention. Default: that
+   * retention.
+   */
+  readonly keepMs?: number | undefined;
+  /** Whether the events that a statechart's instance takes are stored as its history. Default true. */
+  readonly keepHistory?: boolean | undefined;
+  /** Whether the task's output and logs are stored. Default: only those of workflows and instances. */
+  readonly keepOutput?: boolean | undefined;
   /** The task's trace, as a W3C Trace Context `traceparent`. Default: the active trace, if this client has `openTelemetry`. */
   readonly traceparent?: string | undefined;
   /** The W3C `tracestate` that accompanies `traceparent`. A fleet in ledger format 2 drops it. Default: that of the active trace. */
@@ -207,6 +216,27 @@ export const taskOptions = {
     hiddenFrom: ['command', 'mcp', 'console'],
     format: 4,
     isAdvisory: true,
+  },
+  keepMs: {
+    value: { kind: 'duration' },
+    label: 'Kept for',
+    help: "drop the task this long after its end, if that is sooner than the fleet's retention would",
+    hiddenFrom: ['mcp'],
+    format: 4,
+  },
+  keepHistory: {
+    value: { kind: 'flag', opposite: 'store no history' },
+    label: 'Keeps history',
+    help: 'store the events that an instance takes (default: yes)',
+    hiddenFrom: ['mcp', 'console'],
+    format: 4,
+  },
+  keepOutput: {
+    value: { kind: 'flag', opposite: 'store no output or logs' },
+    label: 'Keeps output',
+    help: 'store output and logs (default: only those of workflows and instances)',
+    hiddenFrom: ['mcp', 'console'],
+    format: 4,
   },
   traceparent: {
     value: { kind: 'text', pattern: TRACEPARENT_PATTERN },
