@@ -3,7 +3,14 @@ import type { FastifyInstance } from 'fastify';
 import { ConclaveError, invalidField, problem } from '../domain/base/errors.ts';
 import type { Clock, Bus } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import { InstanceLogs, LedgerSource, type ReadReplica, OutputReader } from '../runtime/reads/index.ts';
+import {
+  InstanceLogs,
+  LedgerSource,
+  type ReadReplica,
+  OutputReader,
+  readFamily,
+  type OutputSource,
+} from '../runtime/reads/index.ts';
 import { defaultLog, openObserver, type Observer } from '../sdk/client.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
@@ -163,7 +170,7 @@ function outputSourceOf(parts: {
 }): Backend['output'] {
   const { readReplica } = parts;
   const { queries, rejections } = readReplica;
-  return (id, options) =>
+  const read: Backend['output'] = (id, options) =>
     new OutputReader({
       ...parts,
       ...options,
@@ -177,4 +184,16 @@ function outputSourceOf(parts: {
         return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
       },
     });
+  const source: OutputSource = {
+    clock: parts.clock,
+    read,
+    task: (id) => {
+      const task = queries.task(id, 0);
+      return task === null
+        ? Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)))
+        : Promise.resolve(task);
+    },
+    tasks: (query) => Promise.resolve(queries.tasks(query)),
+  };
+  return (id, options) => readFamily(source, id, options);
 }

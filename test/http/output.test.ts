@@ -5,7 +5,13 @@ import { join } from 'node:path';
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeToken } from '../../src/http/access/tokens.ts';
-import type { Fleet, Handler, HttpOptions } from '../../src/index.ts';
+import {
+  DoNotRetry,
+  type Fleet,
+  type Handler,
+  type HttpOptions,
+  type WorkflowHandler,
+} from '../../src/index.ts';
 import { conclave, startConclave } from '../support/command.ts';
 import { assistantOn } from '../support/mcp-client.ts';
 import { allEvents, eventsOf } from './server-sent-events.ts';
@@ -37,8 +43,16 @@ async function start(http: Partial<HttpOptions> = {}) {
   const large: Handler = (_task, { write }) => {
     for (const value of largeValues) write(value);
   };
+  const family: WorkflowHandler = async ({ payload }, { write, call, continueAsNew }) => {
+    if (payload === null) return continueAsNew(await call('child', { type: 'flaky' }));
+    write('continued');
+    throw new DoNotRetry('enough');
+  };
   const settings = { retryBackoffMs: 10 };
-  const here = await site({ agents: [{ id: 'ada', tasks: { gated, flaky, long, large }, settings }], http });
+  const here = await site({
+    agents: [{ id: 'ada', tasks: { gated, flaky, long, large, family }, settings }],
+    http,
+  });
   const fleet = here.agents[0]?.fleet as Fleet;
   const submit = async (type: string): Promise<string> => (await fleet.submit({ type })).id;
   const get = (id: string, init: RequestInit = {}, { url } = here.http, query = '') =>
@@ -68,6 +82,21 @@ test('a stream that its server ends at shutdown is resumed on another', async ()
     { id: '1-2', data: { value: { camelCase: 2 } } },
     { event: 'end', data: { status: 'completed' } },
   ]);
+});
+
+test('a stream includes children and successors, and is resumed among them', async () => {
+  const { here, submit, get } = await start();
+  const id = await submit('family');
+  const query = '&chain=true&descendants=true';
+  const events = await allEvents(await get(id, {}, here.http, query));
+  const values = (some: typeof events) => some.flatMap(({ data }) => data.value ?? []).sort();
+  expect(values(events)).toEqual([', \u001b[2Jworld', 'Hello', 'Hello', 'continued']);
+  expect(events.at(-1)).toMatchObject({ event: 'end', data: { status: 'failed' } });
+  const rest = await allEvents(
+    await get(id, { headers: { 'Last-Event-ID': events[0].id } }, here.http, query),
+  );
+  expect(values(rest)).toEqual(values(events.slice(1)));
+  expect((await get(id, {}, here.http, `&after=${events[0].id}`)).status).toBe(400);
 });
 
 test('bad requests are refused before the stream begins, and HEAD has no body', async () => {

@@ -6,6 +6,14 @@ const rule = 'output';
 export const output: readonly Mutant[] = [
   {
     rule,
+    breaks: 'a cursor leads to the output of an unrelated task',
+    file: 'src/runtime/output/family-reader.ts',
+    find: 'await this.#checkChildren(root);',
+    replace: '',
+    tests: of('simulation/output-family', 'refuses a cursor that names a task outside the family'),
+  },
+  {
+    rule,
     breaks: 'a restart withdraws the pieces of saved steps',
     file: 'src/domain/output/record-output.ts',
     find: 'if (isNews)',

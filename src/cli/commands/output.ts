@@ -8,6 +8,8 @@ import { remark } from '../output/terminal.ts';
 interface Options {
   readonly follow?: boolean;
   readonly after?: string;
+  readonly chain?: boolean;
+  readonly descendants?: boolean;
 }
 
 const help = `
@@ -22,6 +24,8 @@ export function addOutput(program: Command): void {
     .argument('<id>', 'task id', recordId('id'))
     .option('-f, --follow', 'keep printing until the task ends')
     .option('--after <cursor>', 'continue behind the piece with this cursor, which --json shows')
+    .option('--chain', 'read every kept task of its continueAsNew chain, from the first')
+    .option('--descendants', 'include the output of its children, and of theirs')
     .addHelpText('after', help)
     .action(onFleet(show));
 }
@@ -29,9 +33,12 @@ export function addOutput(program: Command): void {
 async function show(
   { fleet, shared }: Connected,
   id: string,
-  { follow = false, after }: Options,
+  { follow = false, after, chain, descendants }: Options,
 ): Promise<void> {
-  const count = await printOutput(fleet.handle(id).output({ follow, after }), shared.isJson);
+  const count = await printOutput(
+    fleet.handle(id).output({ follow, after, chain, descendants }),
+    shared.isJson,
+  );
   if (count === 0 && !shared.isJson)
     remark(`task ${id} has written no ${after === undefined ? '' : 'further '}output`);
 }

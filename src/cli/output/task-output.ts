@@ -35,6 +35,7 @@ export async function printOutput(pieces: AsyncIterable<OutputPiece>, isJson: bo
 }
 
 function noteOf(piece: Exclude<OutputPiece, { kind: 'value' }>): Printable {
+  const ofTask = piece.task === undefined ? '' : ` of task ${piece.task}`;
   switch (piece.kind) {
     case 'log': {
       const fields = piece.fields === undefined ? '' : ` ${JSON.stringify(piece.fields)}`;
@@ -45,11 +46,13 @@ function noteOf(piece: Exclude<OutputPiece, { kind: 'value' }>): Printable {
       const { attempt, from, to, reason } = piece;
       const what =
         to === null ? 'output may be' : from === to ? `piece ${to} is` : `pieces ${from} to ${to} are`;
-      return colors.yellow(`gap: ${what} missing from attempt ${attempt}: ${reason}`);
+      return colors.yellow(`gap: ${what} missing from attempt ${attempt}${ofTask}: ${reason}`);
     }
     case 'restart': {
       const since = piece.kept === 0 ? 'start' : 'last saved step';
-      return colors.yellow(`restart: the output since the ${since} of attempt ${piece.attempt} is withdrawn`);
+      return colors.yellow(
+        `restart: the output since the ${since} of attempt ${piece.attempt}${ofTask} is withdrawn`,
+      );
     }
   }
 }

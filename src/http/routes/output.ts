@@ -1,7 +1,12 @@
 /** A task's output as server-sent events. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ConclaveError, renamed } from '../../domain/base/errors.ts';
-import { CURSOR_PATTERN, type OutputPiece } from '../../runtime/reads/index.ts';
+import {
+  CURSOR_PATTERN,
+  FAMILY_CURSOR_PATTERN,
+  type OutputOptions,
+  type OutputPiece,
+} from '../../runtime/reads/index.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
@@ -12,11 +17,11 @@ import type { Shutdown } from '../shutdown.ts';
 
 interface OutputRequest {
   readonly Params: { readonly task_id: string };
-  readonly Querystring: { readonly after?: string; readonly follow?: boolean };
+  readonly Querystring: Omit<OutputOptions, 'signal'>;
   readonly Headers: { readonly 'last-event-id'?: string };
 }
 
-const cursor = { type: 'string', pattern: CURSOR_PATTERN };
+const cursor = { type: 'string', pattern: `${CURSOR_PATTERN}|${FAMILY_CURSOR_PATTERN}` };
 const schema = {
   operationId: 'getTaskOutput',
   tags: ['tasks'],
@@ -41,6 +46,11 @@ const schema = {
         description: 'id of the last event that was already read; default: from the start',
       },
       follow: { type: 'boolean', description: 'false: only the output so far; default: until the task ends' },
+      chain: {
+        type: 'boolean',
+        description: 'read every kept task of its `continueAsNew` chain, from the first',
+      },
+      descendants: { type: 'boolean', description: 'include the output of its children, and of theirs' },
     },
   },
   response: {
@@ -66,17 +76,25 @@ export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown:
     { config: { isStream: true }, schema, preHandler },
     (request, reply) => {
       const { task_id: id } = request.params;
+      const { after, follow, chain = false, descendants } = request.query;
       const resumed = request.headers['last-event-id'];
       const stop = new AbortController();
       let pieces: AsyncIterable<OutputPiece>;
       try {
-        const { after, follow } = request.query;
-        pieces = backend.output(id, { after: resumed ?? after, follow, signal: stop.signal });
+        pieces = backend.output(id, {
+          after: resumed ?? after,
+          follow,
+          chain,
+          descendants,
+          signal: stop.signal,
+        });
       } catch (error) {
-        throw renamed(error, () => 'Last-Event-ID');
+        throw renamed(error, (field) => (resumed === undefined ? field : 'Last-Event-ID'));
       }
-      if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
-      const statusOf = (): string | null => queries.task(id, 0)?.status ?? null;
+      const found = queries.task(id, 0)?.id;
+      if (chain ? found === undefined : found !== id)
+        throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
+      const statusOf = (): string | null => queries.task(id, 0, { latest: chain })?.status ?? null;
       return stream({ request, reply }, eventsOf(pieces, statusOf), stop);
     },
   );

@@ -4,8 +4,13 @@ import { invalidField } from '../../domain/base/errors.ts';
 /** One item of a task's output. */
 export type OutputPiece = ValuePiece | LogPiece | GapPiece | RestartPiece;
 
+interface OfTask {
+  /** Id of the task that the piece belongs to. Only with the option `chain` or `descendants`. */
+  readonly task?: string;
+}
+
 /** What a handler passed to `write`. */
-export interface ValuePiece {
+export interface ValuePiece extends OfTask {
   readonly kind: 'value';
   /** The attempt that wrote it. */
   readonly attempt: number;
@@ -19,7 +24,7 @@ export interface ValuePiece {
 }
 
 /** What a handler passed to `log`, or a line of a program's standard error. */
-export interface LogPiece {
+export interface LogPiece extends OfTask {
   readonly kind: 'log';
   readonly attempt: number;
   readonly number: number;
@@ -30,7 +35,7 @@ export interface LogPiece {
 }
 
 /** Pieces that are no longer available. */
-export interface GapPiece {
+export interface GapPiece extends OfTask {
   readonly kind: 'gap';
   readonly attempt: number;
   /** Number of the first missing piece. */
@@ -42,7 +47,7 @@ export interface GapPiece {
 }
 
 /** Work is repeated, because a step is tried again or an attempt failed or was lost. Other pieces that this withdraws follow again. */
-export interface RestartPiece {
+export interface RestartPiece extends OfTask {
   readonly kind: 'restart';
   /** The attempt whose pieces are withdrawn. After a fresh retry it is 1, because all output is withdrawn. */
   readonly attempt: number;
@@ -56,6 +61,10 @@ export interface OutputOptions {
   readonly after?: string | undefined;
   /** False: end after the output so far, instead of when the task ends. Default true. */
   readonly follow?: boolean | undefined;
+  /** Reads every kept task of its `continueAsNew` chain, from the first to the last. Default false. */
+  readonly chain?: boolean | undefined;
+  /** Includes the output of its children, their children and so on. Default false. */
+  readonly descendants?: boolean | undefined;
   /** Stops reading. The iterator then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -71,7 +80,11 @@ export interface OutputPosition {
 /** The end of the attempt has withdrawn the pieces. */
 export const AT_END = 0;
 
-export const CURSOR_PATTERN = '^[1-9][0-9]{0,14}-[0-9]{1,15}(-[0-9]{1,15})?$';
+const POSITION = '[1-9][0-9]{0,14}-[0-9]{1,15}(-[0-9]{1,15})?';
+const BRANCH = `[0-9]{1,3}[.][0-9A-Z]{26}[.](${POSITION})?[.]([0-9A-Z]{26})?`;
+export const CURSOR_PATTERN = `^${POSITION}$`;
+/** Of a reader with `chain` or `descendants`. */
+export const FAMILY_CURSOR_PATTERN = `^${BRANCH}(_${BRANCH}){0,255}$`;
 
 export function cursorOf({ attempt, number, repeatsUntil }: OutputPosition): string {
   return repeatsUntil === undefined ? `${attempt}-${number}` : `${attempt}-${number}-${repeatsUntil}`;

@@ -1,7 +1,13 @@
 /** The read side's entry point for the HTTP server and the command: a replica, its queries and events, and historical state. */
 export { appendBucketsMs } from '../ledger/append-times.ts';
 export { OutputReader } from '../output/output-reader.ts';
-export { CURSOR_PATTERN, type OutputOptions, type OutputPiece } from '../output/pieces.ts';
+export { readFamily, type OutputSource } from '../output/family-reader.ts';
+export {
+  CURSOR_PATTERN,
+  FAMILY_CURSOR_PATTERN,
+  type OutputOptions,
+  type OutputPiece,
+} from '../output/pieces.ts';
 export { ElectionWatch, type ElectionNews } from './election-watch.ts';
 export { namesIn } from './event-lines.ts';
 export { InstanceLogs, type InstanceAddress } from './instance-logs.ts';

@@ -1,6 +1,7 @@
 /** `task.output()`. */
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { OutputFacts } from '../../runtime/output/attempt-plan.ts';
+import { readFamily, type OutputSource } from '../../runtime/output/family-reader.ts';
 import { OutputReader } from '../../runtime/output/output-reader.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
@@ -16,16 +17,23 @@ export function readOutput(
   id: string,
   options: OutputOptions = {},
 ): AsyncIterableIterator<OutputPiece> {
-  checkNames<OutputOptions>(options, { after: true, follow: flag, signal: abortSignal });
-  const reader = new OutputReader({
-    ...dependencies,
-    ...options,
-    id,
-    look: lookerAt(caller, id),
+  checkNames<OutputOptions>(options, {
+    after: true,
+    follow: flag,
+    chain: flag,
+    descendants: flag,
+    signal: abortSignal,
   });
+  const source: OutputSource = {
+    clock: dependencies.clock,
+    read: (id, options) => new OutputReader({ ...dependencies, ...options, id, look: lookerAt(caller, id) }),
+    task: (id) => caller.call('task', { id, preview: 0 }, { wait: plainAwait }),
+    tasks: (query) => caller.call('tasks', query, { wait: plainAwait }),
+  };
+  const reader = readFamily(source, id, options);
   return {
     next: () => wait(reader.next()),
-    return: () => reader.return(),
+    return: () => reader.return?.() ?? Promise.resolve({ done: true, value: undefined }),
     [Symbol.asyncIterator]() {
       return this;
     },

@@ -81,7 +81,7 @@ export interface UnfinishedTask extends EndedTask {
 /**
  * A handle for a submitted task. `assigned`, `outcome` and `result` wait indefinitely, across elections and reconnects. They throw
  * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed. If the
- * task was continued with `continueAsNew`, every method but `output` addresses its latest successor.
+ * task was continued with `continueAsNew`, every method but `output`, which has the option `chain`, addresses its latest successor.
  */
 export interface TaskHandle<Result = unknown, Message = unknown> {
   /** Id of the task. Any process can pass it to `fleet.handle` to get a new handle. */
