@@ -132,6 +132,7 @@ describe('a snapshot', () => {
         key(input, { receipts: [{ id: input.id, number: input.count, isStarted: true }] }),
       ),
     workflow: (input) => growth(input, ofWorkflow({ wokenAt: input.at })),
+    enteredAt: (input) => growth(input, ofWorkflow({}), ofWorkflow({ enteredAt: input.at })),
     savedValue: (input) => growth(input, ofWorkflow({}), saved(input)) - utf8(input.label),
     journal: (input) =>
       growth(input, saved(input), saved(input, { order: input.count, startedAt: input.at, tries: 2 })),

@@ -5,14 +5,14 @@ import { onFleet, type Connected } from '../fleet-connection.ts';
 import { tableOf, type Cell } from '../output/output.ts';
 import { paragraphs, type Printable } from '../output/styled.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
-import { recordId } from '../input/values.ts';
+import { onTask, taskArgument } from '../input/task-argument.ts';
 
 export function addExplain(program: Command): void {
   program
     .command('explain')
     .description('explain the status of a task, and why each agent cannot take it')
-    .argument('<id>', 'task id', recordId('id'))
-    .action(onFleet(explain));
+    .addArgument(taskArgument())
+    .action(onFleet(onTask(explain)));
 }
 
 async function explain({ fleet, shared, print }: Connected, id: string): Promise<void> {

@@ -1,7 +1,7 @@
 /** `conclave output`: what a task's handler has written and logged. */
 import type { Command } from 'commander';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { recordId } from '../input/values.ts';
+import { onTask, taskArgument } from '../input/task-argument.ts';
 import { printOutput } from '../output/task-output.ts';
 import { remark } from '../output/terminal.ts';
 
@@ -21,13 +21,13 @@ export function addOutput(program: Command): void {
   program
     .command('output')
     .description("show a task's output and log")
-    .argument('<id>', 'task id', recordId('id'))
+    .addArgument(taskArgument())
     .option('-f, --follow', 'keep printing until the task ends')
     .option('--after <cursor>', 'continue behind the piece with this cursor, which --json shows')
     .option('--chain', 'read every kept task of its continueAsNew chain, from the first')
     .option('--descendants', 'include the output of its children, and of theirs')
     .addHelpText('after', help)
-    .action(onFleet(show));
+    .action(onFleet(onTask(show)));
 }
 
 async function show(

@@ -10,7 +10,7 @@ import { addTaskFlags } from '../input/task-flags.ts';
 import { taskOf, type TaskFlagValues } from '../input/task-input.ts';
 import { jsonOption } from '../input/json-input.ts';
 import { milliseconds, name, text } from '../input/values.ts';
-import { brief, factsOf, tableOf, type Cell } from '../output/output.ts';
+import { ago, brief, factsOf, tableOf, type Cell } from '../output/output.ts';
 
 interface Options extends TaskFlagValues {
   readonly cron?: string;
@@ -122,15 +122,23 @@ async function find(fleet: Connected['fleet'], named: string): Promise<ScheduleV
   return schedule;
 }
 
+/** `failed 7 h ago`, `running, submitted 3 min ago` */
+function lastRunText({ runs }: ScheduleView): string | null {
+  const last = runs.at(-1);
+  if (last === undefined) return null;
+  const { status, submittedAt, endedAt } = last;
+  return endedAt === null ? `${status}, submitted ${ago(submittedAt)}` : `${status} ${ago(endedAt)}`;
+}
+
 function rowOf(schedule: ScheduleView): Cell[] {
-  const { type, paused, now, next, runs, ticks, skipped } = schedule;
+  const { type, paused, now, next, ticks, skipped } = schedule;
   const coming = next[0] === undefined ? 'never' : `in ${duration(Math.max(0, next[0] - now))}`;
   return [
     schedule.name,
     type,
     whenOf(schedule),
     paused === null ? coming : 'paused',
-    runs.at(-1)?.status,
+    lastRunText(schedule),
     ticks,
     skipped,
   ];
@@ -155,7 +163,7 @@ function detailsOf(schedule: ScheduleView) {
         : `since ${timeText(paused.since, timezone)}${by}${paused.reason === null ? '' : `: ${paused.reason}`}`,
     ],
     ['ticks', `${ticks} run, ${skipped} skipped`],
-    ['last task', last === undefined ? null : `${last.taskId} ${last.status}`],
+    ['last task', last === undefined ? null : `${last.taskId} ${lastRunText(schedule) ?? ''}`],
     ['next', next.map((at) => timeText(at, timezone))],
   ]);
 }

@@ -6,7 +6,7 @@ import { statesIn } from '../../lib/chart-graph.ts';
 import { connectOptionsOf, withFleet } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
 import { integer, name } from '../input/values.ts';
-import { tableOf } from '../output/output.ts';
+import { ago, tableOf } from '../output/output.ts';
 import type { Printable } from '../output/styled.ts';
 import { printAnswer } from '../output/terminal.ts';
 
@@ -63,8 +63,8 @@ function statesOf({ shape, states = [] }: StatechartView): Printable {
   const counts = new Map(states.map((each) => [each.state, each]));
   const own = statesIn(shape ?? { states: [] }).filter(({ kind }) => kind !== 'history');
   const rows = [...new Set([...own.map(({ id }) => id), ...counts.keys()])].map((state) => {
-    const { open = 0, failed = 0, completed = 0 } = counts.get(state) ?? {};
-    return [state, open, failed, completed];
+    const { open = 0, failed = 0, completed = 0, oldestAt } = counts.get(state) ?? {};
+    return [state, open, failed, completed, oldestAt === undefined ? null : ago(oldestAt)];
   });
-  return tableOf(['state', 'open', 'failed', 'completed'], rows);
+  return tableOf(['state', 'open', 'failed', 'completed', 'oldest entered'], rows);
 }

@@ -1,7 +1,7 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
 import { taskVersionText } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
-import { mapTaskFilters } from '../../domain/tasks/filters.ts';
+import { mapTaskFilters, SORT_HELP, taskSorts } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/base/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -23,11 +23,13 @@ import {
 } from '../output/output.ts';
 import { clipped, colors, paragraphs, type Printable } from '../output/styled.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
-import { integer, oneOf, recordId, text } from '../input/values.ts';
+import { integer, oneOf, text } from '../input/values.ts';
 import { optionFacts } from '../../domain/tasks/option-fields.ts';
 import { OUTLINE_PREVIEW_LENGTH } from '../../domain/workflows/workflow-outline.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { shownChildren, workflowText } from '../output/workflow-text.ts';
+import { TASK_CURSOR_MAX } from '../../wire/messages/tasks.ts';
+import { onTask, taskArgument } from '../input/task-argument.ts';
 import type { PreviewView } from '../../wire/views/views.ts';
 
 interface Options extends TaskFilter {
@@ -47,8 +49,13 @@ export function addTasks(program: Command): void {
       `open: all that have not ended; or ${taskStatuses.join(', ')}`,
       oneOf('status', listed),
     )
-    .option('--newest', 'newest first (default: oldest first)')
-    .option('--cursor <cursor>', 'continue from a previous page', text('cursor', { min: 1, max: 64 }))
+    .option('--sort <key>', `name, state or entered: ${SORT_HELP}`, oneOf('sort', taskSorts))
+    .option('--newest', 'newest first (default: oldest first); reverses --sort')
+    .option(
+      '--cursor <cursor>',
+      'continue from a previous page',
+      text('cursor', { min: 1, max: TASK_CURSOR_MAX }),
+    )
     .option('--skip <n>', 'skip this many', integer('skip', { min: 0 }))
     .option('--limit <n>', 'page size (default: 50)', integer('limit', { min: 1, max: 500 }))
     .action(onFleet(list));
@@ -58,16 +65,17 @@ export function addTask(program: Command): void {
   program
     .command('task')
     .description('show a task with its attempts, steps, children and unread messages')
-    .argument('<id>', 'task id', recordId('id'))
-    .action(onFleet(show));
+    .addArgument(taskArgument())
+    .action(onFleet(onTask(show)));
 }
 
 async function list({ fleet, print, warnOfUnknown }: Connected, options: Options): Promise<void> {
-  const { status, newest, cursor, skip, limit } = options;
+  const { status, sort, newest, cursor, skip, limit } = options;
   const order = newest === true ? ('newest' as const) : undefined;
   const filter = given({
     ...mapTaskFilters((_, name) => options[name]),
     status,
+    sort,
     order,
     cursor,
     skip,
@@ -75,9 +83,11 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: Options
   }) as TaskFilter;
   const page = await searched(fleet, filter);
   if (page.total === 0) await warnOfUnknown(filter);
+  const hasRuns = page.tasks.some(({ enteredAt }) => enteredAt !== undefined);
   const titles = [
     'id',
     'type',
+    ...(hasRuns ? ['name', 'state', 'for'] : []),
     'status',
     'target',
     'priority',
@@ -91,7 +101,11 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: Options
   print(page, () => {
     const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown`;
     const summary = `${shown}; all tasks: ${countsOf(page.byStatus)}`;
-    return pageOf(titles, page.tasks.map(rowOf), { summary, next: page.next });
+    return pageOf(
+      titles,
+      page.tasks.map((task) => rowOf(task, hasRuns)),
+      { summary, next: page.next },
+    );
   });
 }
 
@@ -115,12 +129,20 @@ function previewText({ text: start, bytes, hash }: PreviewView, length: number):
   return clipped(hash === undefined ? start : `${bytes} bytes: ${start}`, length);
 }
 
-function rowOf(task: TaskView): Cell[] {
+/** The name, the states and the time in them. */
+function runCells({ name, waiting, enteredAt, endedAt }: TaskView): Cell[] {
+  const isOpen = enteredAt !== undefined && endedAt === null;
+  const stay = isOpen ? duration(Math.max(0, Date.now() - enteredAt)) : null;
+  return [clipped(name ?? '', 40), clipped(waiting?.states.join(', ') ?? '', 40), stay];
+}
+
+function rowOf(task: TaskView, hasRuns: boolean): Cell[] {
   const { id, type, status, target, priority, agent, attempt, submittedAt, error, result } = task;
   const value = task.resultPreview === undefined ? brief(result) : previewText(task.resultPreview, 48);
   const outcome = error === undefined ? value : clipped(errorText(error), 48);
   const times = [ago(submittedAt), durationCell(task.waitingMs), durationCell(task.runMs)];
-  return [id, type, status, clipped(target ?? '', 32), priority, agent, attempt, ...times, outcome];
+  const run = hasRuns ? runCells(task) : [];
+  return [id, type, ...run, status, clipped(target ?? '', 32), priority, agent, attempt, ...times, outcome];
 }
 
 async function show({ fleet, shared, print }: Connected, id: string): Promise<void> {

@@ -62,7 +62,8 @@ export function workflowBytes(durable: NonNullable<Task['durable']>): number {
   const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
   const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
   const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
-  return bytesInSnapshot.workflow + savedBytes + sentBytes + otherBytes + standing + lifetime;
+  const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
+  return fixed + savedBytes + sentBytes + otherBytes + standing + lifetime;
 }
 
 export function outputBytes(records: NonNullable<Task['output']>): number {

@@ -16,6 +16,7 @@ export const bytesInSnapshot = {
   receipt: 35,
   /** The empty state of a task that waits. */
   workflow: 40,
+  enteredAt: 24,
   savedValue: 30,
   journal: 60,
   message: 50,

@@ -6,8 +6,9 @@ import { currentAttempt, type Task } from '../base/state.ts';
 import { isInGroupScope } from '../limits/scopes.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { parsedOrThrow } from '../base/parsed.ts';
+import { enteredAtOf, isInState } from '../workflows/runs.ts';
 import { causeIdOf, codesOf } from './root-cause.ts';
-import { errorContains, errorLength, taskContains, taskLength } from './text-search.ts';
+import { errorContains, errorLength, nameContains, taskContains, taskLength } from './text-search.ts';
 
 /** Selects the tasks that match every given field. */
 export interface TaskChoice {
@@ -21,7 +22,7 @@ export interface TaskChoice {
   readonly group?: string | undefined;
   /** A case-insensitive substring of `target`. */
   readonly text?: string | undefined;
-  /** A case-insensitive substring of `target`, of the payload's JSON text, or of the error. */
+  /** A case-insensitive substring of `target`, of the payload's JSON text, or of the error. A list also searches the name. */
   readonly search?: string | undefined;
   /** A case-insensitive substring of the message, name or code of the error or one of its causes. */
   readonly error?: string | undefined;
@@ -41,6 +42,8 @@ export interface TaskChoice {
   readonly parent?: string | undefined;
   /** A state that the task's statechart is in, as a dotted path. It also matches the states inside it. */
   readonly state?: string | undefined;
+  /** The task has been in its current states or, without a statechart, its status since this time or longer. Given like `since`. */
+  readonly enteredBefore?: string | number | undefined;
 }
 
 export type TaskFilterName = keyof TaskChoice;
@@ -51,8 +54,13 @@ export interface TimeRange {
   readonly until?: number | undefined;
 }
 
+interface Times extends TimeRange {
+  readonly enteredBefore?: number | undefined;
+}
+
 /** A choice after `withTimes`. */
-export type ResolvedChoice = Omit<TaskChoice, keyof TimeRange> & TimeRange;
+export type Resolved<Choice> = Omit<Choice, keyof Times> & Times;
+export type ResolvedChoice = Resolved<TaskChoice>;
 
 export interface TaskFilterRow {
   /** `id` and `type`: a name of that kind. `text`: 1 to `FILTER_TEXT_MAX` characters. `time`: see `parseTimeBound`. */
@@ -72,6 +80,11 @@ type Rows = {
 };
 
 export const FILTER_TEXT_MAX = 255;
+
+/** What a list can be sorted by, instead of the time of submission. */
+export const taskSorts = ['name', 'state', 'entered'] as const;
+export const SORT_HELP =
+  'list only runs (tasks with a name or saved state), sorted by name (only those that have one), state, or when they entered it';
 
 const taskFilters: Rows = {
   type: {
@@ -108,7 +121,7 @@ const taskFilters: Rows = {
   search: {
     value: 'text',
     placeholder: 'text',
-    help: 'whose target, payload or error contains this text, in any letter case',
+    help: 'whose target, payload or error (in a list, also name) contains this text, in any letter case',
     isSearch: true,
     matches: taskContains,
   },
@@ -165,8 +178,13 @@ const taskFilters: Rows = {
     value: 'text',
     placeholder: 'path',
     help: 'whose statechart is in this state, or in one inside it',
-    matches: ({ durable }, path) =>
-      durable?.states.some((each) => each === path || each.startsWith(`${path}.`)) === true,
+    matches: ({ durable }, path) => isInState(durable?.states ?? [], path),
+  },
+  enteredBefore: {
+    value: 'time',
+    placeholder: 'time',
+    help: 'that have been in their state (without a statechart: status) since this time or longer, such as 2h',
+    matches: (task, time) => enteredAtOf(task) <= time,
   },
 };
 
@@ -185,16 +203,18 @@ export function mapTaskFilters<T>(
   return Object.fromEntries(entries) as Record<TaskFilterName, T>;
 }
 
-/** Converts `since` and `until` to ledger time, which `now` is too. Throws `INVALID`. */
-export function withTimes<Choice extends TaskChoice>(
-  choice: Choice,
-  now: number,
-): Omit<Choice, keyof TimeRange> & TimeRange {
-  const timeOf = (name: keyof TimeRange): number | undefined => {
+/** Converts the times to ledger time, which `now` is too. Throws `INVALID`. */
+export function withTimes<Choice extends TaskChoice>(choice: Choice, now: number): Resolved<Choice> {
+  const timeOf = (name: keyof Times): number | undefined => {
     const value = choice[name];
     return typeof value === 'string' ? parsedOrThrow(name, parseTimeBound(value, Math.round(now))) : value;
   };
-  return { ...choice, since: timeOf('since'), until: timeOf('until') };
+  return {
+    ...choice,
+    since: timeOf('since'),
+    until: timeOf('until'),
+    enteredBefore: timeOf('enteredBefore'),
+  };
 }
 
 /** A predicate for those of the filters `names` that `choice` sets, or null if it sets none of them. */
@@ -204,6 +224,17 @@ export function matcherOf(
 ): ((task: Task) => boolean) | null {
   const tests = names.flatMap((name) => testOf(name, choice[name]) ?? []);
   return tests.length === 0 ? null : (task) => tests.every((test) => test(task));
+}
+
+/** Like `matcherOf`, but `search` also matches the name. A bulk change must keep selecting what it did in earlier releases. */
+export function listMatcherOf(
+  choice: ResolvedChoice,
+  names: readonly TaskFilterName[],
+): ((task: Task) => boolean) | null {
+  const { search, ...others } = choice;
+  const rest = matcherOf(others, names);
+  if (search === undefined) return rest;
+  return (task) => rest?.(task) !== false && (nameContains(task, search) || taskContains(task, search));
 }
 
 function testOf<Name extends TaskFilterName>(

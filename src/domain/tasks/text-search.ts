@@ -34,6 +34,10 @@ export function taskContains(task: Task, text: string): boolean {
   return pattern.test(task.spec.target ?? '') || pattern.test(payloadOf(task)) || errorContains(task, text);
 }
 
+export function nameContains({ spec }: Task, text: string): boolean {
+  return patternOf(text).test(spec.options?.name ?? '');
+}
+
 /** Characters that `errorContains` reads at most, not counting names and codes. */
 export function errorLength(task: Task): number {
   const error = errorOf(task);

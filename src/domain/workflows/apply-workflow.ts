@@ -19,6 +19,7 @@ import {
   type WorkflowState,
   type StoredMessage,
 } from './workflow-state.ts';
+import { areSameStates } from './runs.ts';
 import { workflowBytes } from '../base/bytes.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
@@ -64,7 +65,9 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (event.cleanupMs !== undefined) durable.cleanupMs = event.cleanupMs;
     durable.commit = event.commit ?? durable.commit;
     durable.note = event.note ?? durable.note;
-    durable.states = event.states ?? durable.states;
+    const { states = durable.states } = event;
+    if (state.format >= 4 && !areSameStates(states, durable.states)) durable.enteredAt = state.at;
+    durable.states = states;
   });
 }
 
@@ -108,6 +111,7 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   const durable = (task.durable ??= emptyWorkflow());
   durable.wake = wake;
   durable.note = note ?? null;
+  if (state.format >= 4 && durable.states.length === 0) durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
   const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;
   if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);

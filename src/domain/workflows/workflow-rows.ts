@@ -76,6 +76,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   cleanup: column.added(),
   predecessor: column.added(),
   successor: column.added(),
+  enteredAt: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

@@ -129,6 +129,8 @@ export interface WorkflowState extends Totals {
   /** The task that it continues, and the one that continues it. */
   predecessor?: TaskId;
   successor?: TaskId;
+  /** Ledger time at which `states` last changed or, without states, at which it last suspended. */
+  enteredAt?: number;
 }
 
 const none: readonly never[] = [];

@@ -161,6 +161,16 @@ export const metricList = {
     'type',
   ),
   conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest of those tasks, or 0'),
+  conclave_state_runs: gauge(
+    'fleet',
+    'Open workflows and instances, by type and state, such as order/paying; a workflow has its status as state; beyond 100 states, the rest count as other',
+    'state',
+  ),
+  conclave_state_oldest_seconds: gauge(
+    'fleet',
+    'Longest time that one of those has been in its state',
+    'state',
+  ),
 
   conclave_type_completed_per_second: byType('Tasks completed per second'),
   conclave_type_failed_per_second: byType('Tasks failed per second'),

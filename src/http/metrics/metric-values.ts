@@ -5,7 +5,7 @@
 import type { IntervalHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
 import { workProblemCauses } from '../../domain/base/work-problems.ts';
-import { attemptOf, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
+import { attemptOf, oldestIn, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { SocketCounts } from '../events/event-socket.ts';
@@ -129,6 +129,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setOne('conclave_large_value_bytes', readReplica.state.liveValueBytes);
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);
+  fillStates(fleet, readReplica);
   fleet.set('conclave_agents', 'state', Object.entries(states));
   fleet.setOne('conclave_agent_health_average', averageHealth);
   fleet.setOne('conclave_agent_load_average', averageLoad);
@@ -218,6 +219,22 @@ function fillReady(fleet: Meter, { queries }: FigureSources['readReplica']): voi
   fleet.set('conclave_type_ready_tasks', 'type', bounded(ready.map(({ type, count }) => [type, count])));
   const oldestMs = ready.reduce((longest, each) => Math.max(longest, each.oldestMs), 0);
   fleet.setOne('conclave_task_oldest_ready_seconds', oldestMs / 1_000);
+}
+
+/** The states with the longest waits keep their series, because alerts read them. */
+function fillStates(fleet: Meter, readReplica: FigureSources['readReplica']): void {
+  const now = readReplica.ledgerNow();
+  const states = readReplica.queries
+    .openRuns()
+    .map((lane) => ({ key: `${lane.type}/${lane.label}`, runs: lane.runs.size, since: oldestIn(lane).since }))
+    .sort((a, b) => a.since - b.since);
+  fleet.set('conclave_state_runs', 'state', bounded(states.map(({ key, runs }) => [key, runs])));
+  const oldest = states.slice(0, TYPES_MAX + 1);
+  fleet.set(
+    'conclave_state_oldest_seconds',
+    'state',
+    bounded(oldest.map(({ key, since }) => [key, Math.max(0, now - since) / 1_000])),
+  );
 }
 
 /** Every known cause has a series, so that an alert sees it rise from 0. */

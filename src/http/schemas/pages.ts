@@ -1,5 +1,5 @@
 /** Query and page schemas of the list routes, derived from the wire's schemas. */
-import { FILTER_TEXT_MAX } from '../../domain/tasks/filters.ts';
+import { FILTER_TEXT_MAX, SORT_HELP } from '../../domain/tasks/filters.ts';
 import { FailuresSchema } from '../../wire/views/failures.ts';
 import { TypesSchema } from '../../wire/views/task-types.ts';
 import { AgentsSchema } from '../../wire/messages/members.ts';
@@ -39,6 +39,7 @@ const taskFilters = {
   ...taskFilterDescriptions,
   since: { ...taskFilterDescriptions.since, schema: timeText },
   until: { ...taskFilterDescriptions.until, schema: timeText },
+  enteredBefore: { ...taskFilterDescriptions.enteredBefore, schema: timeText },
 };
 
 export const queries = {
@@ -51,6 +52,7 @@ export const queries = {
   tasks: queryOf(TasksSchema, {
     ...taskFilters,
     status: says('tasks with this status; open: all that have not ended'),
+    sort: says(SORT_HELP),
     ...paging,
   }),
   failures: queryOf(FailuresSchema, { ...taskFilters, limit: says('maximum number of groups; default 50') }),

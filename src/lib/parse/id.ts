@@ -6,5 +6,10 @@
  */
 export function normalizeId(text: string): string {
   const id = text.trim();
-  return /^[0-9a-hjkmnp-tv-z]{26}$/i.test(id) ? id.toUpperCase() : id;
+  return isRecordId(id) ? id.toUpperCase() : id;
+}
+
+/** Whether the text has the form of a task's or proposal's id, in any letter case. */
+export function isRecordId(text: string): boolean {
+  return /^[0-9a-hjkmnp-tv-z]{26}$/i.test(text);
 }

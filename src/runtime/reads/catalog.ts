@@ -6,13 +6,14 @@
  */
 import { partitionPoint } from '../../lib/partition-point.ts';
 import {
+  listMatcherOf,
   matcherOf,
   searchCostOf,
   taskFilterNames,
   type ResolvedChoice,
   type TaskFilterName,
 } from '../../domain/tasks/filters.ts';
-import { Bitmap, select } from '../../lib/bitmap.ts';
+import { Bitmap, countOf, select } from '../../lib/bitmap.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { proposalOf } from '../../domain/fleet/event-table.ts';
 import { taskOf, type LedgerEvent } from '../../domain/base/events.ts';
@@ -26,20 +27,22 @@ import {
   type Task,
   type TaskStatus,
 } from '../../domain/base/state.ts';
-import { taskStatuses, zeroFor } from '../../domain/base/statuses.ts';
+import { endStatuses, taskStatuses, zeroFor } from '../../domain/base/statuses.ts';
 import type { TasksQuery } from '../../wire/messages/tasks.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 import { Facet } from './facet.ts';
 import { FailureIndex } from './failures/failure-index.ts';
 import { TimeRanges } from './time-ranges.ts';
-import { StateCounts } from './state-counts.ts';
+import { RunIndex, type Lane, type RunKey, type RunSort } from './run-index.ts';
+import { sortedPage, type SortedSlice } from './sorted-page.ts';
+import { isInState } from '../../domain/workflows/runs.ts';
 import { groupOf } from '../../domain/limits/scopes.ts';
 
 export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
 
 /** Filters with an index. Any other filter is applied by scanning. */
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
-const scanned = taskFilterNames.filter((name) => !indexed.some((each) => each === name));
+const scanned = taskFilterNames.filter((name) => name !== 'name' && !indexed.some((each) => each === name));
 
 /** A task's key in a cursor. `ordinalIn` parses it. */
 export function keyOfTask({ ordinal }: Pick<Task, 'ordinal'>): string {
@@ -68,7 +71,7 @@ interface Row {
 
 export class Catalog {
   readonly state: FleetState;
-  readonly states = new StateCounts();
+  readonly runs = new RunIndex();
   readonly #tasks = new Bitmap();
   /** Tasks that have not ended. */
   readonly #open = new Bitmap();
@@ -86,10 +89,7 @@ export class Catalog {
 
   constructor(state: FleetState) {
     this.state = state;
-    for (const task of state.tasks.values()) {
-      this.#add(task);
-      this.states.touch(task.spec.id, task);
-    }
+    for (const task of state.tasks.values()) this.#add(task);
     this.#proposals = new ProposalList(state.proposals.values());
   }
 
@@ -111,7 +111,6 @@ export class Catalog {
       if (task !== undefined) this.#add(task);
     } else if (task === undefined) this.#drop(row);
     else this.#update(row);
-    this.states.touch(id, task);
   }
 
   /** The proposal may be new, decided, or dropped from the state. */
@@ -125,16 +124,37 @@ export class Catalog {
     const sets = this.#setsFor(filter);
     if (sets === null) return { items: [], total: 0, next: null };
     const source = { sets, items: this.#byOrdinal, keyOf: keyOfTask };
-    const matches = matcherOf(filter, scanned);
+    const matches = listMatcherOf(filter, scanned);
     if (matches === null) return pageOf(source, slice);
     const costOf = searchCostOf(filter);
-    const task = (ordinal: number): Task => this.#byOrdinal.get(ordinal) as Task;
     return search(
       source,
-      (each) => matches(task(each)),
+      (each) => matches(this.taskAt(each)),
       slice,
-      (each) => costOf?.(task(each)) ?? 0,
+      (each) => costOf?.(this.taskAt(each)) ?? 0,
     );
+  }
+
+  /** The matching runs. `taskAt` gives their tasks. */
+  sorted(filter: CatalogFilter, sort: RunSort, slice: SortedSlice): Found<RunKey> {
+    const sets = this.#setsFor(filter);
+    if (sets === null) return { items: [], total: 0, next: null };
+    const [matches, costOf] = [listMatcherOf(filter, scanned), searchCostOf(filter)];
+    const isCandidate = (ordinal: number): boolean => sets.every((set) => set.has(ordinal));
+    const step = slice.order === 'oldest' ? 1 : -1;
+    return sortedPage(
+      {
+        from: (after) => this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
+        candidates: countOf(sets),
+        fits: (ordinal) => isCandidate(ordinal) && matches?.(this.taskAt(ordinal)) !== false,
+        costOf: (ordinal) => (costOf !== null && isCandidate(ordinal) ? costOf(this.taskAt(ordinal)) : 0),
+      },
+      slice,
+    );
+  }
+
+  taskAt(ordinal: number): Task {
+    return this.#byOrdinal.get(ordinal) as Task;
   }
 
   /** Built on first use, from the failed tasks only. */
@@ -186,6 +206,7 @@ export class Catalog {
     counts[status] += 1;
     this.#rows.set(spec.id, { task, counts, status, agent });
     this.#byOrdinal.set(ordinal, task);
+    this.runs.touch(ordinal, task);
     this.#tasks.set(ordinal);
     if (!isEnded(task)) this.#open.set(ordinal);
     this.#times.add(ordinal, task.submittedAt);
@@ -200,6 +221,7 @@ export class Catalog {
   #update(row: Row): void {
     const { task, counts, status, agent } = row;
     const { ordinal } = task;
+    this.runs.touch(ordinal, task);
     this.#noteEnd(task, status);
     if (status !== task.status) {
       this.#byStatus.remove(status, ordinal);
@@ -229,6 +251,7 @@ export class Catalog {
     counts[status] -= 1;
     this.#rows.delete(spec.id);
     this.#byOrdinal.delete(ordinal);
+    this.runs.touch(ordinal, undefined);
     this.#tasks.clear(ordinal);
     this.#open.clear(ordinal);
     this.#times.drop(ordinal, this.#tasks);
@@ -259,6 +282,7 @@ export class Catalog {
     if (status !== undefined) sets.push(status === 'open' ? this.#open : this.#byStatus.get(status));
     for (const name of indexed)
       if (filter[name] !== undefined) sets.push(this.#facet(name).get(filter[name]));
+    if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
     if (sets.length === 0) sets.push(this.#tasks);
     if (filter.since !== undefined || filter.until !== undefined) sets.push(this.#times.candidates(filter));
     return sets.every((set) => set !== undefined) ? sets : null;
@@ -269,6 +293,12 @@ export class Catalog {
     if (name === 'code') return this.failures.byCode;
     return { type: this.#byType, agent: this.#byAgent, capability: this.#byCapability }[name];
   }
+}
+
+function mayHold(lane: Lane, { type = lane.type, status, state }: CatalogFilter): boolean {
+  const group = endStatuses.find((each) => each === status) ?? 'open';
+  if (type !== lane.type || (status !== undefined && group !== lane.group)) return false;
+  return state === undefined || lane.group === 'cancelled' || isInState(lane.states, state);
 }
 
 /** Proposals in order of opening, which is also the order of their ids. */

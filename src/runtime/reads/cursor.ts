@@ -17,7 +17,7 @@ export interface Cursor {
   readonly skip: number;
 }
 
-const pattern = /^(?<order>[on])(?:(?<skip>[1-9][0-9]{0,8})~)?(?<after>[A-Za-z0-9_-]{1,63})$/;
+const pattern = /^(?<order>[on])(?:(?<skip>[1-9][0-9]{0,8})~)?(?<after>[A-Za-z0-9_-]+)$/;
 
 export function cursorText({ order, after, skip }: Cursor): string {
   return `${order === 'oldest' ? 'o' : 'n'}${skip === 0 ? '' : `${skip}~`}${after}`;

@@ -23,5 +23,6 @@ export type { Queries } from './queries.ts';
 export type { ReadReplica } from './read-replica.ts';
 export { RecentLines } from './recent-lines.ts';
 export { attemptOf, Recoveries } from './recoveries.ts';
+export { oldestIn } from './run-index.ts';
 export { scheduleStreaks } from './schedule-views.ts';
 export { Timeout } from '../messaging/timeout.ts';

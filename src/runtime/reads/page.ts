@@ -24,7 +24,7 @@ export interface Found<T> {
 }
 
 /** Maximum items searched for a page that has a match. */
-const SEARCHED_MAX = 10_000;
+export const SEARCHED_MAX = 10_000;
 const SEARCHED_AT_ONCE = 500;
 /** Maximum items searched while none matches, about 30 ms of work. It is high because an empty page looks like "no results". */
 export const SEARCHED_IN_VAIN_MAX = 200_000;

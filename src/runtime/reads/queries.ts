@@ -44,7 +44,10 @@ import { TypeStatistics } from './type-statistics.ts';
 import { Flows } from './overview/flows.ts';
 import { isSmall, overviewOf } from './overview/overview.ts';
 import { selectedTasks, type SelectedTasks, type Selection } from './selection.ts';
+import type { Found, Slice } from './page.ts';
+import { keyOfRun, runKeyIn } from './sorted-page.ts';
 import { statechartViews } from './statechart-views.ts';
+import type { Lane } from './run-index.ts';
 import { Statistics } from './statistics.ts';
 import {
   agentView,
@@ -158,18 +161,25 @@ export class Queries {
   /** Throws `INVALID` for a `cursor` that is not from this list, or for `skip` combined with a cursor. */
   tasks(query: TasksQuery = {}, cut: Cut = itself): TasksPage {
     const catalog = this.#catalogNow();
-    const { preview } = query;
-    const slice = sliceOf(query, ordinalIn);
-    const found = catalog.tasks(withTimes(query, this.#source.ledgerNow()), slice);
-    const { items, next } = shownPage(found, {
-      ...slice,
-      cut,
-      view: (task) => this.#taskView(task, preview),
-      keyOf: keyOfTask,
-    });
-    const { tasks, tasksByType } = catalog.state.counts;
-    const byType = Object.fromEntries(tasksByType);
-    return { tasks: items, total: found.total, next, byStatus: { ...tasks }, byType };
+    const { preview, sort } = query;
+    const filter = withTimes(query, this.#source.ledgerNow());
+    const page = <T extends { readonly ordinal: number }>(
+      found: Found<T>,
+      { order }: Pick<Slice, 'order'>,
+      keyOf: (item: T) => string,
+    ): TasksPage => {
+      const view = ({ ordinal }: T): TaskView => this.#taskView(catalog.taskAt(ordinal), preview);
+      const { items, next } = shownPage(found, { order, cut, view, keyOf });
+      const { tasks, tasksByType } = catalog.state.counts;
+      const byType = Object.fromEntries(tasksByType);
+      return { tasks: items, total: found.total, next, byStatus: { ...tasks }, byType };
+    };
+    if (sort === undefined) {
+      const slice = sliceOf(query, ordinalIn);
+      return page(catalog.tasks(filter, slice), slice, keyOfTask);
+    }
+    const slice = sliceOf(query, runKeyIn);
+    return page(catalog.sorted(filter, sort, slice), slice, keyOfRun);
   }
 
   failures(query: FailuresQuery = {}, cut: Cut = itself): FailuresView {
@@ -208,6 +218,12 @@ export class Queries {
 
   readyTasks(): ReadyTasks[] {
     return readyTasks(this.#catalogNow(), this.#source.ledgerNow());
+  }
+
+  /** The lanes of the open runs. */
+  openRuns(): Lane[] {
+    const { runs } = this.#catalogNow();
+    return [...runs.types].flatMap((type) => [...runs.lanesOf(type)].filter(({ group }) => group === 'open'));
   }
 
   statecharts(query: Parameters<typeof statechartViews>[1]): ReturnType<typeof statechartViews> {

@@ -4,12 +4,12 @@ import { invalid, type Problem } from '../../domain/base/errors.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { Task } from '../../domain/base/state.ts';
 import type { BulkMessage } from '../../wire/messages/tasks.ts';
-import { searchCostOf, type TimeRange } from '../../domain/tasks/filters.ts';
+import { searchCostOf, type Resolved } from '../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from './page.ts';
 import { latestOf } from '../../domain/workflows/chains.ts';
 
-export type Selection = Omit<BulkMessage, 'all' | 'dryRun' | 'key' | keyof TimeRange> & TimeRange;
+export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
 
 /** A batch searches from the start, so it cannot resume like a page. It gets a higher limit instead. */
 const BULK_CHARACTERS_MAX = 4 * SEARCHED_CHARACTERS_MAX;

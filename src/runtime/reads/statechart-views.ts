@@ -26,8 +26,9 @@ export function statechartViews(catalog: Catalog, { type, version }: Statecharts
     stored.shape === undefined ? null : parseShape(stored.shape),
   );
   const states: NonNullable<StatechartView['states']>[number][] = [];
-  for (const [state, counts] of catalog.states.of(type)) {
-    if (states.push({ state, ...counts }) === COUNTED_STATES_MAX) break;
+  for (const [state, { oldestAt, ...counts }] of catalog.runs.countsOf(type)) {
+    if (states.push({ state, ...counts, ...(oldestAt !== null && { oldestAt }) }) === COUNTED_STATES_MAX)
+      break;
   }
   states.sort((a, b) => (a.state < b.state ? -1 : 1));
   return [{ ...summaryOf(catalog, record, stored), states, shape }];

@@ -40,6 +40,7 @@ import { previewOf } from './previews.ts';
 import { viewedOptions } from '../../domain/tasks/stored-options.ts';
 import { outputOf, type OutputRecord } from '../../domain/output/records.ts';
 import { unreadOf } from '../../domain/workflows/workflow-state.ts';
+import { enteredAtOf, isRun } from '../../domain/workflows/runs.ts';
 import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../domain/tasks/cleanup.ts';
 import { given } from '../../domain/base/fields.ts';
@@ -90,6 +91,7 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   if (spec.parent !== undefined) Object.assign(view, { parent: spec.parent.id });
   if (task.durable !== undefined || task.status === 'suspended')
     Object.assign(view, { waiting: waitingView(task) }, lifetimeView(task));
+  if (isRun(task)) Object.assign(view, { enteredAt: enteredAtOf(task) });
   return options === undefined ? view : Object.assign(view, viewedOptions(options));
 }
 

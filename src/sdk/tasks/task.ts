@@ -48,6 +48,11 @@ export type TaskOptions = Omit<TaskInput, 'type' | 'payload'>;
 export interface TaskFilter extends TaskChoice, PageFilter {
   /** Status of the task. `open` matches every task that has not ended. */
   readonly status?: TaskView['status'] | 'open' | undefined;
+  /**
+   * Lists only runs, which are the tasks with a name or saved state, sorted by their name (if they have one), their state, or the
+   * time at which they entered it. `order: 'newest'` reverses the list. Default: all tasks, by the time of submission.
+   */
+  readonly sort?: 'name' | 'state' | 'entered' | undefined;
 }
 /** A page of tasks, with overall counts. */
 export type TaskPage = TasksPage;

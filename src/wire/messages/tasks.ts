@@ -1,10 +1,10 @@
 /** Schemas for listing, awaiting and changing tasks that have been submitted. */
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
-import { FILTER_TEXT_MAX, mapTaskFilters } from '../../domain/tasks/filters.ts';
+import { FILTER_TEXT_MAX, mapTaskFilters, taskSorts } from '../../domain/tasks/filters.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { Closed } from '../views/views.ts';
-import { ChangeSchema, Count, Id, key, Ms, Name, order, page, preview, TypeName } from './fields.ts';
+import { ChangeSchema, Count, Id, key, Ms, Name, order, page, preview, Text, TypeName } from './fields.ts';
 
 const FilterText = Type.String({ minLength: 1, maxLength: FILTER_TEXT_MAX });
 const filterValues = { id: Name, type: TypeName, text: FilterText, time: FilterText };
@@ -14,6 +14,7 @@ export const taskChoice = {
   ...mapTaskFilters(({ value }) => Type.Optional(filterValues[value])),
   since: TimeBound,
   until: TimeBound,
+  enteredBefore: TimeBound,
 };
 /** Fields that select tasks. */
 const taskFilter = {
@@ -59,13 +60,17 @@ export const OutcomesSchema = Closed({
   /** Waits up to this long for one of the tasks to end. The reply then lists only those that have ended. */
   waitMs: Type.Optional(Ms(60_000)),
 });
+/** The cursor of a sorted list holds a name or a state. */
+export const TASK_CURSOR_MAX = 2_200;
 export const TasksSchema = Closed({
   ...taskFilter,
   /** `open` matches every task that has not ended. */
   status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
+  sort: Type.Optional(Type.Enum([...taskSorts])),
   order,
   preview,
   ...page,
+  cursor: Type.Optional(Text(TASK_CURSOR_MAX)),
 });
 export type TasksQuery = Static<typeof TasksSchema>;
 

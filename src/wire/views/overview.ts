@@ -26,6 +26,7 @@ import {
 export const MEMBERS_SHOWN = 12;
 export const KINDS_SHOWN = 12;
 export const WORK_SHOWN = 9;
+export const RUN_TYPES_SHOWN = 50;
 
 /**
  * Why the fleet is unhealthy, and where to look. The client renders `since` before `detail`: as "no heartbeat for 3.4 s" if the glyph
@@ -49,6 +50,42 @@ const ReasonSchema = Closed({
     }),
   ),
   remedy: Type.Optional(Text('suggested remedy')),
+});
+
+const ConcernSchema = Closed({
+  kind: words(['failures', 'schedule', 'vote', 'stuck', 'capacity'], 'what it is about'),
+  text: Text('what is wrong: schedule `nightly` failed'),
+  detail: Type.Optional(Text('the error, the question or the remedy')),
+  since: Type.Optional(Time('when it last happened; for stuck runs, when the first entered its state')),
+  until: Type.Optional(Time('when it expires')),
+  view: words(['tasks', 'failures', 'schedules', 'votes'], 'where to find details'),
+  id: Type.Optional(Text('id of the task or proposal, or name of the schedule, if there is exactly one')),
+  filter: Type.Optional(
+    Described('filter for the affected tasks', {
+      type: Type.Optional(Text('a task type')),
+      status: Type.Optional(Text('a task status')),
+      state: Type.Optional(Text('a state')),
+      sort: Type.Optional(Text('the order of the list')),
+    }),
+  ),
+});
+
+/** The tasks of one type that have a name or saved state. */
+const RunsSchema = Closed({
+  type: Text('a task type'),
+  isMachine: Flag('whether it has a statechart'),
+  open: Count('runs that have not ended'),
+  failed: Count('retained runs that failed'),
+  completed: Count('retained runs that completed'),
+  oldestAt: Nullable(Type.Number(), 'when the open run that has waited longest entered its state'),
+  states: Type.Array(
+    Closed({
+      label: Text('the leaf states or, without a statechart, the status'),
+      state: Nullable(Type.String(), 'the first leaf state; null without a statechart'),
+      runs: Count('open runs'),
+    }),
+    described('where most of the open runs are, at most 4'),
+  ),
 });
 
 const LeaderSchema = Closed({
@@ -165,6 +202,16 @@ export const OverviewSchema = Described('summary of the fleet', {
   at: Time('ledger time of the summary; for a historical state, time of that entry'),
   status: StatusViewSchema,
   reasons: Type.Array(ReasonSchema, described('health problems, worst first, at most 5')),
+  attention: Type.Array(
+    ConcernSchema,
+    described(
+      'what else needs a person: failures of the last day, schedules, votes, stuck runs and capacity',
+    ),
+  ),
+  runs: Type.Array(
+    RunsSchema,
+    described(`workflows and machines: the ${RUN_TYPES_SHOWN} types with most open runs, by name`),
+  ),
   leader: Nullable(LeaderSchema, 'null if the fleet has never had a leader'),
   election: Nullable(StorySchema, 'effects of the current vacancy; null while there is a leader'),
   work: Type.Array(WorkSchema, described('types with waiting tasks first, then the busiest')),
@@ -178,7 +225,7 @@ export const OverviewSchema = Described('summary of the fleet', {
       'attempts lost with a member whose tasks are still waiting; for a historical state, also those lost in that entry',
     ),
   ),
-  votes: Type.Array(VoteSchema, described('open proposals, newest first, at most 3')),
+  votes: Type.Array(VoteSchema, described('the open proposals that expire first, at most 3')),
   news: Type.Array(StorySchema, described('recent notable events, newest first, at most 20')),
 });
 export type OverviewView = Shown<typeof OverviewSchema>;

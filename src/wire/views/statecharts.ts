@@ -2,7 +2,7 @@
 import type { ChartGraph } from '../../lib/chart-graph.ts';
 import { TypeName } from '../messages/fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
-import { Closed, Count, described, Text, type Shown } from './views.ts';
+import { Closed, Count, described, Text, Time, type Shown } from './views.ts';
 
 /** Maximum states that a view counts. Only an agent that invents states can exceed it. */
 export const COUNTED_STATES_MAX = 1_000;
@@ -27,7 +27,13 @@ export const StatechartViewSchema = Closed({
   ...counts,
   states: Type.Optional(
     Type.Array(
-      Closed({ state: Text('dotted path of the state'), ...counts }),
+      Closed({
+        state: Text('dotted path of the state'),
+        ...counts,
+        oldestAt: Type.Optional(
+          Time('since when the longest-waiting open instance has not changed its states'),
+        ),
+      }),
       described(
         'only for a requested type: instances of all versions by state; a state includes its descendants',
       ),

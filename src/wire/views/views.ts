@@ -182,6 +182,11 @@ const taskFields = {
       states: Texts('active leaf states of its statechart, as dotted paths'),
     }),
   ),
+  enteredAt: Type.Optional(
+    Time(
+      'only of a task with a name or saved state: when it entered its states or, without a statechart, its status',
+    ),
+  ),
   type: Text('task type, which selects the handler'),
   priority: Type.Integer({ minimum: 1, maximum: 10, description: '10 goes first' }),
   target: Nullable(Type.String(), 'free text given at submission'),

@@ -13,6 +13,7 @@ import type { Catalog } from '../catalog.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import type { TypeStatistics } from '../type-statistics.ts';
 import type { Seen } from '../views.ts';
+import { attentionRows, runRows } from './attention.ts';
 import type { Flows } from './flows.ts';
 import { electionPart, type ReceivedNews } from './election.ts';
 import { leaderPart } from './leader.ts';
@@ -64,8 +65,9 @@ export function overviewOf(sight: OverviewSources): OverviewView {
   const survey = surveyOf(sight.everybody);
   const { members } = survey;
   const verb = isPast ? past : present;
-  const newest = { skip: 0, take: VOTES_SHOWN, order: 'newest' } as const;
+  const newest = { skip: 0, take: VOTES_COMPARED, order: 'newest' } as const;
   const proposals = catalog.proposals({ status: 'open' }, newest).items;
+  const byDeadline = proposals.toSorted((a, b) => a.spec.deadlineAt - b.spec.deadlineAt);
   const standing: RowContext = {
     leader: status.leader,
     candidate: candidateIn(sight.heard),
@@ -95,6 +97,8 @@ export function overviewOf(sight: OverviewSources): OverviewView {
     at,
     status,
     reasons: reasonsOf({ ...sight, survey, standing, verb }),
+    attention: attentionRows({ ...sight, proposals: byDeadline }),
+    runs: runRows(sight),
     leader,
     election: hasLeader ? null : electionPart(state, leader, sight.heard),
     work,
@@ -103,7 +107,7 @@ export function overviewOf(sight: OverviewSources): OverviewView {
     troubled: isEach ? [] : troubledRows(survey, standing),
     flows: flowsBetween(flows, { work, kinds }),
     losses: isEach ? lossRows(survey.dead, types, sight) : [],
-    votes: proposals.map(voteRow),
+    votes: byDeadline.slice(0, VOTES_SHOWN).map(voteRow),
     news: [...sight.news],
   };
 }
@@ -145,6 +149,7 @@ function ledgerTimeOf(
 type VoteRow = OverviewView['votes'][number];
 
 const VOTES_SHOWN = 3;
+const VOTES_COMPARED = 10_000;
 const OUTSIDERS_MAX = 100;
 
 /** Cached until the next ballot, because an electorate may have thousands of voters. */

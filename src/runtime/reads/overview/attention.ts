@@ -1,0 +1,191 @@
+/**
+ * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows and machines. A problem that
+ * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, never over tasks.
+ */
+import { errorText } from '../../../domain/base/error-text.ts';
+import type { FleetState, Proposal } from '../../../domain/base/state.ts';
+import type { WorkProblem } from '../../../domain/base/work-problems.ts';
+import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
+import { failedInARow } from '../../../domain/schedules/streaks.ts';
+import { counted } from '../../../lib/counted.ts';
+import { truncated } from '../../../lib/cut-text.ts';
+import { DAY_MS, HOUR_MS } from '../../../lib/duration.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
+import type { StatusView } from '../../../wire/views/views.ts';
+import type { Catalog } from '../catalog.ts';
+import { oldestIn, type Lane } from '../run-index.ts';
+
+type Concern = OverviewView['attention'][number];
+type RunRow = OverviewView['runs'][number];
+
+interface Sources {
+  readonly state: FleetState;
+  readonly status: StatusView;
+  readonly catalog: Catalog;
+  readonly problems: readonly WorkProblem[];
+  /** Open proposals, the one that expires first in front. */
+  readonly proposals: readonly Proposal[];
+  /** Ledger time. */
+  readonly at: number;
+}
+
+/** Rows of one kind. The next one says how many more there are. */
+const EACH_MAX = 3;
+const TEXT_MAX = 120;
+/** A run is stuck after this long in a state without a timer, unless that is usual for its type. */
+const STUCK_MS = HOUR_MS;
+/** If more runs than both of these wait that long in a state, it is where they rest. */
+const UNUSUAL_MAX = 10;
+const UNUSUAL_SHARE = 0.1;
+/** Runs that are examined in one state. */
+const EXAMINED_MAX = 100;
+/** A vote is about to expire in the last quarter of its time, or the last hour. */
+const EXPIRING_SHARE = 0.25;
+/** A vote of agents takes seconds, and no person can help it. */
+const VOTE_MS_MIN = 60_000;
+const CAPACITY_SHARE = 0.7;
+
+export function attentionRows(sources: Sources): Concern[] {
+  return [
+    ...limited(failingTypes(sources), 'type', { view: 'failures' }),
+    ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
+    ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
+    ...limited(stuckRuns(sources), 'state', { view: 'tasks', filter: { sort: 'entered' } }),
+    ...capacity(sources),
+  ];
+}
+
+function limited(rows: readonly Concern[], noun: string, link: Pick<Concern, 'view' | 'filter'>): Concern[] {
+  const [first] = rows;
+  if (first === undefined || rows.length <= EACH_MAX + 1) return [...rows];
+  const text = `and ${rows.length - EACH_MAX} more ${noun}s`;
+  return [...rows.slice(0, EACH_MAX), { kind: first.kind, text, ...link }];
+}
+
+/** Those that failed last come first. A failure that is retried, or a day old, no longer counts. */
+function failingTypes({ catalog, problems, at }: Sources): Concern[] {
+  const reported = problems.find(({ cause }) => cause === 'failing_tasks')?.subject;
+  const rows = [...catalog.types].flatMap(([type, { failed }]) => {
+    if (failed === 0 || type === reported) return [];
+    const summary = catalog.failures.scope({ type })?.timeline.summary({ since: at - DAY_MS });
+    if (summary === undefined || summary === null) return [];
+    const { count, last } = summary;
+    const text = `${counted(count, 'task')} of \`${type}\` failed`;
+    const link =
+      count === 1 ? { view: 'tasks', id: last.task.spec.id } : { view: 'failures', filter: { type } };
+    return {
+      kind: 'failures',
+      text,
+      detail: truncated(errorText(last.error), TEXT_MAX),
+      since: last.at,
+      ...link,
+    };
+  });
+  return (rows as Concern[]).sort((a, b) => (b.since ?? 0) - (a.since ?? 0));
+}
+
+function failingSchedules({ state, problems }: Sources): Concern[] {
+  const reported = problems.find(({ cause }) => cause === 'failing_schedules')?.subject;
+  return [...state.schedules.values()].flatMap((schedule) => {
+    const { name, runs, skips } = schedule;
+    if (name === reported || isPaused(state, schedule)) return [];
+    const link = { kind: 'schedule', view: 'schedules', id: name } as const;
+    const [failed, skip] = [failedInARow(schedule), skips.at(-1)];
+    const last = runs.findLast(({ outcome }) => outcome === 'failed');
+    if (failed > 0 && last !== undefined) {
+      const text = `schedule \`${name}\` failed${failed === 1 ? '' : ` ${failed} times in a row`}`;
+      return { ...link, text, since: last.endedAt ?? last.submittedAt };
+    }
+    const isMissed = skip?.cause === 'late' && skip.lastAt > (runs.at(-1)?.tickAt ?? 0);
+    return isMissed ? { ...link, text: `schedule \`${name}\` missed its last run`, since: skip.lastAt } : [];
+  });
+}
+
+function expiringVotes({ proposals, at }: Sources): Concern[] {
+  return proposals.flatMap(({ spec: { id, type, description, deadlineAt }, openedAt }) => {
+    const ms = deadlineAt - openedAt;
+    if (ms < VOTE_MS_MIN || deadlineAt - at > Math.max(HOUR_MS, EXPIRING_SHARE * ms)) return [];
+    const detail = truncated(description === '' ? type : description, TEXT_MAX);
+    return { kind: 'vote', text: 'a vote is about to expire', detail, until: deadlineAt, view: 'votes', id };
+  });
+}
+
+function stuckRuns({ catalog, at }: Sources): Concern[] {
+  const rows = [...catalog.runs.types].flatMap((type) => {
+    const lanes = [...catalog.runs.lanesOf(type)];
+    const usual = Math.max(UNUSUAL_MAX, UNUSUAL_SHARE * sumOf(lanes, ({ runs }) => runs.size));
+    return lanes.flatMap((lane) => stuckIn(lane, { catalog, before: at - STUCK_MS, usual }) ?? []);
+  });
+  return rows.sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
+}
+
+function stuckIn(
+  lane: Lane,
+  { catalog, before, usual }: { readonly catalog: Catalog; readonly before: number; readonly usual: number },
+): Concern | null {
+  if (lane.group !== 'open' || lane.label === 'scheduled') return null;
+  const stuck = [];
+  let examined = 0;
+  for (const { ordinal, since } of lane.runs.from(undefined, 1)) {
+    if (since > before) break;
+    examined += 1;
+    if (examined > Math.min(usual, EXAMINED_MAX)) return null;
+    const { spec, dueAt, durable } = catalog.taskAt(ordinal);
+    // A task that waits for a child is stuck only because that child is.
+    if (dueAt === null && (durable?.open ?? 0) === 0) stuck.push({ spec, since });
+  }
+  const [first] = stuck;
+  if (first === undefined) return null;
+  const { type, label, states } = lane;
+  const where = states.length === 0 ? label.replace('_', ' ') : `in \`${label}\``;
+  const row = { kind: 'stuck', detail: 'no timer is set', since: first.since, view: 'tasks' } as const;
+  const { id, options } = first.spec;
+  if (stuck.length === 1)
+    return { ...row, id, text: `\`${truncated(options?.name ?? type, TEXT_MAX)}\` is still ${where}` };
+  const filter = {
+    type,
+    sort: 'entered',
+    ...(states[0] === undefined ? { status: label } : { state: states[0] }),
+  };
+  return { ...row, filter, text: `${stuck.length} runs of \`${type}\` are still ${where}` };
+}
+
+function capacity({ status, problems }: Sources): Concern[] {
+  if (problems.some(({ cause }) => cause === 'fleet_full')) return [];
+  return (status.capacity?.limits ?? []).flatMap(({ setting, used, max }) => {
+    if (used < CAPACITY_SHARE * max) return [];
+    const text = `the fleet is at ${Math.floor((100 * used) / max)} % of \`${setting}\``;
+    return { kind: 'capacity', text, detail: 'raise the setting, or end open work', view: 'tasks' };
+  });
+}
+
+const STATES_SHOWN = 4;
+
+/** The types with the most open runs, by name. */
+export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>): RunRow[] {
+  const rows = Array.from(catalog.runs.types, (type) => {
+    const lanes = [...catalog.runs.lanesOf(type)];
+    const count = (group: Lane['group']): number =>
+      sumOf(lanes, (lane) => (lane.group === group ? lane.runs.size : 0));
+    const open = lanes.filter(({ group }) => group === 'open').sort((a, b) => b.runs.size - a.runs.size);
+    return { type, lanes: open, open: count('open'), failed: count('failed'), completed: count('completed') };
+  });
+  return rows
+    .sort((a, b) => b.open - a.open || (a.type < b.type ? -1 : 1))
+    .slice(0, RUN_TYPES_SHOWN)
+    .sort((a, b) => (a.type < b.type ? -1 : 1))
+    .map(({ lanes, ...row }) => ({
+      ...row,
+      isMachine: state.statecharts.has(row.type),
+      oldestAt: lanes.reduce<number | null>(
+        (at, lane) => Math.min(at ?? Infinity, oldestIn(lane).since),
+        null,
+      ),
+      states: lanes.slice(0, STATES_SHOWN).map(({ label, states, runs }) => ({
+        label,
+        state: states[0] ?? null,
+        runs: runs.size,
+      })),
+    }));
+}

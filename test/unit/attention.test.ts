@@ -1,0 +1,106 @@
+/** The overview's list of what needs attention, and its rows of workflows and machines. */
+import { expect, test } from 'vitest';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/lib/duration.ts';
+import { QueriesStage } from './queries-fixture.ts';
+
+function stageOf() {
+  const stage = new QueriesStage();
+  const { fleet, queries } = stage;
+  fleet.join('a');
+  fleet.emit({ type: 'format.raised', format: 4 });
+  // Builds the indexes, so that events update them.
+  queries.overview();
+  const instance = (name: string, state: string, wake = {}): TaskId => {
+    const id = fleet.running('a', { type: 'order', options: { name } });
+    fleet.emit({ type: 'task.saved', id, attempt: 1, states: [state] });
+    fleet.emit({ type: 'task.suspended', id, attempt: 1, wake });
+    return id;
+  };
+  const attention = () => {
+    const rows = queries.overview().attention;
+    expect(stage.freshQueries().overview().attention).toEqual(rows);
+    return rows;
+  };
+  return { fleet, queries, instance, attention };
+}
+
+test('names the types that failed in the last day, the latest first', () => {
+  const { fleet, attention } = stageOf();
+  for (const type of ['mail', 'mail', 'charge']) {
+    fleet.wait(HOUR_MS);
+    fleet.failed(fleet.running('a', { type }), true);
+  }
+  expect(attention()).toMatchObject([
+    { text: '1 task of `charge` failed', view: 'tasks', id: expect.any(String) },
+    { text: '2 tasks of `mail` failed', view: 'failures', filter: { type: 'mail' } },
+  ]);
+  fleet.wait(DAY_MS + 1);
+  expect(attention()).toEqual([]);
+});
+
+test('a run is stuck after an hour without a timer, unless many of its type rest in that state', () => {
+  const { fleet, instance, attention } = stageOf();
+  const id = instance('order-17', 'paying');
+  instance('order-18', 'shipping', { at: fleet.at + DAY_MS });
+  for (let i = 0; i < 11; i += 1) instance(`cart-${i}`, 'idle');
+  fleet.wait(HOUR_MS - MINUTE_MS);
+  expect(attention()).toEqual([]);
+  instance('order-19', 'paying');
+  fleet.wait(2 * MINUTE_MS);
+  expect(attention()).toMatchObject([{ kind: 'stuck', text: '`order-17` is still in `paying`', id }]);
+  fleet.wait(HOUR_MS);
+  expect(attention()).toMatchObject([
+    { text: '2 runs of `order` are still in `paying`', filter: { type: 'order', state: 'paying' } },
+  ]);
+});
+
+test('shows the votes that expire first, and warns in the last quarter of their time', () => {
+  const { fleet, queries, attention } = stageOf();
+  const first = fleet.propose({ description: 'pay the supplier', timeoutMs: DAY_MS });
+  for (let i = 0; i < 3; i += 1) fleet.propose({ timeoutMs: 2 * DAY_MS });
+  expect(queries.overview().votes[0]?.id).toBe(first);
+  expect(attention()).toEqual([]);
+  fleet.wait(0.8 * DAY_MS);
+  expect(attention()).toMatchObject([{ kind: 'vote', id: first, detail: 'pay the supplier' }]);
+});
+
+test('counts the open runs of each type by state', () => {
+  const { fleet, queries, instance } = stageOf();
+  const oldestAt = fleet.at;
+  instance('order-1', 'paying');
+  fleet.wait(MINUTE_MS);
+  for (const name of ['order-2', 'order-3']) instance(name, 'shipping');
+  fleet.running('a', { type: 'plain' });
+  expect(queries.overview().runs).toMatchObject([
+    {
+      type: 'order',
+      open: 3,
+      oldestAt,
+      states: [
+        { state: 'shipping', runs: 2 },
+        { state: 'paying', runs: 1 },
+      ],
+    },
+  ]);
+});
+
+test('the overview and sorted lists read as many tasks with 20,000 instances as with 11,000', () => {
+  const readsWith = (size: number): number => {
+    const { fleet, queries, instance } = stageOf();
+    for (let i = 0; i < size; i += 1) instance(`order-${i}`, i < 3 ? 'paying' : 'idle');
+    fleet.wait(2 * HOUR_MS);
+    let reads = 0;
+    for (const task of fleet.state.tasks.values()) {
+      const { spec } = task;
+      Object.defineProperty(task, 'spec', { get: () => ((reads += 1), spec) });
+    }
+    expect(queries.overview().attention).toHaveLength(1);
+    expect(queries.tasks({ name: 'order-17' }).tasks).toHaveLength(1);
+    expect(queries.tasks({ sort: 'entered', state: 'paying' }).tasks).toHaveLength(3);
+    for (const sort of ['name', 'state', 'entered'] as const)
+      expect(queries.tasks({ sort, order: 'newest' }).tasks).toHaveLength(50);
+    return reads;
+  };
+  expect(readsWith(20_000)).toBe(readsWith(11_000));
+});
