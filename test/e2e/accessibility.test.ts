@@ -34,7 +34,7 @@ const views: Readonly<Record<string, readonly View[]>> = {
     ['#/agents/hunter_1', 'Profile'],
   ],
   schedules: [
-    ['#/schedules', 'room when a task ends'],
+    ['#/limits', 'room when a task ends'],
     ['#/schedules/sweep', 'the previous task was still open'],
     ['#/schedules/.pause', 'What to pause'],
     [task('203.0.113.4'), 'feed:partner: 2 of 2 starts used'],
@@ -56,7 +56,7 @@ const views: Readonly<Record<string, readonly View[]>> = {
   past: [
     [`?at=${sequence - 40}#/overview`, 'Viewing the past'],
     ['?at=1#/overview', 'Viewing the past'],
-    ['?at=1#/schedules', 'No limits are set'],
+    ['?at=1#/limits', 'No limits are set'],
     ['?at=1#/votes', 'No votes had been held yet'],
   ],
 };

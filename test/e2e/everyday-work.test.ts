@@ -27,6 +27,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
       'Failures',
       'Agents',
       'Schedules',
+      'Limits',
       'Votes',
       'Elections',
       'Events',
@@ -160,7 +161,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify({ every_ms: 31_536_000_000, task: { task_type: 'echo' } }),
     });
-    const page = await open('#/schedules');
+    const page = await open('#/limits');
     await page.getByRole('link', { name: 'Pause work' }).click();
     await page.getByRole('combobox', { name: 'Name' }).fill('echo');
     await page.getByRole('button', { name: 'Pause', exact: true }).click();
@@ -175,11 +176,12 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     await page.getByRole('row', { name: /not a tenant/ }).waitFor({ state: 'detached' });
     await page.getByRole('row', { name: /paused order .*type:echo is paused/ }).waitFor();
 
-    await page.getByRole('link', { name: 'Schedules', exact: true }).click();
+    await page.getByRole('link', { name: 'Limits', exact: true }).click();
     await page.getByRole('button', { name: 'Resume type:echo' }).click();
     await page.getByRole('button', { name: 'Confirm resume' }).click();
     await expect.poll(() => call(`tasks/${held}`)).toMatchObject({ status: 'completed' });
 
+    await page.getByRole('link', { name: 'Schedules', exact: true }).click();
     await page
       .getByRole('main')
       .getByRole('link', { name: /yearly/ })
@@ -381,7 +383,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     const cancel = page.getByRole('button', { name: 'Cancel' });
     expect(await cancel.getAttribute('title')).toBe('Requires a token with the operate scope');
     expect(await cancel.isEnabled()).toBe(false);
-    await page.getByRole('link', { name: 'Schedules', exact: true }).click();
+    await page.getByRole('link', { name: 'Limits', exact: true }).click();
     await page.getByRole('link', { name: 'Pause work' }).click();
     const pause = page.getByRole('button', { name: 'Pause', exact: true, disabled: true });
     expect(await pause.getAttribute('title')).toBe('Requires a token with the admin scope');

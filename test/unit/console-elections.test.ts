@@ -35,8 +35,16 @@ it("a term's span ends at the next vacancy, and the last lasts until now unless 
 it('elections close in time share a label', () => {
   const words = (scale: number): string[] => breaksOf(terms, (at) => at * scale).map(({ text }) => text);
   expect(words(1)).toEqual(['0 ms', '600 ms', '400 ms']);
-  expect(words(0.005)).toEqual(['0 ms, 600 ms', '400 ms']);
+  expect(words(0.003)).toEqual(['0 ms, 600 ms', '400 ms']);
   expect(words(0.0001)).toEqual(['3 elections, up to 600 ms']);
+});
+
+it('labels of elections never touch, also at the right edge', () => {
+  for (let width = 200; width < 2_000; width += 7) {
+    const breaks = breaksOf(terms, (at) => (at * width) / (terms.at(-1)?.started_at ?? 1), width);
+    const edges = breaks.flatMap(({ x, text }) => [x - 3 * text.length, x + 3 * text.length]);
+    expect([...edges, width]).toEqual([...edges, width].sort((a, b) => a - b));
+  }
 });
 
 describe('the election detail view', () => {

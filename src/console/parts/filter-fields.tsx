@@ -1,5 +1,5 @@
 /** Controls for one filter each. Their values are stored in the URL, so that a list can be shared. */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { HOUR_MS } from '../../lib/duration.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { ledgerNow } from '../state/live.ts';
@@ -96,6 +96,35 @@ const ranges: Readonly<Record<string, string>> = {
 };
 const CUSTOM = 'custom';
 
+const stays: Readonly<Record<string, string>> = {
+  '': 'Any time in state',
+  '5m': 'In state over 5 min',
+  '1h': 'In state over 1 h',
+  '24h': 'In state over 1 day',
+  '7d': 'In state over 7 days',
+};
+
+/** Sets `enteredBefore`. */
+export function StayFilter() {
+  const { enteredBefore: chosen = '' } = route.value.filter;
+  return (
+    <select
+      class={`button choice ${chosen === '' ? '' : 'chosen'}`}
+      aria-label="Time in state"
+      value={chosen}
+      onChange={({ currentTarget }) => narrow({ enteredBefore: currentTarget.value })}
+    >
+      {Object.entries({ ...stays, [chosen]: stays[chosen] ?? `In state since ${chosen}` }).map(
+        ([value, name]) => (
+          <option key={value} value={value}>
+            {name}
+          </option>
+        ),
+      )}
+    </select>
+  );
+}
+
 /** Sets `since` and `until`. */
 export function TimeFilter() {
   const { since = '', until = '' } = route.value.filter;
@@ -125,13 +154,19 @@ export function TimeFilter() {
 }
 
 function Bound({ name, of, value }: { readonly name: string; readonly of: string; readonly value: string }) {
-  const at = parseTimeBound(value, ledgerNow.peek());
+  const input = useRef<HTMLInputElement>(null);
+  // Not a controlled input, which would reset a date that is half typed.
+  useLayoutEffect(() => {
+    const at = parseTimeBound(value, ledgerNow.peek());
+    const text = at.ok ? localText(at.value) : '';
+    if (input.current !== null && input.current.value !== text) input.current.value = text;
+  }, [value]);
   return (
     <label class="field bound" title={`In ${zone}`}>
       <span class="dim">{name}</span>
       <input
         type="datetime-local"
-        defaultValue={at.ok ? localText(at.value) : ''}
+        ref={input}
         onChange={({ currentTarget }) => narrow({ [of]: isoText(new Date(currentTarget.value)) })}
       />
     </label>

@@ -18,6 +18,8 @@ export interface Column<Row> {
   readonly width?: number;
   /** Numeric, and so right-aligned. */
   readonly isNumber?: boolean;
+  /** Its place in a narrow list, which has two lines for each row. */
+  readonly area?: string;
   readonly cell: (row: Row) => ComponentChildren;
 }
 
@@ -227,8 +229,8 @@ function Drawn<Row>({ of, columns, place, isOpen, isCurrent, isTicked, ...on }: 
   const { key, row, leftAt } = of;
   const cells = useMemo(
     () =>
-      columns.map(({ cell, width, isNumber = false }, index) => (
-        <td key={index} class={isNumber ? 'num' : width === undefined ? 'wide' : ''}>
+      columns.map(({ cell, width, area, isNumber = false }, index) => (
+        <td key={index} data-area={area} class={isNumber ? 'num' : width === undefined ? 'wide' : ''}>
           {cell(row)}
         </td>
       )),

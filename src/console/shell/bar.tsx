@@ -1,5 +1,4 @@
 /** The top bar of every view: navigation, fleet health and leader. */
-import { useLayoutEffect, useRef } from 'preact/hooks';
 import { isAllPaused } from '../parts/health-text.ts';
 import { Icon, type Glyph } from '../parts/icon.tsx';
 import { count } from '../parts/wording.ts';
@@ -17,6 +16,7 @@ const names: Readonly<Record<View, string>> = {
   failures: 'Failures',
   agents: 'Agents',
   schedules: 'Schedules',
+  limits: 'Limits',
   votes: 'Votes',
   elections: 'Elections',
   events: 'Events',
@@ -35,21 +35,14 @@ const paused = { glyph: 'pause', tone: 'warn', word: 'Paused' } as const;
 
 export function Bar() {
   const { view } = route.value;
-  const views = useRef<HTMLElement>(null);
   const status = overview.value?.status;
-  const isCounted = status !== undefined;
-  // On a phone the tabs overflow, so centre the current one. Their widths change when the counts arrive.
-  useLayoutEffect(() => {
-    const shown = views.current?.querySelector<HTMLElement>('[aria-current]');
-    if (shown) views.current?.scrollTo({ left: shown.offsetLeft - (innerWidth - shown.offsetWidth) / 2 });
-  }, [view, isCounted]);
   return (
     <header class="bar">
       <a class="brand" href={hrefOf({ view: 'overview' })}>
         <Icon of="brand" tone="accent" />
         {status?.fleet ?? ''}
       </a>
-      <nav class="views" aria-label="Views" ref={views}>
+      <nav class="views" aria-label="Views">
         {Object.entries(names).map(([each, name]) => (
           <a
             key={each}
@@ -65,7 +58,7 @@ export function Bar() {
         {status !== undefined && view !== 'overview' && !isFresh.value && <Brief status={status} />}
         <button
           class="field find"
-          aria-label="Find a task, an agent, a time or a ledger entry"
+          aria-label="Find a task, a name, an agent, a time or a ledger entry"
           onClick={() => (opened.value = 'find')}
         >
           <Icon of="find" />

@@ -1,4 +1,4 @@
-/** The search dialog (`/`): jumps to a task, an agent, a time or a ledger entry. */
+/** The search dialog (`/`): jumps to a task, a type, a schedule, a group, an agent, a time or a ledger entry. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from '../parts/icon.tsx';
 import { Nothing } from '../parts/nothing.tsx';
@@ -31,8 +31,8 @@ export function Find() {
           <input
             type="text"
             autofocus
-            placeholder="Task, text in a payload or error, agent, time (18:36) or entry"
-            aria-label="Find a task, an agent, a time or a ledger entry"
+            placeholder="Name, type, schedule, group, agent, text or time (18:36)"
+            aria-label="Find a task, a name, an agent, a time or a ledger entry"
             role="combobox"
             aria-expanded={findings.length > 0}
             aria-controls="found"
@@ -53,7 +53,7 @@ export function Find() {
       <ul id="found" class="found" role="listbox" aria-label="Results">
         {findings.map((finding, index) => (
           <li
-            key={`${finding.kind} ${finding.text}`}
+            key={`${index} ${finding.text}`}
             id={`found-${index}`}
             role="option"
             aria-selected={index === chosen}
@@ -88,7 +88,7 @@ function useFindings(text: string): { readonly findings: readonly Finding[]; rea
   latest.current = text;
   useEffect(() => {
     const timer = setTimeout(() => {
-      void search(text.trim()).then((findings) => {
+      void search(text.trim(), (findings) => {
         if (latest.current === text) setFound({ by: text, findings });
       });
     }, REST_MS);

@@ -9,6 +9,7 @@ const letters: Readonly<Record<string, View>> = {
   f: 'failures',
   a: 'agents',
   s: 'schedules',
+  l: 'limits',
   v: 'votes',
   e: 'elections',
   h: 'events',
@@ -20,7 +21,7 @@ export const keysShown: readonly (readonly [string, readonly (readonly [string, 
   [
     'Anywhere',
     [
-      ['/', 'find a task, an agent or a ledger entry'],
+      ['/', 'find a name, a task, an agent or a time'],
       ['?', 'show these shortcuts'],
       ...Object.entries(letters).map(
         ([letter, view]) => [`g ${letter}`, view === 'machines' ? 'statecharts' : view] as const,

@@ -30,6 +30,7 @@ const pages: Readonly<Record<View, FunctionComponent>> = {
   failures: lazyView(async () => (await import('../views/failures/failures.tsx')).Failures),
   agents: Agents,
   schedules: lazyView(async () => (await import('../views/schedules/schedules.tsx')).Schedules),
+  limits: lazyView(async () => (await import('../views/schedules/schedules.tsx')).Limits),
   votes: Votes,
   elections: Elections,
   events: Events,

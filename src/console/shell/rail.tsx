@@ -73,11 +73,14 @@ function Present() {
     );
   }
   const number = sequence - (left.current === 0 ? sequence : left.current);
+  // Without a leader nothing is recorded, and a server that has lost NATS shows what it last knew.
+  const isDown = !isPast && shown?.status.has_leader === false && shown.leader !== null;
   const words = (
     <>
-      <b>
-        <Icon of="alive" />
-        Live{isPast && number > 0 && `, ${short.format(number)} new`}
+      <b class={isDown ? 'warn' : undefined}>
+        <Icon of={isDown ? 'attention' : 'alive'} />
+        {isDown ? 'No leader' : 'Live'}
+        {isPast && number > 0 && `, ${short.format(number)} new`}
       </b>
       {sequence === 0 ? 'no entries yet' : `entry ${count(sequence)}`}
     </>

@@ -1,13 +1,15 @@
-/** Searches times, entries, agents and tasks. Each kind is queried separately, so one failure does not hide the other results. */
+/** Searches names, times, entries, agents, schedules, types, groups and tasks. Each kind is queried separately, so one failure does not hide the other results. */
 import { parseLocalTime, zoneText } from '../../lib/parse/local-time.ts';
+import { isRecordId } from '../../lib/parse/id.ts';
 import { read } from '../api/request.ts';
-import type { Agent, Page, Task } from '../api/shapes.ts';
+import type { Agent, Limits, Page, Schedule, Task } from '../api/shapes.ts';
 import type { Glyph } from '../parts/icon.tsx';
 import { clock, count, zone } from '../parts/wording.ts';
 import { history } from '../state/history.ts';
 import { ledgerNow } from '../state/live.ts';
 import type { Route } from '../state/route.ts';
 import { overview } from '../state/shown.ts';
+import { markOf } from '../views/tasks/standing.ts';
 
 export interface Finding {
   readonly glyph: Glyph;
@@ -20,10 +22,23 @@ const EACH = 6;
 /** The text of the latest search. Earlier ones stop. */
 let latest = '';
 
-export async function search(text: string): Promise<readonly Finding[]> {
+/** Calls `show` with the results so far. Later ones are appended. */
+export async function search(text: string, show: (findings: readonly Finding[]) => void): Promise<void> {
   latest = text;
-  if (text === '') return [];
-  const found = await Promise.allSettled([times(text), entries(text), agents(text), tasks(text)]);
+  if (text === '') {
+    show([]);
+    return;
+  }
+  const kinds = [addressed, times, entries, agents, schedules, types, groups];
+  // The search of payloads may take many requests, so the rest does not wait for it.
+  const slow = settled([tasks(text)]);
+  const quick = await settled(kinds.map((kind) => kind(text)));
+  if (quick.length > 0) show(quick);
+  show([...quick, ...(await slow)]);
+}
+
+async function settled(searches: readonly Promise<readonly Finding[]>[]): Promise<readonly Finding[]> {
+  const found = await Promise.allSettled(searches);
   return found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
 }
 
@@ -55,22 +70,82 @@ function entries(text: string): Promise<readonly Finding[]> {
 
 async function agents(text: string): Promise<readonly Finding[]> {
   const known = (overview.value?.members ?? []).map(({ id }) => id);
-  const names = known.filter((id) => id.toLowerCase().includes(text.toLowerCase())).slice(0, EACH);
+  const names = [...matching(known, text)];
   if (known.length === 0) names.push((await read<Agent>(`agents/${encodeURIComponent(text)}`)).agent_id);
   return names.map((id) => ({ glyph: 'alive', text: id, kind: 'agent', to: { view: 'agents', id } }));
 }
 
-async function tasks(text: string): Promise<readonly Finding[]> {
-  const byId = /^[0-9A-Z]{26}$/i.test(text)
-    ? [await read<Task>(`tasks/${text.toUpperCase()}?previews=true`)]
-    : await containing(text);
-  const found = byId.map(({ task_id: id, task_type: type, target, status }): Finding => ({
-    glyph: 'pending',
-    text: `${type} ${target ?? id}`,
-    kind: status.replace('_', ' '),
-    to: { view: 'tasks', id },
+function types(text: string): Promise<readonly Finding[]> {
+  const known = Object.keys(overview.value?.status.tasks.by_type ?? {});
+  return Promise.resolve(
+    matching(known, text).map((type) => ({
+      glyph: 'find',
+      text: type,
+      kind: 'type',
+      to: { view: 'tasks', filter: { type, status: 'all' } },
+    })),
+  );
+}
+
+async function schedules(text: string): Promise<readonly Finding[]> {
+  const names: string[] = [];
+  let cursor: string | null = null;
+  do {
+    const page: Page<Schedule> = await read<Page<Schedule>>('schedules', { ticks: 1, limit: 500, cursor });
+    names.push(...page.items.map(({ name }) => name));
+    cursor = page.next_cursor;
+  } while (cursor !== null && text === latest);
+  return matching(names, text).map((id) => ({
+    glyph: 'scheduled',
+    text: id,
+    kind: 'schedule',
+    to: { view: 'schedules', id },
   }));
-  if (found.length < EACH) return found;
+}
+
+/** Groups have no list of their own. This finds the one with this whole name, and those that are busy under a limit. */
+async function groups(text: string): Promise<readonly Finding[]> {
+  const [exact, { limits }] = await Promise.all([
+    read<Page<Task>>('tasks', { group: text, limit: 1, order: 'newest', preview: 0 }),
+    read<Limits>('limits'),
+  ]);
+  const busy = limits.flatMap(({ groups: of }) => of?.top.map(({ name }) => name) ?? []);
+  return matching([...(exact.items.length > 0 ? [text] : []), ...busy], text).map((group) => ({
+    glyph: 'find',
+    text: group,
+    kind: 'group',
+    to: { view: 'tasks', filter: { group, status: 'all' } },
+  }));
+}
+
+/** The names that contain the text, an equal one first. */
+function matching(names: readonly string[], text: string): readonly string[] {
+  const found = [...new Set(names)].filter((name) => name.toLowerCase().includes(text.toLowerCase()));
+  return found.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).slice(0, EACH);
+}
+
+function findingOf({ task_id: id, task_type: type, name, target, status, waiting }: Task): Finding {
+  const where = status === 'suspended' && waiting !== undefined && waiting.states.length > 0;
+  const standing = where ? waiting.states.join(', ') : status.replace('_', ' ');
+  return {
+    glyph: markOf({ status }, false).glyph,
+    text: name ?? `${type} ${target ?? id}`,
+    kind: name === undefined ? standing : `${type}, ${standing}`,
+    to: { view: 'tasks', id },
+  };
+}
+
+/** The task with this id, or the latest ones with this name. */
+async function addressed(text: string): Promise<readonly Finding[]> {
+  if (isRecordId(text)) return [findingOf(await read<Task>(`tasks/${text.toUpperCase()}?previews=true`))];
+  const { items } = await read<Page<Task>>('tasks', { name: text, limit: EACH, order: 'newest', preview: 0 });
+  return items.map(findingOf);
+}
+
+async function tasks(text: string): Promise<readonly Finding[]> {
+  const matches = isRecordId(text) ? [] : await containing(text);
+  const found = matches.filter(({ name }) => name !== text).map(findingOf);
+  if (matches.length < EACH) return found;
   const to = { view: 'tasks', filter: { status: 'all', search: text } } as const;
   return [...found, { glyph: 'find', text: `All tasks that contain ${text}`, kind: 'list', to }];
 }

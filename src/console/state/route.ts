@@ -10,6 +10,7 @@ export const views = [
   'failures',
   'agents',
   'schedules',
+  'limits',
   'votes',
   'elections',
   'events',
@@ -17,7 +18,7 @@ export const views = [
 ] as const;
 export type View = (typeof views)[number];
 
-/** The item of the schedules view that opens the form to pause work. No schedule can have this name. */
+/** The item of the limits view that opens the form to pause work. */
 export const NEW_PAUSE = '.pause';
 
 export interface Route {
@@ -81,8 +82,10 @@ function readAddress(): Route {
   const [path = '', query = ''] = location.hash.replace(/^#\/?/, '').split('?');
   const [name = '', id = ''] = path.split('/');
   const entry = Number(new URLSearchParams(location.search).get('at') ?? NaN);
+  // Releases before 0.4.0 had that form among the schedules.
+  const view = name === 'schedules' && id === NEW_PAUSE ? 'limits' : name;
   return {
-    view: views.find((each) => each === name) ?? 'overview',
+    view: views.find((each) => each === view) ?? 'overview',
     id: id === '' ? null : decoded(id),
     filter: Object.fromEntries(new URLSearchParams(query)),
     at: Number.isSafeInteger(entry) && entry > 0 ? entry : null,

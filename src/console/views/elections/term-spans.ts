@@ -51,26 +51,38 @@ export interface Break {
 }
 
 /** Minimum distance between labels, in pixels. */
-const APART = 90;
+const APART = 12;
 
-export function breaksOf(terms: readonly Term[], placeOf: (at: number) => number): readonly Break[] {
-  const groups: Term[][] = [];
-  for (const term of terms) {
-    const group = groups.at(-1);
-    const before = group?.at(-1);
-    if (group === undefined || before === undefined) groups.push([term]);
-    else if (placeOf(term.started_at) - placeOf(before.started_at) < APART) group.push(term);
-    else groups.push([term]);
-  }
-  return groups.map((group) => {
+/** Elections whose labels would touch share one. `x` is the middle of the label, which stays within `width`. */
+export function breaksOf(
+  terms: readonly Term[],
+  placeOf: (at: number) => number,
+  width = Infinity,
+): readonly Break[] {
+  const halfOf = ({ text }: Pick<Break, 'text'>): number => (LETTER * text.length) / 2;
+  const breakOf = (group: readonly Term[]): Break => {
     const times = group.map(({ vacancy_ms: ms }) => ms);
-    const longest = duration(Math.max(...times));
     const text =
       group.length < 3
         ? times.map((ms) => duration(ms)).join(', ')
-        : `${group.length} elections, up to ${longest}`;
-    return { x: placeOf(group.at(-1)?.started_at ?? 0), terms: group, text };
-  });
+        : `${group.length} elections, up to ${duration(Math.max(...times))}`;
+    return {
+      x: Math.min(placeOf(group.at(-1)?.started_at ?? 0), width - halfOf({ text })),
+      terms: group,
+      text,
+    };
+  };
+  const breaks: Break[] = [];
+  for (const term of terms) {
+    let next = breakOf([term]);
+    for (let last = breaks.at(-1); last !== undefined; last = breaks.at(-1)) {
+      if (last.x + halfOf(last) + APART <= next.x - halfOf(next)) break;
+      breaks.pop();
+      next = breakOf([...last.terms, ...next.terms]);
+    }
+    breaks.push(next);
+  }
+  return breaks;
 }
 
 const causes: Readonly<Record<string, string>> = {

@@ -187,7 +187,7 @@ interface BreaksProps {
 }
 
 function Breaks({ terms, placeOf, bottom, width }: BreaksProps) {
-  const breaks = breaksOf(terms, placeOf);
+  const breaks = breaksOf(terms, placeOf, width);
   return (
     <>
       {terms.map(({ term, started_at: at }) => (
@@ -197,7 +197,7 @@ function Breaks({ terms, placeOf, bottom, width }: BreaksProps) {
         <text
           key={x}
           class={index === breaks.length - 1 ? 'strong' : 'small'}
-          text-anchor={x > width - 2 * WORDS ? 'end' : 'middle'}
+          text-anchor="middle"
           x={x}
           y={TOP - 15}
         >

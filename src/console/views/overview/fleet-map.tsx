@@ -58,7 +58,7 @@ function WorkHead({ fleet }: { readonly fleet: Overview }) {
         Tasks
         {!fleet.is_past && (
           <small>
-            <a class="accent" href={hrefOf({ view: 'schedules', id: NEW_PAUSE })}>
+            <a class="accent" href={hrefOf({ view: 'limits', id: NEW_PAUSE })}>
               Pause…
             </a>
           </small>

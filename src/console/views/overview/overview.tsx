@@ -1,4 +1,4 @@
-/** The overview: fleet health and its reasons, the leader, waiting work, and recent events. */
+/** The overview: what needs attention, the user's work, then the leader and the map, with recent events beside them. */
 import { useRef, useState } from 'preact/hooks';
 import type { Overview } from '../../api/shapes.ts';
 import { Ghost } from '../../parts/ghost.tsx';
@@ -8,6 +8,8 @@ import { EntryAside } from './entry-aside.tsx';
 import { Figures } from './figures.tsx';
 import { FleetMap } from './fleet-map.tsx';
 import { Fresh } from './fresh.tsx';
+import { Leader } from './leader.tsx';
+import { RunTable } from './runs.tsx';
 import { News, type Story } from './news.tsx';
 import { TypeTable } from './type-table.tsx';
 import { Verdict } from './verdict.tsx';
@@ -31,9 +33,15 @@ export function OverviewPage() {
     <div class={`sheet fleet ${fleet.status.has_leader ? '' : 'nobody'}`}>
       <div>
         <Verdict fleet={fleet} />
-        <FleetMap fleet={fleet} />
+        <RunTable fleet={fleet} />
         <Figures fleet={fleet} />
         <TypeTable fleet={fleet} />
+        {fleet.status.has_leader && (
+          <section class="leading">
+            <Leader fleet={fleet} />
+          </section>
+        )}
+        <FleetMap fleet={fleet} />
       </div>
       <aside onPointerEnter={() => hold(true)} onPointerLeave={() => hold(false)}>
         {fleet.is_past ? <Then fleet={fleet} /> : <Now fleet={fleet} isHeld={isHeld} />}
@@ -138,7 +146,7 @@ function Pauses({ of }: { readonly of: readonly Pause[] }) {
     <section class="region">
       <header>
         <h2>{time.value === 'past' ? 'Was paused' : 'Paused'}</h2>
-        <a href={hrefOf({ view: 'schedules' })}>Limits and pauses</a>
+        <a href={hrefOf({ view: 'limits' })}>Limits and pauses</a>
       </header>
       <ol class="list">
         {shown.map((pause) => (

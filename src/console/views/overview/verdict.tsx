@@ -1,12 +1,13 @@
-/** The overview's headline: fleet health, its reasons, and the leader. */
+/** The overview's headline: what needs attention, and the fleet's health with its reasons. */
 import type { Overview } from '../../api/shapes.ts';
 import { healthText, isAllPaused } from '../../parts/health-text.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
-import { Sentence } from '../../parts/sentence.tsx';
+import { asSentence, Sentence } from '../../parts/sentence.tsx';
 import { clock, count, duration, plural } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
 import { time } from '../../state/shown.ts';
+import { Attention } from './attention.tsx';
 import { Leader } from './leader.tsx';
 
 const healths: Readonly<
@@ -28,8 +29,10 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
   const { status, reasons, is_past: isPast } = fleet;
   const { glyph, tone } = markOfFleet(status);
   const word = status.has_leader ? healthText(status) : 'no leader';
+  const isWell = status.health === 'healthy' && status.has_leader;
   return (
     <section class="verdict">
+      {isWell && <Attention fleet={fleet} />}
       <div>
         <h1 class={isPast ? '' : tone}>
           <Icon of={glyph} />
@@ -43,7 +46,8 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
           )}
         </ul>
       </div>
-      <Leader fleet={fleet} />
+      {!status.has_leader && <Leader fleet={fleet} />}
+      {!isWell && <Attention fleet={fleet} />}
     </section>
   );
 }
@@ -89,10 +93,6 @@ function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overv
       </p>
     </li>
   );
-}
-
-function asSentence(text: string): string {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
 function filterOf({ view, glyph, filter }: Reason): Readonly<Record<string, string>> {

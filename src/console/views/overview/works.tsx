@@ -52,7 +52,10 @@ function Work({ work, row, fleet }: { readonly work: Row; readonly row: number; 
         <b>
           <a href={hrefOf({ view: 'tasks', filter })}>{name}</a>
         </b>
-        <small class={isBad ? 'bad' : undefined} title={why}>
+        <small
+          class={isBad ? 'bad' : state === 'flows' && work.failed === 0 ? 'calm' : undefined}
+          title={why}
+        >
           {why}
         </small>
       </div>

@@ -1,4 +1,4 @@
-/** The schedules view: each schedule's ticks, then limits and pauses. Beside them opens a schedule, or the form to pause work. */
+/** The schedules view and the limits view. Beside them opens a schedule, or the form to pause work. */
 import { NEW_PAUSE, route } from '../../state/route.ts';
 import { LimitList } from './limit-list.tsx';
 import { NewPause } from './new-pause.tsx';
@@ -11,11 +11,22 @@ export function Schedules() {
   return (
     <div class="sheet listing schedules">
       <div>
-        <h1 class="sr">Schedules, limits and pauses</h1>
+        <h1 class="sr">Schedules</h1>
         <ScheduleList />
+      </div>
+      {id !== null && <SchedulePanel key={id} name={id} />}
+    </div>
+  );
+}
+
+export function Limits() {
+  return (
+    <div class="sheet listing schedules">
+      <div>
+        <h1 class="sr">Limits</h1>
         <LimitList />
       </div>
-      {id === NEW_PAUSE ? <NewPause /> : id !== null && <SchedulePanel key={id} name={id} />}
+      {route.value.id === NEW_PAUSE && <NewPause />}
     </div>
   );
 }

@@ -49,7 +49,7 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
     });
   };
   const button = (how: Change, name: string) => {
-    const why = whyNot.value ?? whyNotThese(how, statuses, ticks);
+    const why = whyNot.value ?? whyNotAll(ticks) ?? whyNotThese(how, statuses, ticks);
     return (
       <ActButton why={why} isBusy={isBusy} onPress={() => act(() => prepare(how))}>
         {name}
@@ -62,6 +62,13 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
       {button('retry', 'Retry')}
     </SelectionBar>
   );
+}
+
+/** A bulk change knows no order, so it would also reach the tasks that a sorted list leaves out. */
+function whyNotAll({ isAll }: Ticks): string | null {
+  const { sort, state } = route.value.filter;
+  const isPartial = sort === 'name' || (sort !== undefined && state === undefined);
+  return isAll && isPartial ? 'A sorted list leaves out plain tasks: sort by age to select all' : null;
 }
 
 function whyNotThese(how: Change, statuses: ReadonlySet<string>, { keys }: Ticks): string | null {

@@ -22,21 +22,72 @@ function useText(textOf: () => string, about: unknown): ReadonlySignal<string> {
   return useMemo(() => computed(textOf), [about]);
 }
 
-export const columns: readonly Column<Task>[] = [
-  { head: 'Status', width: 152, cell: (task) => <Standing task={task} /> },
-  { head: 'Type', width: 120, cell: ({ task_type: type }) => type },
-  { head: 'Target', width: 152, cell: ({ target }) => <span title={target ?? ''}>{target}</span> },
-  { head: 'Priority', width: 72, isNumber: true, cell: ({ priority }) => priority },
-  { head: 'Agent or reason', cell: (task) => <Reason task={task} /> },
-  { head: <AgeHead />, width: 96, isNumber: true, cell: (task) => <Age task={task} /> },
-];
+/** Which of the optional columns a list has. */
+interface Shape {
+  readonly hasRuns: boolean;
+  readonly hasGroups: boolean;
+  readonly hasPriorities: boolean;
+  /** No panel is beside it. */
+  readonly isWide: boolean;
+}
 
-/** For the list without a panel beside it. */
-export const columnsWithDurations: readonly Column<Task>[] = [
-  ...columns,
-  { head: 'Waited', width: 80, isNumber: true, cell: ({ waiting_ms: ms }) => durationText(ms) },
-  { head: 'Ran', width: 96, isNumber: true, cell: ({ run_ms: ms }) => durationText(ms) },
-];
+/** A column appears with the first row that has something to show in it, and stays. */
+export function useColumns(rows: readonly Task[], key: string, isWide: boolean): readonly Column<Task>[] {
+  const seen = useMemo(() => ({ hasRuns: false, hasGroups: false, hasPriorities: false }), [key]);
+  seen.hasRuns ||= rows.some(({ entered_at: at }) => at !== undefined);
+  seen.hasGroups ||= rows.some(({ group }) => group !== undefined);
+  seen.hasPriorities ||= rows.some(({ priority }) => priority !== rows[0]?.priority);
+  return useMemo(
+    () => columnsOf({ ...seen, isWide }),
+    [seen.hasRuns, seen.hasGroups, seen.hasPriorities, isWide],
+  );
+}
+
+function columnsOf({ hasRuns, hasGroups, hasPriorities, isWide }: Shape): readonly Column<Task>[] {
+  const all: readonly (Column<Task> | false)[] = [
+    { area: 'status', head: 'Status', width: 152, cell: (task) => <Standing task={task} /> },
+    { area: 'type', head: 'Type', width: 120, cell: ({ task_type: type }) => <Titled text={type} /> },
+    {
+      area: 'name',
+      head: hasRuns ? <SortHead name="Name" sort="name" /> : 'Target',
+      width: 152,
+      cell: ({ name, target }) => <Titled text={name ?? target} />,
+    },
+    hasRuns && {
+      area: 'state',
+      head: <SortHead name="State" sort="state" />,
+      width: isWide ? 200 : 120,
+      cell: ({ waiting }) => <Titled text={waiting?.states.join(', ')} />,
+    },
+    hasRuns && {
+      area: 'stay',
+      head: <SortHead name="In state" sort="entered" />,
+      width: 88,
+      isNumber: true,
+      cell: ({ entered_at: at, ended_at: endedAt }) =>
+        at !== undefined && endedAt === null && <Age at={at} />,
+    },
+    hasGroups &&
+      (isWide || !hasRuns) && { head: 'Group', width: 128, cell: ({ group }) => <Titled text={group} /> },
+    hasPriorities &&
+      isWide && { head: 'Priority', width: 72, isNumber: true, cell: ({ priority }) => priority },
+    { area: 'reason', head: 'Agent or reason', cell: (task) => <Reason task={task} /> },
+    {
+      area: 'age',
+      head: <SortHead name="Age" sort={undefined} />,
+      width: 96,
+      isNumber: true,
+      cell: ({ submitted_at: at }) => <Age at={at} />,
+    },
+    isWide && { head: 'Waited', width: 80, isNumber: true, cell: ({ waiting_ms: ms }) => durationText(ms) },
+    isWide && { head: 'Ran', width: 96, isNumber: true, cell: ({ run_ms: ms }) => durationText(ms) },
+  ];
+  return all.filter((column) => column !== false);
+}
+
+function Titled({ text }: { readonly text: string | null | undefined }) {
+  return <span title={text ?? undefined}>{text}</span>;
+}
 
 function durationText(ms: number | undefined): string {
   return ms === undefined ? '' : duration(ms, true);
@@ -76,25 +127,31 @@ export function Share({ of }: { readonly of: number }) {
   );
 }
 
-/** Time since submission. While disconnected, shows the submission time instead. */
-function Age({ task: { submitted_at: at } }: Props) {
+/** The time since `at`. While disconnected, shows that time instead. */
+function Age({ at }: { readonly at: number }) {
   const text = useText(
-    () => (time.value === 'stale' ? clock(at, shownAt.value) : duration(shownAt.value - at, true)),
+    () =>
+      time.value === 'stale' ? clock(at, shownAt.value) : duration(Math.max(0, shownAt.value - at), true),
     at,
   );
   return <>{text}</>;
 }
 
-function AgeHead() {
+/** Sorts by its column, or reverses the order. Without `sort`, the column is the time of submission. */
+function SortHead({ name, sort }: { readonly name: string; readonly sort: string | undefined }) {
   const { filter } = route.value;
+  const isChosen = filter['sort'] === sort;
   const isOldest = orderOf(filter) === 'oldest';
+  const order = !isChosen ? '' : isOldest ? 'newest' : 'oldest';
+  const scope =
+    sort === undefined ? '' : `; lists only ${sort === 'name' ? 'named tasks' : 'workflows and instances'}`;
   return (
     <button
       class="sort"
-      title={isOldest ? 'Oldest first' : 'Newest first'}
-      onClick={() => go({ filter: { ...filter, order: isOldest ? 'newest' : 'oldest' } }, false)}
+      title={isChosen ? 'Reverse the order' : `Sort by this column${scope}`}
+      onClick={() => go({ filter: { ...filter, sort: sort ?? '', order } }, false)}
     >
-      {isOldest ? '↓' : '↑'} Age
+      <span aria-hidden={!isChosen}>{!isChosen ? '↕' : isOldest ? '↓' : '↑'}</span> {name}
     </button>
   );
 }

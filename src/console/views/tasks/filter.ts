@@ -21,11 +21,11 @@ export function statusOf(filter: Filter): string {
   return filter['status'] ?? 'open';
 }
 
-/** By default, open tasks are listed oldest first, and ended tasks newest first. */
+/** By default, open tasks are listed oldest first, ended tasks newest first, and a sorted list in ascending order. */
 export function orderOf(filter: Filter): string {
   const status = statusOf(filter);
   const hasEnded = status === 'all' || ended.some((each) => each === status);
-  return filter['order'] ?? (hasEnded ? 'newest' : 'oldest');
+  return filter['order'] ?? (hasEnded && filter['sort'] === undefined ? 'newest' : 'oldest');
 }
 
 export function queryOf(filter: Filter): Readonly<Record<string, string | null | undefined>> {
@@ -36,6 +36,7 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
       mapTaskFilters((_, name) => filter[name]),
       snakeCase,
     ),
+    sort: filter['sort'],
     order: orderOf(filter),
   };
 }
@@ -94,7 +95,7 @@ export function chipsOf(
     .map(([status, name, number]) => ({
       value: status === 'open' ? '' : status,
       name,
-      number: !isNarrow(filter) ? number : status === chosen ? total : null,
+      number: !isNarrow(filter) && filter['sort'] === undefined ? number : status === chosen ? total : null,
     }));
 }
 

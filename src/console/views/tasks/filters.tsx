@@ -1,17 +1,19 @@
 /** The task list's filters. They are stored in the URL, so that a list can be shared. */
 import { useEffect, useState } from 'preact/hooks';
 import { read } from '../../api/request.ts';
-import type { Agent, Page } from '../../api/shapes.ts';
+import type { Agent, Page, Statechart } from '../../api/shapes.ts';
 import {
   CodeFilter,
   LinkedFilters,
   SelectFilter,
+  StayFilter,
   TextFilter,
   TimeFilter,
 } from '../../parts/filter-fields.tsx';
 import { Chips, Search } from '../../parts/filters.tsx';
+import { useFetched } from '../../state/fetched.ts';
 import { at, hrefOf, route } from '../../state/route.ts';
-import { time } from '../../state/shown.ts';
+import { overview, time } from '../../state/shown.ts';
 import { chipsOf } from './filter.ts';
 
 interface Props {
@@ -27,12 +29,22 @@ interface Props {
 export function Filters({ byStatus, byType, total, groups, codes }: Props) {
   const { filter } = route.value;
   const crew = useCrew();
+  const states = useStates(filter['type']);
+  // On a phone, the filters that are not set are folded.
+  const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <div class="filters" role="search">
-        <Search of="search" placeholder="Search text" />
+      <div class={`filters folding ${isOpen ? 'open' : ''}`} role="search">
+        <Search of="search" placeholder="Search names and text" />
+        <button class="button unfold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          Filters
+        </button>
         <TimeFilter />
         <SelectFilter name="Type" of="type" values={Object.keys(byType).sort()} />
+        {(states.length > 0 || filter['state'] !== undefined) && (
+          <SelectFilter name="State" of="state" values={states} />
+        )}
+        {((overview.value?.runs.length ?? 0) > 0 || filter['enteredBefore'] !== undefined) && <StayFilter />}
         <SelectFilter name="Agent" of="agent" values={crew.map(({ agent_id: id }) => id)} />
         <SelectFilter
           name="Capability"
@@ -51,7 +63,6 @@ export function Filters({ byStatus, byType, total, groups, codes }: Props) {
             schedule: 'Schedule',
             parent: 'Parent',
             name: 'Name',
-            state: 'State',
             cause: 'Cause',
             error: 'Error text',
             text: 'Target text',
@@ -66,6 +77,15 @@ export function Filters({ byStatus, byType, total, groups, codes }: Props) {
       <Chips name="Status" field="status" choices={chipsOf(filter, { byStatus, total })} />
     </>
   );
+}
+
+/** The states that instances of this type are in or, without a type, the most common ones of all machines. */
+function useStates(type: string | undefined): readonly string[] {
+  const machines = overview.value?.runs.filter((each) => each.is_machine) ?? [];
+  const isMachine = machines.some((each) => each.type === type);
+  const { data } = useFetched<Statechart>(isMachine ? `statecharts/${encodeURIComponent(type ?? '')}` : null);
+  if (type !== undefined) return data?.states?.map(({ state }) => state) ?? [];
+  return [...new Set(machines.flatMap(({ states }) => states.flatMap(({ state }) => state ?? [])))].sort();
 }
 
 /** Limit on the agents offered as filter values. */

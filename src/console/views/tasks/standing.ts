@@ -70,9 +70,9 @@ export function lifetimeText({ cleanup, successor }: Task, now: number): string 
 }
 
 function suspendedText({ waiting }: Task, now: number): string {
-  const { note = null, states = [], wake_at: wakeAt = null } = waiting ?? {};
+  const { note = null, wake_at: wakeAt = null } = waiting ?? {};
   const until = wakeAt === null ? '' : `until ${clock(wakeAt, now)}`;
-  return [note ?? states.join(', '), until].filter((part) => part !== '').join(', ');
+  return [note ?? '', until].filter((part) => part !== '').join(', ');
 }
 
 function pendingText(task: Task, { overview, limits = [], now }: FleetFacts): string {
@@ -181,5 +181,6 @@ export function heldText(task: Task, { pauses, limits, now }: Restrictions): str
     .sort((a, b) => (b.room_at ?? 0) - (a.room_at ?? 0));
   if (full === undefined) return null;
   const room = full.room_at === null ? 'when a task ends' : `in ${duration(full.room_at - now, true)}`;
-  return `${full.name === '*' ? 'the fleet' : full.name} is at its limit; room ${room}`;
+  const next = full.waiting > 1 ? `the next of ${count(full.waiting)} starts` : 'room';
+  return `${full.name === '*' ? 'the fleet' : full.name} is at its limit; ${next} ${room}`;
 }

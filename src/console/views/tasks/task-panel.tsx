@@ -275,7 +275,7 @@ function Holds({ limits = [] }: { readonly limits: Explanation['limits'] | undef
     <section class="region">
       <header>
         <h2>Held by {limits.length === 1 ? 'a limit' : 'limits'}</h2>
-        <a href={hrefOf({ view: 'schedules' })}>All limits</a>
+        <a href={hrefOf({ view: 'limits' })}>All limits</a>
       </header>
       <ol class="list">
         {limits.map(({ name, scope, kind, used, max, room_at: roomAt }) => (

@@ -11,7 +11,7 @@ import { usePages } from '../../state/pages.ts';
 import { go, hrefOf, route } from '../../state/route.ts';
 import { overview } from '../../state/shown.ts';
 import { BulkBar } from './bulk-bar.tsx';
-import { columns, columnsWithDurations, knownLimits } from './columns.tsx';
+import { knownLimits, useColumns } from './columns.tsx';
 import { isNarrow, queryOf, statusOf } from './filter.ts';
 import { Filters } from './filters.tsx';
 import { NewTask } from './new-task.tsx';
@@ -26,6 +26,7 @@ export function Tasks() {
   const [ticks, setTicks] = useTicks(tasks.key);
   const { rows, total, statistics, problem } = tasks;
   const limits = useFetched<Limits>(rows.some(({ status }) => status === 'pending') ? 'limits' : null).data;
+  const columns = useColumns(rows, tasks.key, id === null);
   useEffect(() => {
     knownLimits.value = limits?.limits ?? [];
   }, [limits]);
@@ -54,7 +55,7 @@ export function Tasks() {
             name="Tasks"
             rows={rows}
             keyOf={idOf}
-            columns={id === null ? columnsWithDurations : columns}
+            columns={columns}
             total={total}
             open={id}
             onOpen={(task) => go({ id: task.task_id })}
@@ -87,7 +88,7 @@ function NoTasks() {
   return (
     <div class="remark">
       <p>
-        {isNarrow(filter) || statusOf(filter) !== 'open'
+        {isNarrow(filter) || filter['sort'] !== undefined || statusOf(filter) !== 'open'
           ? 'No matching tasks.'
           : 'No tasks are waiting or running.'}
       </p>
@@ -96,7 +97,7 @@ function NoTasks() {
           <a class="accent" href={hrefOf({ view: 'tasks', filter: { ...filter, status: 'all' } })}>
             Search tasks of every status
           </a>
-        ) : isNarrow(filter) ? (
+        ) : isNarrow(filter) || filter['sort'] !== undefined ? (
           <a class="accent" href={hrefOf({ view: 'tasks', filter: { status: statusOf(filter) } })}>
             Clear the filter
           </a>

@@ -1,0 +1,59 @@
+/** What needs a person in the user's work, beyond the reasons of the fleet's health. */
+import type { Overview } from '../../api/shapes.ts';
+import { Icon, type Glyph } from '../../parts/icon.tsx';
+import { asSentence, Sentence } from '../../parts/sentence.tsx';
+import { clock, duration } from '../../parts/wording.ts';
+import { hrefOf } from '../../state/route.ts';
+import { shownAt, time } from '../../state/shown.ts';
+
+type Concern = Overview['attention'][number];
+
+const marks: Readonly<Record<Concern['kind'], { readonly of: Glyph; readonly tone: string }>> = {
+  failures: { of: 'failed', tone: 'bad' },
+  schedule: { of: 'scheduled', tone: 'bad' },
+  vote: { of: 'ballot', tone: 'warn' },
+  stuck: { of: 'suspended', tone: 'warn' },
+  capacity: { of: 'attention', tone: 'warn' },
+};
+
+export function Attention({ fleet: { attention, is_past: isPast } }: { readonly fleet: Overview }) {
+  if (attention.length === 0) return null;
+  return (
+    <section aria-labelledby="attention">
+      <h2 id="attention" class="headline">
+        {isPast ? 'Needed attention' : 'Needs attention'}
+      </h2>
+      <ul class="reasons concerns">
+        {attention.map((concern) => (
+          <Row key={`${concern.text} ${concern.id ?? ''}`} concern={concern} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Row({ concern }: { readonly concern: Concern }) {
+  const { kind, text, detail, view, id = null, filter = {} } = concern;
+  return (
+    <li>
+      <Icon {...marks[kind]} />
+      <p>
+        <a href={hrefOf({ view, id, filter })}>
+          <Sentence text={text.startsWith('and ') ? text : asSentence(text)} />
+        </a>
+        {detail !== undefined && <span>{detail}</span>}
+      </p>
+      <span>{whenText(concern)}</span>
+    </li>
+  );
+}
+
+function whenText({ kind, since, until }: Concern): string {
+  const now = shownAt.value;
+  const at = until ?? since;
+  if (at === undefined) return '';
+  if (time.value === 'stale') return clock(at, now);
+  if (until !== undefined) return `${duration(Math.max(0, until - now), true)} left`;
+  const age = duration(Math.max(0, now - at), true);
+  return kind === 'stuck' ? `for ${age}` : `${age} ago`;
+}
