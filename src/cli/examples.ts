@@ -78,6 +78,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'conclave history --around 18:36',
     "conclave history 'leader.*' agent.died",
     'conclave history --downtime --since 24h',
+    'conclave history --type order --name order-17',
   ],
   doctor: ['conclave doctor --servers nats://10.0.0.5:4222'],
   'try-agent': ['conclave try-agent -- python3 agent.py'],

@@ -183,6 +183,11 @@ function outputSourceOf(parts: {
         if (facts?.id === id) return Promise.resolve(facts);
         return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
       },
+      load: (query) => {
+        const page = queries.storedOutput(query);
+        if (page !== null) return Promise.resolve(page);
+        return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
+      },
     });
   const source: OutputSource = {
     clock: parts.clock,

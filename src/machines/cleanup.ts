@@ -41,7 +41,9 @@ export function cleanupOf(tables: MachineTables, options: CleanupOptions): Clean
 
 export function takeCancellation({ event }: CleanupSettings, isExpiry: boolean, attempt: Assigned): Input {
   return {
+    kind: 'cancel',
     type: event.type,
+    event,
     run: (tree) =>
       tree.step(() => {
         const lost = lostKeysOf(attempt);

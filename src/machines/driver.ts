@@ -24,11 +24,12 @@ import { checkKnown } from './known.ts';
 import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs.ts';
 import { restore } from './restore.ts';
 import { save } from './save.ts';
-import { forReaders, MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { forReaders, MACHINE, type StoredMachine } from './stored.ts';
 import { earliest } from './timers.ts';
 import type { StepSite } from './tree-model.ts';
 import { ActorTree } from './tree.ts';
 import { migrated } from './versions.ts';
+import { withMoves, withStoredMove, type Cause } from './moves.ts';
 
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;
@@ -53,16 +54,15 @@ export interface InstanceAttempt {
 
 /** The ledger format that stores child machines, rich values and the tasks of actors. */
 const TREE_FORMAT = 4;
-/** Few, because every store carries them. */
-const MOVES_KEPT = 5;
 /** A request learns from them that its event was dropped. A batch ends at this many, so that each is stored. */
 const DROPS_KEPT = 10;
 const DROP_REASON_LENGTH_MAX = 200;
-const EVENT_TYPE_LENGTH_MAX = 255;
 /** A batch ends when it has copied this many characters of state, so that a backlog does not block the agent. */
 const BATCH_STATE_MAX = 2_000_000;
 /** A batch ends at this many characters of effects, so that batching cannot make an entry too large. */
 const BATCH_EFFECTS_MAX = 32_000;
+/** A batch ends at this many characters of history. */
+const BATCH_MOVES_MAX = 64_000;
 /** Characters of state and output that no limit refuses. */
 const SAFE_STATE_MAX = 32_000;
 
@@ -119,7 +119,7 @@ class Batch implements StepSite {
     this.#dropped = stored?.dropped ?? [];
     this.#isCleaningUp = stored?.isCleaningUp === true;
     if (stored?.version === this.#chart.version) checkKnown(this.#chart, stored);
-    else stored = this.#add(await this.#begin(stored));
+    else stored = this.#add(this.#begun(stored, await this.#begin(stored)));
     let isCut: boolean;
     try {
       isCut = await this.#takeAll(stored);
@@ -160,6 +160,18 @@ class Batch implements StepSite {
     return stored;
   }
 
+  #begun(before: StoredMachine | undefined, step: MachineTransition): MachineTransition {
+    if (!this.hasTreeFormat) return step;
+    const { at } = this.#attempt.durable;
+    if (before === undefined) return withMoves(before, step, { kind: 'start', type: 'xstate.init', at });
+    const type = `version ${before.version} to ${this.#chart.version}`;
+    return withMoves(before, step, { kind: 'migration', type, at });
+  }
+
+  #moved(before: StoredMachine, step: MachineTransition, cause: Cause): MachineTransition {
+    return (this.hasTreeFormat ? withMoves : withStoredMove)(before, step, cause);
+  }
+
   /** Starts the machine, or migrates what another version stored. */
   async #begin(stored: StoredMachine | undefined): Promise<MachineTransition> {
     const chart = this.#chart;
@@ -190,7 +202,7 @@ class Batch implements StepSite {
     const { messages, at: assignedAt } = this.#attempt.durable;
     const { cleanup } = this.#chart;
     const at = (cleanup === undefined ? this.#cancellation?.at : undefined) ?? assignedAt;
-    let [stateSize, effectsSize, next] = [0, 0, 0];
+    let [stateSize, effectsSize, movesSize, next] = [0, 0, 0, 0];
     for (let stored = first; stored.snapshot.status === 'active';) {
       const message = messages[next];
       const cancellation = this.#cancellationBefore(message);
@@ -204,13 +216,14 @@ class Batch implements StepSite {
         stateSize += stepSizeOf(previous);
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
-        if (this.#dropCount >= DROPS_KEPT) return true;
+        movesSize += sizeOf(previous.moves ?? null);
+        if (this.#dropCount >= DROPS_KEPT || movesSize > BATCH_MOVES_MAX) return true;
       }
       this.suspect = (due ?? cancellation) === undefined ? message?.number : undefined;
       if (due !== undefined) {
-        stored = this.#add(await this.#take(stored, takeTimer(due), due.at));
+        stored = this.#add(await this.#take(stored, takeTimer(due), due));
       } else if (cancellation !== undefined) {
-        const step = await this.#take(stored, cancellation.input, cancellation.at);
+        const step = await this.#take(stored, cancellation.input, cancellation);
         this.#isCleaningUp = true;
         stored = this.#add(step);
       } else if (message !== undefined) {
@@ -235,9 +248,9 @@ class Batch implements StepSite {
   async #read(stored: StoredMachine, message: MailboxMessage): Promise<MachineTransition> {
     assert(message.kind !== 'started', 'a machine has started a task without a parent');
     if (message.kind !== 'sent')
-      return this.#take(stored, await takeEnd(this.#chart, stored, message), message.at);
+      return this.#take(stored, await takeEnd(this.#chart, stored, message), message);
     if (message.type === ACTOR_MESSAGE)
-      return this.#take(stored, takeMessage(stored, message.data as ActorMessage), message.at);
+      return this.#take(stored, takeMessage(stored, message.data as ActorMessage), message);
     let event: AnyEventObject;
     try {
       event = await checkedEvent(this.#chart, message.data);
@@ -248,19 +261,31 @@ class Batch implements StepSite {
       const reason = truncated(error.message, DROP_REASON_LENGTH_MAX);
       this.#dropped = [...this.#dropped.slice(1 - DROPS_KEPT), { number: message.number, reason }];
       this.#dropCount += 1;
-      const event = `invalid: ${message.type ?? 'no type'}`;
-      return { stored: withMove(stored, stored, event, message.at), effects: [] };
+      const type = `invalid: ${message.type ?? 'no type'}`;
+      const cause = {
+        type,
+        at: message.at,
+        message: message.number,
+        isIgnored: true,
+        error: reason,
+      } as const;
+      return this.#moved(stored, { stored, effects: [] }, cause);
     }
-    return this.#take(stored, takeEvent(event), message.at);
+    return this.#take(stored, takeEvent(event), message);
   }
 
   /** Every step starts from the stored form, so the result cannot depend on how events were batched. */
-  async #take(stored: StoredMachine, input: Input | null, at: number): Promise<MachineTransition> {
+  async #take(
+    stored: StoredMachine,
+    input: Input | null,
+    { at, number }: { readonly at: number; readonly number?: number },
+  ): Promise<MachineTransition> {
     if (input === null) return { stored, effects: [] };
     const tree = restore(this.#chart, this, stored);
     await input.run(tree);
     const step = await save(tree, stored.moves);
-    return { ...step, stored: withMove(stored, step.stored, input.type, at) };
+    const isIgnored = !tree.isHandled || undefined;
+    return this.#moved(stored, step, Object.assign(given({ message: number, isIgnored }), input, { at }));
   }
 
   /** If the leader refuses the steps, this stores those before the one that it refuses, and throws. */
@@ -286,12 +311,6 @@ class Batch implements StepSite {
     for (const { effects } of steps)
       for (const effect of effects) if (effect.kind === 'emit') this.#attempt.write(effect.event);
   }
-}
-
-function withMove(before: StoredMachine, after: StoredMachine, type: string, at: number): StoredMachine {
-  const event = type.length > EVENT_TYPE_LENGTH_MAX ? truncated(type, EVENT_TYPE_LENGTH_MAX) : type;
-  const move = { at, event, from: statePaths(before.snapshot.value), to: statePaths(after.snapshot.value) };
-  return { ...after, moves: [...before.moves.slice(1 - MOVES_KEPT), move] };
 }
 
 function mayBeRefused(steps: readonly MachineTransition[]): boolean {

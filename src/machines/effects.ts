@@ -1,10 +1,18 @@
 /** What steps ask of the fleet, and how several steps become one set of changes. */
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import type { AnyEventObject } from 'xstate';
-import { NAME_LENGTH_MAX, NOTE_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
+import { NOTE_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
+import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
-import { MACHINE, needsTreeFormat, statePaths, type Packed, type StoredMachine } from './stored.ts';
+import {
+  MACHINE,
+  needsTreeFormat,
+  reportable,
+  statePaths,
+  type Packed,
+  type StoredMachine,
+} from './stored.ts';
 
 type ItemOf<Field extends keyof Changes> =
   NonNullable<Changes[Field]> extends readonly (infer Item)[] ? Item : never;
@@ -45,18 +53,20 @@ export interface MachineTransition {
   readonly read?: number;
   /** The machine's output, if it is done. */
   readonly output?: unknown;
+  /** What it adds to the instance's history. */
+  readonly moves?: readonly InstanceMove[];
 }
 
 /** The changes of consecutive steps. */
 export function changesOf(steps: readonly MachineTransition[]): Changes {
   const last = steps.at(-1);
   if (last === undefined) return {};
-  const states = statePaths(last.stored.snapshot.value)
-    .filter((path) => path !== '' && path.length <= NAME_LENGTH_MAX)
-    .slice(0, STATES_MAX);
+  const states = reportable(statePaths(last.stored.snapshot.value));
   const read: number[] = [];
   const effects: StepEffect[] = [];
+  const moves: InstanceMove[] = [];
   for (const step of steps) {
+    for (const move of step.moves ?? []) moves.push(move);
     if (step.read !== undefined) read.push(step.read);
     for (const effect of step.effects) effects.push(effect);
   }
@@ -76,6 +86,7 @@ export function changesOf(steps: readonly MachineTransition[]): Changes {
         ? 'waits for an event'
         : truncated(`in state ${states.join(', ')}`, NOTE_LENGTH_MAX - 1),
     ...(read.length === 0 ? {} : { read }),
+    ...(moves.length === 0 ? {} : { moves }),
     ...(effects.length === 0 ? {} : requestsOf(effects)),
   };
 }

@@ -3,6 +3,7 @@ export { ActorError, fromTask, fromVote, named, type FleetActor, type VoteOutput
 export type { ActorOptions, Migrate, OldInstance } from './chart.ts';
 export { defineMachine, type MachineOptions, type MachineType } from './define.ts';
 export type {
+  HistoryOptions,
   InstanceHandle,
   InstanceObserver,
   InstanceSnapshot,
@@ -11,4 +12,5 @@ export type {
   RequestOptions,
   StateOf,
 } from './instance.ts';
+export type { HistoryEntry, InstanceHistory } from '../wire/messages/instance-history.ts';
 export type { WaitForOptions } from './wait-limit.ts';

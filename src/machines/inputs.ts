@@ -13,10 +13,9 @@ import type { Packed, StoredActor, StoredMachine, StoredTimer } from './stored.t
 import type { ActorTree } from './tree.ts';
 import { unsupported } from './unsupported.ts';
 import { present } from '../lib/assert.ts';
+import type { Cause } from './moves.ts';
 
-export interface Input {
-  /** The type of its event, for display. */
-  readonly type: string;
+export interface Input extends Pick<Cause, 'kind' | 'type' | 'event' | 'isWrapped'> {
   run(tree: ActorTree): Promise<void>;
 }
 
@@ -29,7 +28,8 @@ export function takeEvent(event: AnyEventObject): Input {
 }
 
 export function takeTimer(timer: StoredTimer): Input {
-  return { type: timer.event?.type ?? timer.id, run: (tree) => tree.step(() => tree.fire(timer)) };
+  const { label, event } = timer;
+  return { kind: 'timer', type: label, event, run: (tree) => tree.step(() => tree.fire(timer)) };
 }
 
 function running({ actors }: StoredMachine, key: string | undefined): StoredActor | undefined {
@@ -46,6 +46,8 @@ export function takeMessage(
   const field = concerned?.id ?? 'actor';
   if (snapshot !== undefined)
     return {
+      kind: 'actor',
+      isWrapped: true,
       type: `xstate.snapshot.${field}`,
       run: (tree) =>
         tree.step(() => {
@@ -60,6 +62,8 @@ export function takeMessage(
   }
   if (from === undefined && isReserved(type)) return null;
   return {
+    kind: from === undefined ? 'event' : 'actor',
+    isWrapped: true,
     type,
     run: (tree) =>
       tree.step(() => {
@@ -82,6 +86,8 @@ export async function takeEnd(
   const logic = locate(chart, stored.actors).find((each) => each.actor === actor)?.logic;
   const plain = await outcomeOf(workOf(logic), end);
   return {
+    kind: 'actor',
+    ...(actor.kind !== undefined && { isWrapped: true }),
     type: `xstate.${plain.status}.actor.${actor.id}`,
     run: async (tree) => {
       const node = present(tree.nodes.get(actor.key), 'actor ', actor.key);

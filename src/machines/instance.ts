@@ -17,7 +17,7 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
 import { sendByName, sendChecks } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { followSnapshots, untilTaken } from '../sdk/requests/instances.ts';
+import { followSnapshots, readHistory, untilTaken } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import { atCall } from '../sdk/requests/stack.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
@@ -35,6 +35,7 @@ import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';
 import { MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
 import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
+import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 
 type ValueOf<Machine extends AnyStateMachine> =
   SnapshotFrom<Machine> extends { value: infer Value } ? Value : never;
@@ -85,6 +86,17 @@ export interface MachineInstanceSnapshot<
 }
 
 export interface RequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
+
+export interface HistoryOptions {
+  /** Default `newest`. */
+  readonly order?: 'oldest' | 'newest' | undefined;
+  /** At most 500, and fewer if they are large. Default 100. */
+  readonly limit?: number | undefined;
+  /** `next` of the previous page, or the number of the entry to continue behind, as text. */
+  readonly cursor?: string | undefined;
+  /** Data whose JSON text has more characters than this is null, beside a `preview`. Default: no limit. */
+  readonly preview?: number | undefined;
+}
 
 export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMachine> {
   /** Gets each snapshot. */
@@ -142,6 +154,8 @@ export interface InstanceHandle<
   subscribe(listener: InstanceObserver<Machine> | NonNullable<InstanceObserver<Machine>['next']>): {
     unsubscribe(): void;
   };
+  /** Returns a page of the events that it has taken, newest first. Throws `NOT_FOUND` if there is no instance. */
+  history(options?: HistoryOptions): Promise<InstanceHistory>;
 }
 
 /** Less than it takes to assign an instance and store its next state. */
@@ -196,6 +210,10 @@ export function instanceOf(
       return snapshotOf(chart, await request(session, `${type} ${name}`, send, { timeoutMs, signal }));
     },
     subscribe: (listener) => subscribe(chart, handle, session, observerOf(listener)),
+    history: async (options = {}) => {
+      checkNames<HistoryOptions>(options, { order: true, limit: true, cursor: true, preview: true });
+      return await readHistory(session.caller, { ...options, type, name });
+    },
     snapshot: async () => {
       let answer = await read();
       while (storedIn(answer.value) === undefined) {

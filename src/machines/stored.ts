@@ -1,6 +1,7 @@
 /** What an instance keeps in the ledger: one saved value, which only the SDK, the command and the console read. */
 import type { AnyEventObject, AnyStateNode, StateValue } from 'xstate';
 import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts';
+import { NAME_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
 
 export { MACHINE } from '../wire/messages/instances.ts';
 
@@ -103,7 +104,7 @@ export interface StoredMachine extends ReadableState {
   /** In the order in which they were set. */
   readonly timers: readonly StoredTimer[];
   readonly actors: readonly StoredActor[];
-  /** The latest events, oldest first, for display. */
+  /** The latest events that are not in the history, oldest first: those of release 0.3.0, or of a fleet below ledger format 4. */
   readonly moves: readonly StoredMove[];
   /** XState's own list of the active states, by id, if the machine needs it (`CompiledChart.keepsNodes`). */
   readonly nodes?: readonly string[];
@@ -154,6 +155,11 @@ export function needsTreeFormat({ snapshot, timers, actors }: StoredMachine): bo
       (actor) => actor.end === 'stopped' || Object.keys(actor).some((name) => !earlierActorFields.has(name)),
     )
   );
+}
+
+/** The paths that fit into a report. */
+export function reportable(paths: readonly string[]): string[] {
+  return paths.filter((path) => path !== '' && path.length <= NAME_LENGTH_MAX).slice(0, STATES_MAX);
 }
 
 /** The leaf states of a state value, as dotted paths. */

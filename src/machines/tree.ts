@@ -37,6 +37,8 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   timers: readonly StoredTimer[] = [];
   /** What the current step asks of the fleet. */
   effects: StepEffect[] = [];
+  /** Whether the current step has caused a transition, or reached an actor that is no machine. */
+  isHandled = false;
   readonly #byActor = new Map<unknown, TreeNode>();
   /** For each actor, its transitions in the current step. */
   readonly #counts = new Map<AnyActor, number>();
@@ -70,6 +72,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   /** Runs `begin`, and waits for all that follows from it. After a rejection the tree is unusable. */
   async step(begin: () => void): Promise<void> {
     this.effects = [];
+    this.isHandled = false;
     this.#counts.clear();
     this.#newTasks = 0;
     this.#isStepping = true;
@@ -172,6 +175,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       return;
     }
     const node = this.nodeOf(target);
+    this.isHandled ||= node === undefined ? isAddress(target) : node.kind !== 'machine';
     if (node !== undefined) {
       if (node.kind === 'logic') this.#count(node.actor, () => `in the actor ${node.actor.id}`);
       xstate.deliver(node.actor, event);
@@ -182,7 +186,8 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     } else if (!this.references.isGone(target)) this.refuse(unsupported(advice.foreignTarget));
   }
 
-  microstep(actor: AnyActor, { value }: AnyMachineSnapshot): void {
+  microstep(actor: AnyActor, { value }: AnyMachineSnapshot, isTransition: boolean): void {
+    this.isHandled ||= isTransition;
     this.#count(actor, () => `the last to ${statePaths(value as StateValue).join(', ')}`);
   }
 

@@ -51,7 +51,8 @@ export interface SystemHost {
   created(actor: AnyActor): void;
   /** `source` is undefined for a call of `send`. */
   relay(source: AnyActor | undefined, target: unknown, event: AnyEventObject): void;
-  microstep(actor: AnyActor, snapshot: AnyMachineSnapshot): void;
+  /** `isTransition`: false if no transition took the event. */
+  microstep(actor: AnyActor, snapshot: AnyMachineSnapshot, isTransition: boolean): void;
   schedule(delayed: DelayedEvent): void;
   /** Without `id`: the actor has ended. */
   cancel(source: AnyActor, id?: string): void;
@@ -60,6 +61,14 @@ export interface SystemHost {
   checkLookUp(): void;
   /** The machine has called a method of the system that this one lacks. */
   lacks(method: string): never;
+}
+
+interface InspectionEvent {
+  readonly type: string;
+  readonly actorRef: AnyActor;
+  /** Only of a microstep, like the next. */
+  readonly snapshot: AnyMachineSnapshot;
+  readonly _transitions: readonly unknown[];
 }
 
 export class System {
@@ -124,9 +133,10 @@ export class System {
     this.#host.relay(source, target, event);
   }
 
-  _sendInspectionEvent(event: { type: string; actorRef: AnyActor; snapshot: AnyMachineSnapshot }): void {
+  _sendInspectionEvent(event: InspectionEvent): void {
     if (event.type === '@xstate.actor') this.#host.created(event.actorRef);
-    else if (event.type === '@xstate.microstep') this.#host.microstep(event.actorRef, event.snapshot);
+    else if (event.type === '@xstate.microstep')
+      this.#host.microstep(event.actorRef, event.snapshot, event._transitions.length > 0);
   }
 }
 

@@ -32,7 +32,7 @@ const AFTER_PATTERN = CURSOR_PATTERN.replace(/\$$/, '(\\+[0-9]{1,6})?$');
 export const readOutput = toolOf({
   name: 'read_output',
   description:
-    'Reads what the handler of a task has written and logged so far, in pages. Output is kept until a minute after its attempt.',
+    'Reads what the handler of a task has written and logged so far, in pages. That of a plain task is usually gone a minute after its attempt.',
   hints: { readOnlyHint: true },
   takes: Closed({
     id: ByIdSchema.properties.id,

@@ -13,8 +13,10 @@ import { sendByName } from './fleet/named.ts';
 import { FleetSession } from './fleet/session.ts';
 import { DEFAULT_FLEET } from './options/defaults.ts';
 import { fleetOptionsOf, type ConnectOptions } from './options/options.ts';
-import { followSnapshots, untilTaken } from './requests/instances.ts';
+import { followSnapshots, readHistory, untilTaken } from './requests/instances.ts';
 import type { NamedSendOptions } from './tasks/named.ts';
+import type { InstanceHistoryQuery, InstanceHistory } from '../wire/messages/instance-history.ts';
+import type { Sendable } from '../wire/operations.ts';
 
 export interface InstanceClient {
   /** Like `request` of an instance. Only a name can have `orStart`. */
@@ -27,6 +29,7 @@ export interface InstanceClient {
     onView: (view: InstanceView) => void,
     onEnd: (error?: Error) => void,
   ): Subscription;
+  history(query: Sendable<InstanceHistoryQuery>): Promise<InstanceHistory>;
   close(): Promise<void>;
 }
 
@@ -70,6 +73,7 @@ export async function openInstanceClient(
       const following = followSnapshots(session.polling, of, { onSnapshot, onEnd });
       return following;
     },
+    history: (query) => readHistory(caller, query),
     close: () => {
       session.close(problem('CLOSED', 'the connection to the fleet was closed'));
       return ports.close();

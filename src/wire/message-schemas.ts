@@ -43,6 +43,6 @@ export const messageSchemas: ReadonlyMap<string, TSchema> = new Map<string, TSch
 ]);
 
 function requestSchema(operation: OperationName): TSchema {
-  const { asks, bulkRequest }: OperationSpec = operations[operation];
-  return bulkRequest === undefined ? asks : Type.Union([asks, bulkRequest]);
+  const { asks, bulkRequest, forms = {} }: OperationSpec = operations[operation];
+  return bulkRequest === undefined ? asks : Type.Union([asks, bulkRequest, ...Object.values(forms)]);
 }

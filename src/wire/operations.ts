@@ -58,6 +58,8 @@ import {
   WorkflowViewSchema,
 } from './messages/send.ts';
 import { AcceptLossSchema } from './messages/values.ts';
+import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
+import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
 
 export interface OperationSpec {
   readonly asks: TSchema;
@@ -65,6 +67,8 @@ export interface OperationSpec {
   readonly bulkRequest?: TSchema;
   /** A field that only the bulk form has, if a single request may lack `id` too. */
   readonly bulkField?: string;
+  /** Further forms of the request, each by a field that only it has. */
+  readonly forms?: Readonly<Record<string, TSchema>>;
   readonly answers: TSchema;
   /** The operation changes nothing. */
   readonly isRead?: true;
@@ -146,7 +150,14 @@ export const operations = {
     asks: WorkflowSchema,
     bulkRequest: InstancePollSchema,
     bulkField: 'waitMs',
-    answers: Type.Union([WorkflowViewSchema, SnapshotBatchSchema, MessageDeliverySchema]),
+    forms: { history: InstanceHistoryQuerySchema, outputAfter: StoredOutputQuerySchema },
+    answers: Type.Union([
+      WorkflowViewSchema,
+      SnapshotBatchSchema,
+      MessageDeliverySchema,
+      InstanceHistorySchema,
+      StoredOutputPageSchema,
+    ]),
     isRead: true,
     hasLargeReply: true,
     isNew: true,
@@ -222,7 +233,11 @@ type Rows = typeof operations;
 /** A request as the leader's handler receives it. */
 export type RequestOf<V extends OperationName> =
   | Static<Rows[V]['asks']>
-  | (Rows[V] extends { readonly bulkRequest: infer Many extends TSchema } ? Static<Many> : never);
+  | (Rows[V] extends { readonly bulkRequest: infer Many extends TSchema } ? Static<Many> : never)
+  | (Rows[V] extends { readonly forms: Record<string, infer Form extends TSchema> }
+      ? StaticOfEach<Form>
+      : never);
+type StaticOfEach<S> = S extends TSchema ? Static<S> : never;
 
 /** A request as a client passes it. A ballot with `person` instead of `voter` is sent on that person's own subject. */
 export type RequestBody<V extends OperationName> = V extends 'vote'
@@ -236,15 +251,22 @@ export type Sendable<T> = T extends readonly (infer Item)[]
     ? { readonly [Key in keyof T]: Sendable<T[Key]> | (undefined extends T[Key] ? undefined : never) }
     : T;
 
-/** The replies to the long polls of `workflow` are left out: `src/sdk/requests/instances.ts` alone sends those. */
+/** The replies to the other forms of `workflow` are left out: each has one sender, which casts. */
 export type AnswerTo<V extends OperationName> = Shown<
   V extends 'workflow' ? typeof WorkflowViewSchema : Rows[V]['answers']
 >;
 
 /** The request validator, or null if the handler validates. */
 export function requestValidator(operation: OperationName): MessageValidator<unknown> | null {
-  const { asks, bulkRequest, bulkField, isValidatedByHandler }: OperationSpec = operations[operation];
-  if (isValidatedByHandler === true) return null;
+  const spec: OperationSpec = operations[operation];
+  if (spec.isValidatedByHandler === true) return null;
+  return Object.entries(spec.forms ?? {}).reduce(
+    (others, [field, form]) => validatorForEither(field, validatorFor(form), others),
+    mainValidator(spec),
+  );
+}
+
+function mainValidator({ asks, bulkRequest, bulkField }: OperationSpec): MessageValidator<unknown> {
   if (bulkRequest === undefined) return validatorFor(asks);
   const [single, bulk] = [validatorFor(asks), validatorFor(bulkRequest)];
   return bulkField === undefined

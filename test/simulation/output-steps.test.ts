@@ -62,17 +62,17 @@ test('a restart keeps the pieces of saved steps, although their agent is dead', 
     { kind: 'restart', attempt: 1, kept: 1 },
     { value: 'two', attempt: 2 },
   ]);
-  expect(shown(await read(task))).toEqual(['gap', 'two']);
+  expect(shown(await read(task))).toEqual(['one', 'two']);
 });
 
-test('a live reader follows more suspensions than the ledger keeps, and a late reader gets a gap', async () => {
+test('a live reader follows more suspensions than the ledger keeps, and a late one gets a gap unless output is stored', async () => {
   const { fleet } = await fleetWith(async (_task, { write, sleep }) => {
     for (const i of range(50)) {
       write(i);
       await sleep(`rest-${i}`, 10);
     }
   });
-  const task = await fleet.submit({ type: 'work' });
+  const task = await fleet.submit({ type: 'work', keepOutput: false });
   expect(shown(await read(task))).toEqual(range(50));
   expect(shown(await read(task))).toEqual(['gap', ...range(50).slice(-32)]);
 });

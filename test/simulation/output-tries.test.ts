@@ -24,7 +24,7 @@ interface Tools {
 }
 
 /** The fleet is in the latest format, and the task runs on `ada`. */
-async function start(run: (tools: Tools) => unknown, seed = 1) {
+async function start(run: (tools: Tools) => unknown, seed = 1, keepOutput = true) {
   const simulation = simulateFleet({ seed });
   const work: Handler = ({ attempt }, context) => {
     const durable = workflowOf(context);
@@ -52,7 +52,7 @@ async function start(run: (tools: Tools) => unknown, seed = 1) {
   await join('ada');
   await simulation.pass(90_000);
   const fleet = await simulation.connectFleet();
-  return { simulation, join, fleet, task: await fleet.submit({ type: 'work', maxRetries: 20 }) };
+  return { simulation, join, fleet, task: await fleet.submit({ type: 'work', maxRetries: 20, keepOutput }) };
 }
 
 /** Takes each piece from a new reader. */
@@ -228,11 +228,15 @@ test('the task names its first ten running steps, until the attempt ends', async
   expect(await fleet.task(task.id)).not.toHaveProperty('runningSteps');
 });
 
-test('output expires a minute after its attempt, also in time that the simulation skips', async () => {
-  const { task, simulation } = await start(async ({ attempt, durable, write }) => {
-    write(attempt);
-    if (attempt === 1) await durable.suspend({}, { at: durable.now() + 3_600_000 });
-  });
+test('output that is not stored expires a minute after its attempt, also in time that the simulation skips', async () => {
+  const { task, simulation } = await start(
+    async ({ attempt, durable, write }) => {
+      write(attempt);
+      if (attempt === 1) await durable.suspend({}, { at: durable.now() + 3_600_000 });
+    },
+    1,
+    false,
+  );
   await simulation.pass(50_000);
   expect(shown(await read(task, { follow: false }))).toEqual([1]);
   await task.result();

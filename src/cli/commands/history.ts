@@ -1,4 +1,4 @@
-/** `conclave history` lists earlier events and the fleet's downtime. It reads the ledger, so it needs no leader. */
+/** `conclave history` lists earlier events and the fleet's downtime, from the ledger and without a leader; or the events of one instance. */
 import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
@@ -10,12 +10,14 @@ import type { DowntimeView, EventHistoryView } from '../../wire/views/history.ts
 import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
-import { integer, list, text } from '../input/values.ts';
+import { integer, list, name, recordId, text } from '../input/values.ts';
 import { tableOf } from '../output/output.ts';
 import { colors, paragraphs, type Printable } from '../output/styled.ts';
 import { printAnswer } from '../output/terminal.ts';
+import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import type { InstanceOptions } from './instance-history.ts';
 
-interface Options extends TypedRange {
+interface Options extends TypedRange, InstanceOptions {
   readonly timezone?: string;
   readonly search?: string;
   readonly attention?: true;
@@ -25,12 +27,12 @@ interface Options extends TypedRange {
 
 const help = `
 Routine task events are left out, and the failures of one type within a minute share a row. \`conclave replay --entries\`
-lists every event.`;
+lists every event. With --task, or --type and --name, it lists the events that one instance of a statechart has taken.`;
 
 export function addHistory(program: Command): void {
   program
     .command('history')
-    .description('list earlier elections, deaths, outages, pauses and failures, and the downtime')
+    .description("list earlier elections, deaths, outages, pauses and failures, or an instance's events")
     .argument(
       '[kinds...]',
       'patterns such as leader.*, agent.died or broker.* (default: all)',
@@ -52,11 +54,28 @@ export function addHistory(program: Command): void {
       `most rows to list (default: ${EVENTS})`,
       integer('limit', { min: 1, max: EVENTS_MAX }),
     )
+    .option('--task <id>', 'list the events of this instance of a statechart', recordId('task'))
+    .option('--type <type>', 'with --name, instead of --task: the type of the instance', name('type', 'type'))
+    .option(
+      '--name <name>',
+      'with --type: the name of the instance',
+      text('name', { min: 1, max: NAME_LENGTH_MAX }),
+    )
+    .option(
+      '--before <number>',
+      "only an instance's events before the one with this number",
+      integer('before', { min: 1, max: 10 ** 14 }),
+    )
     .addHelpText('after', help)
     .action(history);
 }
 
 async function history(kinds: readonly EventPattern[], options: Options, command: Command): Promise<void> {
+  if ((options.task ?? options.type ?? options.name ?? options.before) !== undefined) {
+    const { printInstanceHistory } = await import('./instance-history.ts');
+    await printInstanceHistory(kinds, options, command);
+    return;
+  }
   const shared = sharedOptionsOf(command);
   const { timezone: zone = systemZone(), search, attention, limit } = options;
   const now = Date.now();
@@ -65,7 +84,7 @@ async function history(kinds: readonly EventPattern[], options: Options, command
   const query = { ...range, kinds, search, attention, limit };
   const view = await readEventHistory(await connectOptionsOf(shared, 'history'), query);
   const time = (at: number): string => localTimeText(at, zone);
-  const bounds = Object.entries(range).map(([name, at]) => `${name} ${time(at)}, `);
+  const bounds = Object.entries(range).map(([bound, at]) => `${bound} ${time(at)}, `);
   const isDowntime = options.downtime === true;
   printAnswer(shared.isJson, { ...view, timezone: zone }, () =>
     paragraphs([

@@ -14,8 +14,8 @@ interface Options {
 
 const help = `
 Values go to standard output: strings as they are, others as lines of JSON. The log goes to standard error.
-An agent keeps the latest 1 MiB of an attempt until a minute after its end. \`conclave task\` shows the stored end of a
-failed attempt's log.`;
+The output of workflows and instances is stored. Without --keep-output, that of a plain task is kept until a minute
+after its attempt, and \`conclave task\` shows the stored end of a failed attempt's log.`;
 
 export function addOutput(program: Command): void {
   program

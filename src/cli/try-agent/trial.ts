@@ -35,7 +35,7 @@ export interface TrialOptions {
 }
 
 type Joining = Extract<JoinMessage, { kind: 'join' }>;
-export type Outcome = Exclude<SentReport, { kind: 'started' | 'saved' | 'late' }>;
+export type Outcome = Exclude<SentReport, { kind: 'started' | 'saved' | 'late' | 'wrote' }>;
 /** The task types that the checks assign. */
 export type TrialType = 'echo' | 'slow' | 'fail' | 'keep' | 'tell';
 
@@ -199,6 +199,7 @@ export class Trial {
       value.kind !== 'started' &&
       value.kind !== 'saved' &&
       value.kind !== 'late' &&
+      value.kind !== 'wrote' &&
       value.id === id &&
       value.attempt === attempt
         ? [{ at, value }]

@@ -61,7 +61,7 @@ export function keyBytes(
 export function workflowBytes(durable: NonNullable<Task['durable']>): number {
   const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
   const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
-  const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
+  const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states) + valueBytes(durable.visited);
   const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
   return fixed + savedBytes + sentBytes + otherBytes + standing + lifetime;
 }

@@ -22,7 +22,7 @@ export type {
   Voter,
   Weighting,
 } from './proposal.ts';
-import type { OutputRecord } from '../output/records.ts';
+import type { OutputChunk, OutputRecord } from '../output/records.ts';
 
 /**
  * The encoding that an agent wants for its inbox. `json` suits agents in any language. This SDK uses `columns`: MessagePack with
@@ -243,7 +243,11 @@ interface EventFields extends FeatureEventFields {
   /** A handler that outlived its attempt has returned: its slot is free. */
   'attempt.released': OfAttempt & { readonly agent: AgentId };
   /** An agent has reported how much output an attempt has written. Replaces the attempt's earlier record. */
-  'attempt.wrote': OfTask & Omit<OutputRecord, 'isDiscarded'>;
+  'attempt.wrote': OfTask &
+    Omit<OutputRecord, 'isDiscarded'> & {
+      /** Further pieces to store. Format 4. */
+      readonly chunk?: OutputChunk;
+    };
   /** No further attempt: retries or interruptions exhausted, told not to retry, not approved, or expired. */
   'task.failed': OfTask & {
     /** How the current attempt ended, or null if there is none. `returned` needs format 3. */

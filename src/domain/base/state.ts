@@ -25,7 +25,7 @@ import type { IdMap, IdSet } from './id-map.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import type { endStatuses, taskStatuses, memberStates } from './statuses.ts';
-import type { OutputRecord } from '../output/records.ts';
+import type { OutputRecord, StoredOutput } from '../output/records.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { MessageReceipt } from './request-fields.ts';
 import type { Tail } from '../values/logs.ts';
@@ -108,6 +108,8 @@ export interface Task {
   attempts: readonly Attempt[];
   /** Only of a task that has written output. Replaced, never changed in place. Format 3. */
   output?: readonly OutputRecord[];
+  /** Only of a task that has stored output. Replaced, never changed in place. Format 4. */
+  storedOutput?: StoredOutput;
   result: unknown;
   /** Bytes of payload, stored options and result, as `bytes.ts` measures them. */
   valueBytes: number;

@@ -31,6 +31,8 @@ export const NAME_LENGTH_MAX = 255;
 export const NOTE_LENGTH_MAX = 255;
 export const KIND_LENGTH_MAX = 32;
 export const STATES_MAX = 64;
+/** The JSON text of a timer's event in an instance's history. */
+export const MOVE_DATA_LENGTH_MAX = 16_384;
 export const WAKE_TYPES_MAX = 64;
 /** Messages that one report may send. */
 export const SENDS_MAX = 1_000;

@@ -232,6 +232,8 @@ function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): v
     task.output = task.output.map((record) => ({ ...record, isDiscarded: true }));
   if (state.format < 4) return;
   if (event.fresh === true) noteFresh(task);
+  if (event.fresh === true && task.storedOutput !== undefined)
+    task.storedOutput = { ...task.storedOutput, discarded: task.attempt };
   if (event.fresh === true || event.from !== undefined) task.generation = (task.generation ?? 0) + 1;
   if (event.isWithParent === true) task.isRetriedWithParent = true;
   else if (task.isRetriedWithParent === true) delete task.isRetriedWithParent;

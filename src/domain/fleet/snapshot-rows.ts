@@ -78,6 +78,7 @@ const addedFields = [
   'generation',
   'isRetriedWithParent',
   'versions',
+  'storedOutput',
   'segments',
   'logs',
 ] as const satisfies readonly (keyof Task)[];

@@ -10,6 +10,7 @@ import { valueBytes } from '../base/value-bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
 import { LOG_TAIL_BYTES, OUTPUT_RECORDS_MAX, outputOf, type OutputRecord } from './records.ts';
 import { outputBytes } from '../base/bytes.ts';
+import { appendChunk } from './stored-output.ts';
 
 /** The `output` field of a report. */
 export interface ReportedOutput {
@@ -66,6 +67,7 @@ function keptOf(kept: number, unsaved: OutputRecord['unsaved']): Pick<OutputReco
 export function applyOutput(state: FleetState, event: EventOf<'attempt.wrote'>): void {
   const { id, attempt, agent, pieces, kept, unsaved, log } = event;
   const task = present(state.tasks.get(id), 'task ', id);
+  if (event.chunk !== undefined) appendChunk(state, task, attempt, event.chunk);
   const before = task.output ?? [];
   const isDiscarded = before.some((each) => each.isDiscarded && each.attempt >= attempt);
   const record = { attempt, agent, pieces, ...keptOf(kept, unsaved), log, isDiscarded };

@@ -1,6 +1,6 @@
 /**
- * What the ledger knows about a task's output (format 3). The pieces never pass through it. It has their number, so that a reader
- * can tell what it missed and what a retry withdraws even if the agent is gone, and the end of a failed attempt's log.
+ * What the ledger knows about a task's output (format 3). It has the number of pieces, so that a reader can tell what it
+ * missed and what a retry withdraws even if the agent is gone, and the end of a failed attempt's log. `stored-output.ts` keeps pieces.
  */
 import { column, rowOf } from '../base/rows.ts';
 import type { AgentId } from '../base/ids.ts';
@@ -25,6 +25,28 @@ export interface OutputRecord {
   readonly log: string | null;
   /** A fresh retry has dropped the saved values since, so all of it is written again. */
   readonly isDiscarded: boolean;
+}
+
+/** Consecutive pieces of one attempt. Format 4. */
+export interface OutputChunk {
+  /** Numbers of its first and last piece. */
+  readonly from: number;
+  readonly to: number;
+  /** The pieces as JSON, which only readers parse. */
+  readonly text: string;
+  /** The attempt's tries that were withdrawn after some of their pieces had been stored. */
+  readonly withdrawn?: readonly number[];
+}
+
+/** Where a task's stored output ends. */
+export interface StoredOutput extends Pick<OutputChunk, 'withdrawn'> {
+  /** Of its last piece. */
+  readonly attempt: number;
+  readonly number: number;
+  /** Attempts before this one may have written output that was not stored. */
+  readonly since: number;
+  /** A fresh retry has withdrawn the output up to this attempt. */
+  readonly discarded: number;
 }
 
 export const outputRow = rowOf<OutputRecord>('the output of an attempt', {

@@ -37,7 +37,7 @@ import {
   type WorkflowState,
   type StoredMessage,
 } from '../workflows/workflow-state.ts';
-import type { NamedValue } from '../workflows/workflows-model.ts';
+import type { InstanceMove, NamedValue } from '../workflows/workflows-model.ts';
 import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import { reasonToWait } from '../messages/decide-messages.ts';
 import type { Address } from '../base/request-fields.ts';
@@ -75,6 +75,7 @@ export interface TaskChanges {
   readonly sends: readonly ReportedMessage[];
   readonly note?: string;
   readonly states?: readonly string[];
+  readonly moves?: readonly InstanceMove[];
   readonly chart?: ReportedChart;
   readonly successor?: { readonly payload: unknown };
   readonly cleanupMs?: number;

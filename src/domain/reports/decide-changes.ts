@@ -22,6 +22,7 @@ import { createReplacing } from '../tasks/decide-names.ts';
 import { store } from '../tasks/decide-send.ts';
 import { sendFromInstance } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
+import { requireFormat } from '../formats/format.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -45,6 +46,7 @@ export function emitChanges(
     votes: unlessEmpty(votes),
     note: changes.note,
     states: changes.states,
+    moves: keptMoves(context, task, changes),
     cleanupMs: changes.cleanupMs === task.durable?.cleanupMs ? undefined : changes.cleanupMs,
     shown: shownOf(task, changes),
   });
@@ -64,6 +66,12 @@ export function emitChanges(
     else store(context, outgoing, { from: id });
   }
   if (changes.stop !== undefined) emitChanges(context, task, { ...noChanges, cancel: changes.stop });
+}
+
+/** Nothing is refused for a history, so a fleet that cannot store it leaves it out. */
+function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChanges): TaskChanges['moves'] {
+  if (moves === undefined || spec.options?.keepHistory === false) return undefined;
+  return requireFormat(context, 4, 'a history') === null ? moves : undefined;
 }
 
 /** Undefined unless the attempt has fetched further messages. */

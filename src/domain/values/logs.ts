@@ -16,16 +16,17 @@ export interface Tail {
 }
 
 interface LogLimits {
-  /** Above this, a tail loses its oldest items. It gets there only while the value stream cannot be used. */
+  /** Above these, a tail loses its oldest items. It gets there only while the value stream cannot be used. */
   readonly tailBytes: number;
+  readonly tailItems: number;
   /** The oldest segment is dropped while the others have this many items, or this many bytes. */
   readonly keptItems: number;
   readonly keptBytes: number;
 }
 
 export const logLimits: Readonly<Record<LogKind, LogLimits>> = {
-  history: { tailBytes: 1_048_576, keptItems: 10_000, keptBytes: Infinity },
-  output: { tailBytes: 1_048_576, keptItems: Infinity, keptBytes: 16_777_216 },
+  history: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: 10_000, keptBytes: Infinity },
+  output: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: Infinity, keptBytes: 16_777_216 },
 };
 
 const emptyTail: Tail = { first: 0, items: [], bytes: 0 };
@@ -41,7 +42,8 @@ export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: 
   const items = [...tail.items, text];
   let bytes = tail.bytes + valueBytes(text);
   let lost = 0;
-  for (; bytes > logLimits[kind].tailBytes && lost < items.length - 1; lost += 1)
+  const { tailBytes, tailItems } = logLimits[kind];
+  for (; (bytes > tailBytes || items.length - lost > tailItems) && lost < items.length - 1; lost += 1)
     bytes -= valueBytes(items[lost]);
   const kept = lost === 0 ? items : items.slice(lost);
   task.logs = { ...task.logs, [kind]: { first: tail.first + lost, items: kept, bytes } };

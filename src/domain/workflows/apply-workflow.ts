@@ -21,6 +21,7 @@ import {
 } from './workflow-state.ts';
 import { areSameStates } from './runs.ts';
 import { workflowBytes } from '../base/bytes.ts';
+import { appendMoves, noteVisits } from './history.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -38,7 +39,9 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   const { id, values = [], read = [], cancel = [], votes = [], started = [] } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
+  if (event.moves !== undefined) appendMoves(state, task, event.moves);
   changeWorkflow(state, task, (durable) => {
+    if (event.moves !== undefined) noteVisits(durable, event.moves);
     for (const value of values) {
       // A new step is progress, so steps do not share one count of retries.
       if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')

@@ -71,6 +71,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   wake: column.opaque(),
   note: column.textOrNull(),
   states: column.texts,
+  visited: column.added(),
   late: column.added(),
   cleanupMs: column.added(),
   cleanup: column.added(),

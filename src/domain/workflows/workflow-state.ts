@@ -120,6 +120,8 @@ export interface WorkflowState extends Totals {
   wake: WakeCondition | null;
   note: string | null;
   states: readonly string[];
+  /** The leaf states that its history has named, in the order of their first visit. Format 4. */
+  visited?: readonly string[];
   /** A step that a branch reached too late, and the latest attempt at that time. The attempt after that one waits for it. Format 4. */
   late?: { readonly name: string; readonly attempt: number };
   /** How long the task may clean up when it is cancelled or expires. Format 4, like the fields below. */

@@ -60,6 +60,32 @@ export interface JournalEntry {
 export type JournalMark = (typeof journalMarks)[number];
 export const journalMarks = ['timedOut', 'cancelled', 'withdrawn', 'refused', 'dropped', 'dormant'] as const;
 
+export type MoveKind = (typeof moveKinds)[number];
+export const moveKinds = ['start', 'event', 'timer', 'actor', 'cancel', 'migration'] as const;
+
+/** Something that an instance of a statechart took, for its history. It leaves out what the state already has. Format 4. */
+export interface InstanceMove {
+  /** Default `event`. */
+  readonly kind?: MoveKind;
+  /** Number of the message that the same changes read. It gives the data, and the defaults of `type` and `at`. */
+  readonly message?: number;
+  readonly type?: string;
+  readonly at?: number;
+  /** The leaf states before it. Default: those after the previous move. */
+  readonly from?: readonly string[];
+  /** Default: `from`. */
+  readonly to?: readonly string[];
+  /** It caused no transition. */
+  readonly isIgnored?: true;
+  /** Why the message was no valid event. */
+  readonly error?: string;
+  /** JSON text, if there is no message. With `bytes`, only the start of a text of that size. */
+  readonly data?: string;
+  readonly bytes?: number;
+  /** The message is from an actor of the SDK, which wraps its values. */
+  readonly isWrapped?: true;
+}
+
 /** A `TaskRequest`, from which a message starts a task. Only its payload is read when events are applied. */
 export interface Start {
   readonly payload: unknown;
@@ -93,6 +119,8 @@ export interface WorkflowEvents {
     readonly cleanupMs?: number;
     readonly note?: string;
     readonly states?: readonly string[];
+    /** Format 4. */
+    readonly moves?: readonly InstanceMove[];
     /** The attempt has fetched the messages up to this number, so they count as shown. Format 4. */
     readonly shown?: number;
     /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. Format 4. */

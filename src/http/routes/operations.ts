@@ -15,6 +15,7 @@ import { addCancel, addExplanation, addRetry, addSubmit, addTask, addTasks } fro
 import { addLowerVersion } from './versions.ts';
 import { addRequests, addSend, addWorkflow } from './workflows.ts';
 import { addScheduleChanges, addScheduleRun, addSchedules } from './schedules.ts';
+import { addInstanceHistory } from './instance-history.ts';
 
 type AddRoutes = (app: FastifyInstance, backend: Backend) => void;
 
@@ -29,7 +30,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   retry: [addRetry, addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },
   send: [addSend, addRequests],
-  workflow: [addWorkflow],
+  workflow: [addWorkflow, addInstanceHistory],
   propose: [addPropose],
   proposals: [addProposals],
   proposal: [addProposal],

@@ -58,6 +58,7 @@ const components = {
   Statechart: dated(shapes.statechart.schema),
   Workflow: dated(shapes.workflow.schema),
   Instance: dated(shapes.instance.schema),
+  InstanceHistory: dated(shapes.instanceHistory.schema),
   Schedule: dated(shapes.schedule.schema),
   Status: dated(shapes.status.schema),
   Failures: warned(dated(shapes.failures.schema)),

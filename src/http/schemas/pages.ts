@@ -14,6 +14,7 @@ import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 import { WorkflowSchema } from '../../wire/messages/send.ts';
 import { SchedulesPageSchema, SchedulesSchema } from '../../wire/messages/schedules.ts';
 import { Type } from '../../wire/validation/schema.ts';
+import { HISTORY_PAGE_DEFAULT, InstanceHistoryQuerySchema } from '../../wire/messages/instance-history.ts';
 
 const consistent: JsonSchema = {
   type: 'boolean',
@@ -74,6 +75,18 @@ export const queries = {
     message: says('only the unread message of this number'),
     limit: says('page size; default all'),
     cursor: { ...paging.cursor, schema: { type: 'string', pattern: '^[0-9]{1,9}$' } },
+  }),
+  history: queryOf(InstanceHistoryQuerySchema, {
+    id: { isHidden: true },
+    type: { isHidden: true },
+    name: { isHidden: true },
+    history: { isHidden: true },
+    order: says('sort order; default newest'),
+    limit: says(`page size; default ${HISTORY_PAGE_DEFAULT}`),
+    cursor: {
+      description: 'next_cursor of the previous page, or the number of the entry to continue behind',
+      schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
+    },
   }),
   agents: queryOf(AgentsSchema, {
     state: says('agents in this state'),

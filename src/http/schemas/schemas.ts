@@ -39,6 +39,7 @@ import {
 } from '../../wire/validation/naming.ts';
 import { LimitSchema, LimitsViewSchema } from '../../wire/messages/limits.ts';
 import { ScheduleSchema, ScheduleViewSchema } from '../../wire/messages/schedules.ts';
+import { HistoryEntrySchema, InstanceHistorySchema } from '../../wire/messages/instance-history.ts';
 
 export const says = (description: string): Difference => ({ description });
 
@@ -153,6 +154,8 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     WorkflowViewSchema,
     { id: { name: 'task_id' }, type: { name: 'task_type' }, next: { name: 'next_cursor' } },
   ],
+  [InstanceHistorySchema, { id: { name: 'task_id' }, next: { name: 'next_cursor' } }],
+  [HistoryEntrySchema, { error: says('why the actor failed, or the event was invalid') }],
   [WorkflowViewSchema.properties.messages.items, { error: says('why the child failed') }],
   [
     SendSchema,
@@ -203,6 +206,7 @@ export const shapes = {
   workflow: shape(WorkflowViewSchema),
   namedMessage: shape(SendSchema),
   instance: shape(InstanceViewSchema),
+  instanceHistory: shape(InstanceHistorySchema),
   receipt: shape(ReceiptSchema),
   scheduleInput: shape(ScheduleSchema),
   taskInput: shape(TaskSchema),

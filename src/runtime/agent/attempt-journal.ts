@@ -23,12 +23,16 @@ import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
 import { forever, type JournalControl, type RunningAttempt } from './running-attempt.ts';
 import type { Shortage } from './shortage.ts';
+import { storeOutput } from './handler-output.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends PageFetcherOptions {
   readonly changesBytesMax: number;
   readonly shortage: Shortage;
-  readonly output: Pick<AgentOutput, 'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint'>;
+  readonly output: Pick<
+    AgentOutput,
+    'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint' | 'takeChunk'
+  >;
   readonly random: Random;
   readonly held: HeldResults;
   readonly versions?: TypeVersions;
@@ -106,8 +110,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       shortage: host.shortage,
       bytesMax: host.changesBytesMax,
       saved: this.saved,
-      send: (commit, changes, output) =>
-        host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) }),
+      send: (commit, changes, output) => {
+        storeOutput(host, running);
+        host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) });
+      },
       retry: (again) => host.clock.setTimeout(again, REFUSAL_RETRY_MS),
       onEmpty: () => this.#sendLast(),
     });

@@ -30,7 +30,7 @@ import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../wire/messages/workflows.ts';
-import { writeLog, writeValue } from './handler-output.ts';
+import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload, mayUpload } from './large-values.ts';
 
 export type { RunningTask };
@@ -281,6 +281,7 @@ export class Attempts {
 
   #end(report: AgentReport): void {
     const key = keyOf(report.id, report.attempt);
+    storeOutput(this.#options, this.#running.get(key));
     this.actors.ended(key);
     this.#running.delete(key);
     this.#ended.add(key);

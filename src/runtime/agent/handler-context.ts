@@ -17,8 +17,8 @@ export interface AttemptContext {
   /** What earlier attempts stored with `save` and `step`, by name. It does not change during an attempt. */
   readonly saved: Readonly<Record<string, unknown>>;
   /**
-   * Sends a value of up to 64 KiB to the readers of `task.output()`. It never waits, and the value is not stored. Throws `TOO_LARGE`,
-   * or `INVALID` if the value cannot be sent.
+   * Sends a value of up to 64 KiB to the readers of `task.output()`. It never waits. A workflow stores it with its next step, and a
+   * plain task only with `keepOutput`. Throws `TOO_LARGE`, or `INVALID` if the value cannot be sent.
    */
   readonly write: (value: unknown) => void;
   /** Sends a log line to the same readers, and never throws. The last 4 KiB of the log are stored if the attempt fails. */

@@ -1,7 +1,11 @@
 /** Passes on what the handler of a running attempt writes and logs, with the step that it comes from. */
 import type { AgentOutput, Writer } from '../output/agent-output.ts';
-import { encodeLog, encodeValue } from '../output/encode-piece.ts';
+import { encodeLog, encodeValue, withStep } from '../output/encode-piece.ts';
 import type { RunningAttempt } from './running-attempt.ts';
+import type { AgentReport } from './reports.ts';
+
+/** The first ledger format that stores output. */
+const STORING_FORMAT = 4;
 
 type Output = Pick<AgentOutput, 'write' | 'addToLogTail'>;
 
@@ -13,7 +17,24 @@ export function writeValue(output: Output, running: RunningAttempt, value: unkno
 export function writeLog(output: Output, running: RunningAttempt, text: unknown, fields: unknown): void {
   const piece = encodeLog(text, fields);
   if (running.isRevoked === true) output.addToLogTail(running, piece);
-  else output.write(running, piece, writerIn(running));
+  else {
+    const writer = writerIn(running);
+    const step = typeof writer === 'string' ? undefined : writer.step;
+    output.write(running, step === undefined ? piece : withStep(piece, step), writer);
+  }
+}
+
+/** Reports what the attempt has written since the last call, if its task keeps output. Call before a commit and before the last report. */
+export function storeOutput(
+  { output, report }: { readonly output: Pick<AgentOutput, 'takeChunk'>; report(report: AgentReport): void },
+  running: RunningAttempt | undefined,
+): void {
+  if (running === undefined) return;
+  const { id, attempt, assignment, durable, formats } = running;
+  if (!(assignment.keepOutput ?? (durable !== null || assignment.name !== undefined))) return;
+  if ((formats.reachableFormat ?? 0) < STORING_FORMAT) return;
+  for (let chunk = output.takeChunk(running); chunk !== null; chunk = output.takeChunk(running))
+    report({ kind: 'wrote', id, attempt, ...chunk });
 }
 
 function writerIn({ durable }: RunningAttempt): Writer {

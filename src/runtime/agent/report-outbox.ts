@@ -259,6 +259,7 @@ function fitting(reports: readonly AgentReport[], bytesMax: number): number {
     if ('output' in report) bytes += encode(report.output, 'msgpack').length;
     if (report.kind === 'completed') bytes += Buffer.byteLength(report.result as string | Uint8Array);
     if (report.kind === 'failed') bytes += encode([report.error, report.retryLater], 'msgpack').length;
+    if (report.kind === 'wrote') bytes += Buffer.byteLength(report.text);
     if ('changes' in report) bytes += changesBytesOf(report.changes);
     if (count > 0 && bytes > bytesMax) break;
     count += 1;

@@ -9,7 +9,7 @@ export type AgentReport = ReportMessage['reports'][number] & { readonly id: Task
 
 /** Whether the report is the last one of its attempt. */
 export function isOutcome({ kind }: AgentReport): boolean {
-  return kind !== 'started' && kind !== 'saved' && kind !== 'late';
+  return kind !== 'started' && kind !== 'saved' && kind !== 'late' && kind !== 'wrote';
 }
 
 /** Whether the report needs a leader that supports tasks that wait. */

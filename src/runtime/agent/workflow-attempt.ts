@@ -6,7 +6,7 @@ import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
 import type { Blame } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { Cancellation, Changes, MailboxMessage, Wake } from '../../wire/messages/workflows.ts';
-import type { TryEnd } from '../output/agent-output.ts';
+import type { TryEnd, TryToken } from '../output/agent-output.ts';
 
 export interface SavedValue {
   readonly value: unknown;
@@ -123,7 +123,7 @@ export interface WorkflowAttempt {
   /** Publishes the withheld output if it `isNew`, and otherwise discards it because readers have it from an earlier attempt. */
   settleWithheld(isNew: boolean): void;
   /** Returns the token of the step's try that the calling code runs in, or null outside steps. */
-  writer: (() => object | null) | null;
+  writer: (() => TryToken | null) | null;
   /**
    * `saved`: call just before the commit that stores the step's result or failure. `withdrawn`: the try failed and the step will be
    * tried again, so readers discard its output. A try that never gets `saved` runs again in the next attempt.

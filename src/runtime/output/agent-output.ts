@@ -15,14 +15,19 @@ import { AttemptBuffer } from './attempt-buffer.ts';
 import { encodeWithdrawal, type EncodedPiece } from './encode-piece.ts';
 import type { Checkpoint, Try } from './tries.ts';
 import { Withheld } from './withheld.ts';
+import { UNSAVED_TRIES_MAX, type OutputChunk } from '../../domain/output/records.ts';
 
 interface AttemptId {
   readonly id: string;
   readonly attempt: number;
 }
 
+export interface TryToken {
+  readonly step?: string;
+}
+
 /** Where a piece comes from: the try of a step, by its token, or the code outside steps, which may be replaying. */
-export type Writer = object | 'handler' | 'replay';
+export type Writer = TryToken | 'handler' | 'replay';
 export type TryEnd = 'saved' | 'withdrawn';
 
 const MIB = 1_048_576;
@@ -34,6 +39,8 @@ const KEPT_MS = 60_000;
 const ENDED_MAX = 10_000;
 /** Size of one message, unless it has a single piece. */
 const MESSAGE_BYTES_MAX = 98_304;
+/** Size of the pieces in one report, unless it has a single piece. */
+const CHUNK_BYTES_MAX = 32_768;
 /** Bytes published per second, and in a burst. More would delay heartbeats and reports, so readers must fetch it. */
 const PUBLISHED_BYTES_MAX = 16 * MIB;
 const validator = validatorFor(BacklogSchema);
@@ -104,7 +111,10 @@ export class AgentOutput {
     if (end === 'saved') buffer.tries.save(token);
     else {
       const withdrawal = buffer.tries.withdraw(token, buffer.count + 1);
-      if (withdrawal !== null) this.#add(buffer, encodeWithdrawal(withdrawal), null);
+      if (withdrawal === null) return;
+      if (withdrawal.try <= buffer.stored)
+        buffer.withdrawn = [...buffer.withdrawn.slice(1 - UNSAVED_TRIES_MAX), withdrawal.try];
+      this.#add(buffer, encodeWithdrawal(withdrawal), null);
     }
   }
 
@@ -114,6 +124,12 @@ export class AgentOutput {
     if (buffer === undefined) return null;
     this.#publish(buffer);
     return buffer.tries.checkpoint();
+  }
+
+  /** The next pieces of a running attempt that have not been sent to be stored, or null. */
+  takeChunk(attempt: AttemptId): OutputChunk | null {
+    const bytesMax = Math.min(CHUNK_BYTES_MAX, this.#options.bus.payloadBytesMax / 8);
+    return this.#runningBuffer(attempt)?.takeChunk(bytesMax) ?? null;
   }
 
   /** Call with the last report of an attempt before it is sent. Ends its buffer, and adds `output` if it has any. */

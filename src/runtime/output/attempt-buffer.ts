@@ -1,8 +1,8 @@
 /** The latest pieces of one attempt, as JSON text, and the end of its log. */
 import { bytesInMessage } from '../../domain/base/sizes.ts';
-import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
+import { LOG_TAIL_BYTES, type OutputChunk } from '../../domain/output/records.ts';
 import { detached, lastBytes } from '../../lib/cut-text.ts';
-import type { EncodedPiece } from './encode-piece.ts';
+import { valueJsonOf, type EncodedPiece } from './encode-piece.ts';
 import { Tries, type Try } from './tries.ts';
 
 /** A small piece counts as this much, which bounds the number of pieces and so their overhead. */
@@ -22,6 +22,10 @@ export class AttemptBuffer {
   /** The pieces up to this number have been published, or skipped. */
   published = 0;
   unpublishedBytes = 0;
+  /** The pieces up to this number have been sent to be stored, or evicted before that. */
+  stored = 0;
+  /** The latest tries that were withdrawn after some of their pieces had been sent. */
+  withdrawn: readonly number[] = [];
   /** Evicted pieces leave holes before `#start`, which are removed in bulk. */
   #pieces: (KeptPiece | null)[] = [];
   #start = 0;
@@ -87,6 +91,37 @@ export class AttemptBuffer {
       texts.push(`{"number":${offset + index + 1},${piece.members}${tryMembers(piece.of)}}`);
     }
     return { json: `[${texts.join(',')}]`, last: offset + index };
+  }
+
+  /** The next pieces to store: as many as fit, and at least one. Values of one try share their other fields, since tokens are short. */
+  takeChunk(bytesMax: number): OutputChunk | null {
+    const offset = this.count - this.#pieces.length;
+    const start = Math.max(this.#start, this.stored - offset);
+    let [index, text, bytes] = [start, '', 0];
+    /** The try of the open run of values. */
+    let run: Try | null | undefined;
+    for (; index < this.#pieces.length; index += 1) {
+      const piece = this.#pieces[index] as KeptPiece;
+      const value = valueJsonOf(piece);
+      const continues = value !== null && run === piece.of;
+      bytes += piece.bytes + (continues ? 1 : bytesInMessage.piece);
+      if (index > start && bytes > bytesMax) break;
+      if (continues) {
+        text += `,${value}`;
+        continue;
+      }
+      text += `${run === undefined ? '' : ']}'},{"number":${offset + index + 1}${tryMembers(piece.of)},`;
+      text += value === null ? `${piece.members}}` : `"values":[${value}`;
+      run = value === null ? undefined : piece.of;
+    }
+    if (index === start) return null;
+    this.stored = offset + index;
+    const chunk = {
+      from: offset + start + 1,
+      to: this.stored,
+      text: `[${text.slice(1)}${run === undefined ? '' : ']}'}]`,
+    };
+    return this.withdrawn.length === 0 ? chunk : { ...chunk, withdrawn: this.withdrawn };
   }
 }
 

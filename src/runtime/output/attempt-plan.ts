@@ -3,9 +3,10 @@ import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import { OUTPUT_RECORDS_MAX } from '../../domain/output/records.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 import { roomWaitNames } from '../../domain/capacity/room-wait.ts';
+import type { StoredAttempt } from './stored-pieces.ts';
 
 /** The part of a task that a reader needs. */
-export type OutputFacts = Pick<TaskView, 'status' | 'attempt' | 'attempts' | 'output'>;
+export type OutputFacts = Pick<TaskView, 'status' | 'attempt' | 'attempts' | 'output' | 'storedOutput'>;
 
 export interface AttemptPlan {
   /** Null if the ledger no longer has the attempt and knows of no output. */
@@ -31,10 +32,10 @@ export function hasEnded({ status }: OutputFacts): boolean {
   return isOneOf(endStatuses, status);
 }
 
-/** `attempt` must not be higher than the task's. */
-export function planOf(facts: OutputFacts, attempt: number): AttemptPlan {
+/** `attempt` must not be higher than the task's. `stored` is its record, if the task no longer has that. */
+export function planOf(facts: OutputFacts, attempt: number, stored?: StoredAttempt): AttemptPlan {
   const known = facts.attempts.find((each) => each.attempt === attempt);
-  const record = facts.output?.find((each) => each.attempt === attempt);
+  const record = facts.output?.find((each) => each.attempt === attempt) ?? stored;
   const { pieces = null, kept = 0, unsaved = [] } = record ?? {};
   const agent = known?.agent ?? record?.agent ?? null;
   const end = known === undefined ? 'forgotten' : known.end;
@@ -60,8 +61,11 @@ export function planOf(facts: OutputFacts, attempt: number): AttemptPlan {
 }
 
 /** The latest attempt whose output a fresh retry has withdrawn, or 0. */
-export function lastDiscarded({ output = [] }: OutputFacts): number {
-  return output.findLast(({ isDiscarded }) => isDiscarded)?.attempt ?? 0;
+export function lastDiscarded({ output = [], storedOutput }: OutputFacts): number {
+  return Math.max(
+    output.findLast(({ isDiscarded }) => isDiscarded)?.attempt ?? 0,
+    storedOutput?.discarded ?? 0,
+  );
 }
 
 /** The first attempt from which on the ledger knows of all output. */
@@ -69,8 +73,15 @@ export function firstRecorded({ output = [] }: OutputFacts): number {
   return output.length < OUTPUT_RECORDS_MAX ? 1 : (output[0]?.attempt ?? 1);
 }
 
-/** The next attempt that the ledger knows, or else the next one to come. */
-export function attemptAfter({ attempts, output = [] }: OutputFacts, attempt: number): number {
+/** Whether only the stored output can tell what this attempt wrote. */
+export function isOnlyStored(facts: OutputFacts, attempt: number): boolean {
+  return facts.storedOutput !== undefined && attempt < firstRecorded(facts);
+}
+
+/** The next attempt that may have written, or else the next one to come. */
+export function attemptAfter(facts: OutputFacts, attempt: number): number {
+  if (isOnlyStored(facts, attempt + 1)) return attempt + 1;
+  const { attempts, output = [] } = facts;
   const later = [...attempts, ...output].map((each) => each.attempt).filter((each) => each > attempt);
   return later.length === 0 ? attempt + 1 : Math.min(...later);
 }

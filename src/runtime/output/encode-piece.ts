@@ -17,12 +17,19 @@ export interface EncodedPiece {
 /** A line that is too long is cut to this many characters, which fit even if all need escapes. */
 const CUT_LINE_LENGTH = 8_192;
 
+const VALUE_MEMBERS = '"kind":"value","value":';
+
+/** The JSON of a piece's value, or null for a log line. */
+export function valueJsonOf({ members }: EncodedPiece): string | null {
+  return members.startsWith(VALUE_MEMBERS) ? members.slice(VALUE_MEMBERS.length) : null;
+}
+
 /** Throws `INVALID` or `TOO_LARGE`. */
 export function encodeValue(value: unknown): EncodedPiece {
   const json = JSON.stringify(plain(value ?? null, { field: 'value' }));
   const bytes = Buffer.byteLength(json);
   // The quotes do not count, so that a string of exactly the limit fits.
-  if (bytes - 2 <= PIECE_BYTES_MAX) return { members: `"kind":"value","value":${json}`, bytes };
+  if (bytes - 2 <= PIECE_BYTES_MAX) return { members: VALUE_MEMBERS + json, bytes };
   throw new ConclaveError(
     'TOO_LARGE',
     `the value has ${bytes} bytes as JSON, and write takes up to ${PIECE_BYTES_MAX}; write it in several pieces`,
@@ -40,6 +47,11 @@ export function encodeLog(given: unknown, fields: unknown): EncodedPiece {
   const shorter = logPiece(cut, json);
   if (shorter.bytes <= PIECE_BYTES_MAX) return { ...shorter, line };
   return { ...logPiece(cut, omitted(`a log line is at most ${PIECE_BYTES_MAX} bytes`)), line };
+}
+
+export function withStep(line: EncodedPiece, step: string): EncodedPiece {
+  const json = JSON.stringify(step);
+  return { ...line, members: `${line.members},"step":${json}`, bytes: line.bytes + Buffer.byteLength(json) };
 }
 
 /** Announces that a try's pieces are withdrawn. It is a log line, so that a reader of release 0.3.0 accepts it. */

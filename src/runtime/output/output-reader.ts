@@ -1,23 +1,30 @@
-/** Reads one task's output: subscribes to it, polls the task, and fetches from agents what the `Sequencer` asks for. */
+/** Reads one task's output: subscribes to it, polls the task, and fetches from agents and the store what the `Sequencer` asks for. */
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import { missingTaskText } from '../../domain/tasks/missing-task.ts';
 import { isIdName } from '../../lib/parse/name.ts';
 import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
 import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/encoding/codec.ts';
-import { BacklogReplySchema, OutputSchema } from '../../wire/messages/output.ts';
+import {
+  BacklogReplySchema,
+  OutputSchema,
+  type StoredOutputPage,
+  type StoredOutputQuery,
+} from '../../wire/messages/output.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import { answered } from '../messaging/answered.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { hasEnded, type OutputFacts } from './attempt-plan.ts';
 import { positionOf, type OutputOptions, type OutputPiece } from './pieces.ts';
-import { Sequencer, type BacklogQuery } from './sequencer.ts';
+import { Sequencer, type BacklogQuery, type StoreQuery } from './sequencer.ts';
 
 export interface OutputReaderOptions extends Dependencies, OutputOptions {
   readonly id: string;
   /** Returns the task as it is now. A retryable error is retried while following. */
   readonly look: () => Promise<OutputFacts>;
+  /** Returns a page of the task's stored output. A retryable error is retried while following. */
+  readonly load: (query: StoredOutputQuery) => Promise<StoredOutputPage>;
   /** Limit on published pieces that wait for a slow consumer. Default 16 MiB. */
   readonly heldBytesMax?: number;
 }
@@ -50,6 +57,7 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
   #pollMs = 0;
   #heardAt = -Infinity;
   #isLooking = false;
+  #isLoading = false;
   #isClosed = false;
   /** For the next call of `next`. */
   #failure: { readonly error: unknown } | null = null;
@@ -125,6 +133,7 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
       else if ('cursor' in step) this.#waiters.shift()?.resolve({ done: false, value: step });
       else {
         if (step.kind === 'fetch') this.#fetch(step);
+        if (step.kind === 'load') this.#load(step);
         if (!this.#poll.isSet && !this.#isLooking) this.#poll.set(this.#pollMs, () => this.#look());
         return;
       }
@@ -167,6 +176,28 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
       (error: unknown) => {
         if (!follow || !(error instanceof ConclaveError) || !error.isRetryable) this.#close({ error });
         looked();
+      },
+    );
+  }
+
+  #load(query: StoreQuery): void {
+    if (this.#isLoading || this.#refetch.isSet) return;
+    const { load, id, follow = true } = this.#options;
+    this.#isLoading = true;
+    const loaded = (page: StoredOutputPage | null): void => {
+      this.#isLoading = false;
+      if (page !== null) this.#sequencer.loaded(query, page);
+      else if (!this.#isClosed) this.#refetch.set(REFETCH_MS, () => this.#pump());
+      this.#pump();
+    };
+    load({ id, outputAfter: { attempt: query.attempt, number: query.number } }).then(
+      loaded,
+      (error: unknown) => {
+        // The task was dropped meanwhile, and its agent may still have the pieces.
+        const isGone = error instanceof ConclaveError && error.code === 'NOT_FOUND';
+        if (!isGone && (!follow || !(error instanceof ConclaveError) || !error.isRetryable))
+          this.#close({ error });
+        loaded(isGone ? { attempts: [], isCut: true } : null);
       },
     );
   }

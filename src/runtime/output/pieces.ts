@@ -30,6 +30,8 @@ export interface LogPiece extends OfTask {
   readonly number: number;
   readonly text: string;
   readonly fields?: Readonly<Record<string, unknown>>;
+  /** The name of the step that wrote it, if one did. */
+  readonly step?: string;
   readonly isRepeat?: true;
   readonly cursor: string;
 }

@@ -1,12 +1,22 @@
 /**
- * Puts a task's output in order, without I/O. Published pieces may be lost, repeated or early; the agent's backlog fills the holes; the
- * ledger says which attempts count. Each piece comes out once and in order, or is covered by a gap.
+ * Puts a task's output in order, without I/O. Published pieces may be lost, repeated or early; the stored output and the agent's
+ * backlog fill the holes; the ledger says which attempts count.
+ * Each piece comes out once and in order, or is covered by a gap.
  *
  * A `restart` withdraws everything after a number. To withdraw one try from between other pieces, the sequencer goes back to the try's
  * first piece and repeats the others.
  */
-import type { Withdrawal, WrittenPiece } from '../../wire/messages/output.ts';
-import { attemptAfter, firstRecorded, hasEnded, lastDiscarded, planOf } from './attempt-plan.ts';
+import { given } from '../../domain/base/fields.ts';
+import { sumOf } from '../../lib/sum.ts';
+import type { StoredOutputPage, Withdrawal, WrittenPiece } from '../../wire/messages/output.ts';
+import {
+  attemptAfter,
+  firstRecorded,
+  hasEnded,
+  isOnlyStored,
+  lastDiscarded,
+  planOf,
+} from './attempt-plan.ts';
 import type { AttemptPlan, OutputFacts } from './attempt-plan.ts';
 import { HeldPieces, type PieceSource } from './held-pieces.ts';
 import {
@@ -17,6 +27,7 @@ import {
   type OutputPosition,
   type ValuePiece,
 } from './pieces.ts';
+import { piecesOf, type StoredAttempt } from './stored-pieces.ts';
 
 /** Asks an agent for the pieces behind a position. */
 export interface BacklogQuery extends OutputPosition {
@@ -28,7 +39,12 @@ export interface BacklogQuery extends OutputPosition {
   readonly isOver: boolean;
 }
 
-export type Step = OutputPiece | BacklogQuery | { readonly kind: 'wait' | 'end' };
+/** Asks for the stored output behind a position. */
+export interface StoreQuery extends OutputPosition {
+  readonly kind: 'load';
+}
+
+export type Step = OutputPiece | BacklogQuery | StoreQuery | { readonly kind: 'wait' | 'end' };
 
 /** What the agent of the current attempt has answered. */
 interface Backlog {
@@ -54,6 +70,10 @@ export class Sequencer {
   #plan: AttemptPlan | null = null;
   #position: OutputPosition;
   #backlog = newBacklog();
+  /** The last page of stored output, without its chunks, and what it answered. */
+  #page: (StoredOutputPage & { readonly query: StoreQuery }) | null = null;
+  /** The position at which the stored output was last asked for, until the reader goes back or more is stored. */
+  #loadedAt: string | null = null;
   #isDone = false;
 
   constructor(
@@ -70,6 +90,8 @@ export class Sequencer {
   }
 
   learn(facts: OutputFacts): void {
+    const [known, stored] = [this.#facts?.storedOutput, facts.storedOutput];
+    if (known?.attempt !== stored?.attempt || known?.number !== stored?.number) this.#loadedAt = null;
     this.#facts = facts;
     this.#plan = null;
   }
@@ -95,6 +117,18 @@ export class Sequencer {
     backlog.silence = null;
   }
 
+  loaded(query: StoreQuery, page: StoredOutputPage): void {
+    for (const each of page.attempts)
+      this.#held.add(
+        each,
+        piecesOf(each),
+        sumOf(each.chunks, ({ length }) => length),
+        this.#position,
+      );
+    this.#page = { ...page, query, attempts: page.attempts.map((each) => ({ ...each, chunks: [] })) };
+    this.#loadedAt = cursorOf(query);
+  }
+
   unanswered(query: BacklogQuery, reason: string): void {
     const backlog = this.#backlogFor(query);
     if (backlog === null) return;
@@ -112,14 +146,14 @@ export class Sequencer {
       const skipped = this.#plan === null ? this.#skip(facts) : null;
       if (skipped !== null) return skipped;
       if (this.#position.attempt !== attempt) continue;
-      const plan = (this.#plan ??= planOf(facts, attempt));
+      const plan = (this.#plan ??= planOf(facts, attempt, this.#storedRecord(attempt)));
       const step = this.#within(plan) ?? this.#leave(plan, facts);
       if (step !== null && step !== 'skipped') return step;
     }
   }
 
   /** Moves past the attempts that a fresh retry has discarded or the ledger has forgotten, and returns the piece that says so. */
-  #skip(facts: OutputFacts): OutputPiece | null {
+  #skip(facts: OutputFacts): Step | null {
     const { attempt, number } = this.#position;
     const discarded = lastDiscarded(facts);
     if (attempt <= discarded) {
@@ -127,8 +161,33 @@ export class Sequencer {
       const hasRead = attempt > 1 || number > 0;
       return hasRead ? { kind: 'restart', attempt: 1, kept: 0, cursor: cursorOf(this.#position) } : null;
     }
+    if (isOnlyStored(facts, attempt)) return this.#skipStored(facts);
     const first = Math.min(firstRecorded(facts), facts.attempts[0]?.attempt ?? Infinity);
     if (attempt >= first) return null;
+    return this.#skipTo(first);
+  }
+
+  /** Moves to the next attempt in the stored output. */
+  #skipStored(facts: OutputFacts): Step | null {
+    const { attempt } = this.#position;
+    const page = this.#page;
+    const next = page?.attempts.find((each) => each.attempt >= attempt);
+    const isAsked = page?.query.attempt === attempt;
+    if (page === null || page.query.attempt > attempt || (next === undefined && !isAsked))
+      return { kind: 'load', ...this.#position };
+    if (next === undefined) return this.#skipTo(firstRecorded(facts));
+    if (next.attempt === attempt) return null;
+    if (page.isCut && isAsked) return this.#skipTo(next.attempt);
+    this.#enter(next.attempt);
+    return null;
+  }
+
+  #storedRecord(attempt: number): StoredAttempt | undefined {
+    return this.#page?.attempts.find((each) => each.attempt === attempt);
+  }
+
+  #skipTo(first: number): OutputPiece {
+    const { attempt, number } = this.#position;
     this.#enter(first);
     const reason = `the output before attempt ${first} is no longer kept`;
     return { kind: 'gap', attempt, from: number + 1, to: null, reason, cursor: cursorOf(this.#position) };
@@ -150,6 +209,7 @@ export class Sequencer {
     const next = isWanted ? this.#held.take(source, number + 1) : undefined;
     if (next !== undefined) return this.#deliver(next, source, plan);
     if (number >= last) return null;
+    if (this.#mayBeStored()) return { kind: 'load', ...this.#position };
     if (number < backlog.gone)
       return this.#gap(plan, Math.min(last, backlog.gone), this.#held.lowestAfter(source, number));
     const known = Math.min(
@@ -160,6 +220,17 @@ export class Sequencer {
     if (number < known || (!isAsked && !plan.isSilent))
       return { kind: 'fetch', agent, attempt, number, known, isOver };
     return isOver ? null : { kind: 'wait' };
+  }
+
+  /** Whether to look for the next piece in the stored output. */
+  #mayBeStored(): boolean {
+    const { attempt, number, repeatsUntil = 0 } = this.#position;
+    const stored = this.#facts?.storedOutput;
+    if (stored === undefined || this.#plan?.isSilent === true || this.#loadedAt === cursorOf(this.#position))
+      return false;
+    if (attempt !== stored.attempt) return attempt < stored.attempt;
+    // Only the agent knows of the withdrawals since the last store.
+    return number < stored.number && (repeatsUntil <= stored.number || number < this.#backlog.gone);
   }
 
   #deliver(piece: WrittenPiece, source: PieceSource, plan: AttemptPlan): OutputPiece | 'skipped' {
@@ -186,6 +257,7 @@ export class Sequencer {
     this.#position = { attempt: source.attempt, number, repeatsUntil };
     this.#held.rewind(source, number);
     this.#backlog.gone = 0;
+    this.#loadedAt = null;
   }
 
   /** Skips what the agent cannot supply. Returns null if all of that is about to be withdrawn. */
@@ -251,6 +323,6 @@ export class Sequencer {
 function delivered(piece: WrittenPiece, attempt: number, cursor: string): ValuePiece | LogPiece {
   const { number } = piece;
   if (piece.kind === 'value') return { kind: 'value', attempt, number, value: piece.value, cursor };
-  const { text, fields } = piece;
-  return { kind: 'log', attempt, number, text, ...(fields && { fields }), cursor };
+  const { text, fields, step } = piece;
+  return { kind: 'log', attempt, number, text, ...given({ fields, step }), cursor };
 }

@@ -164,6 +164,7 @@ function withoutValues(event: TaskEvent): object {
     started: _started,
     commit: _commit,
     shown: _shown,
+    moves: _moves,
     ...fields
   } = event;
   return {

@@ -66,9 +66,14 @@ import type { SchedulesPage, SchedulesQuery } from '../../wire/messages/schedule
 import { readyTasks, type ReadyTasks } from './ready-tasks.ts';
 import { schedulesPage } from './schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/messages/send.ts';
-import { withAdvice, workflowView } from './workflow-views.ts';
+import { addressedTask, withAdvice, workflowView } from './workflow-views.ts';
 import { keptOrLatest, latestOf } from '../../domain/workflows/chains.ts';
 import { given } from '../../domain/base/fields.ts';
+import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
+import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
+import { historyPage } from './instance-history.ts';
+import { storedOutputPage } from './stored-output.ts';
+import { tailReader } from './log-reader.ts';
 
 /** Maximum pending tasks examined for one explanation. */
 const EXPLAINED_MAX = 10_000;
@@ -144,6 +149,17 @@ export class Queries {
   /** Throws `INVALID` or `NOT_FOUND`. */
   workflow(query: WorkflowQuery, cut: Cut = itself): WorkflowView {
     return workflowView(this.#stateNow(), query, cut);
+  }
+
+  /** Throws `INVALID` or `NOT_FOUND`. */
+  history(query: InstanceHistoryQuery, cut: Cut = itself): InstanceHistory {
+    return historyPage(addressedTask(this.#stateNow(), query), query, tailReader, cut);
+  }
+
+  /** Null if the task is not kept. */
+  storedOutput(query: StoredOutputQuery, lengthMax?: number): StoredOutputPage | null {
+    const task = this.#stateNow().tasks.get(query.id as TaskId);
+    return task === undefined ? null : storedOutputPage(task, query, tailReader, lengthMax);
   }
 
   proposal(id: string): ProposalView | null {

@@ -120,7 +120,7 @@ export function taskLine(
     case 'attempt.wrote':
       return plain(
         `${what} wrote output`,
-        `attempt ${event.attempt}, up to piece ${event.pieces ?? event.kept}`,
+        `attempt ${event.attempt}, up to piece ${event.chunk?.to ?? event.pieces ?? event.kept}`,
       );
     case 'task.failed':
       return { tone: 'bad', text: `${what} failed`, detail: failureWords(event, at, task) };

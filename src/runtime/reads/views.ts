@@ -81,6 +81,10 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   });
   if (isLargeValue(spec.payload)) Object.assign(view, { payloadPreview: largePreview(spec.payload) });
   if (task.output !== undefined) Object.assign(view, outputView(view.attempts, task.output));
+  if (task.storedOutput !== undefined) {
+    const { attempt, number, discarded } = task.storedOutput;
+    Object.assign(view, { storedOutput: { attempt, number, discarded } });
+  }
   const [first, runMs] = [firstAttemptOf(task), runMsOf(task)];
   if (first !== undefined) Object.assign(view, { waitingMs: waitedMsOf(task, first) });
   if (runMs !== null) Object.assign(view, { runMs });

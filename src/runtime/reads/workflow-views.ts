@@ -90,7 +90,8 @@ export function workflowView(state: FleetState, query: WorkflowQuery, cut: Cut):
   };
 }
 
-function addressedTask(state: FleetState, address: Addressed): Task {
+/** Throws `INVALID` or `NOT_FOUND`. */
+export function addressedTask(state: FleetState, address: Addressed): Task {
   const fields = wrongAddress(address);
   if (fields.length > 0) throw invalidFields(fields);
   const { id, type = '', name = '' } = address;

@@ -2,7 +2,7 @@
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { invalidField, renamed } from '../../domain/base/errors.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
-import type { RequestBody } from '../../wire/operations.ts';
+import type { WorkflowQuery } from '../../wire/messages/send.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import {
   extendNamed,
@@ -99,7 +99,7 @@ async function checkedStart(
 /** Reads every page. A task that changes between two pages may have items missing or repeated. */
 export async function readWorkflow(
   { caller }: FleetSession,
-  address: Pick<RequestBody<'workflow'>, 'id' | 'type' | 'name'>,
+  address: Pick<WorkflowQuery, 'id' | 'type' | 'name'>,
   options: WorkflowOptions,
 ): Promise<Workflow> {
   checkNames<WorkflowOptions>(options, { value: true, preview: true });

@@ -2,7 +2,7 @@
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { OutputFacts } from '../../runtime/output/attempt-plan.ts';
 import { readFamily, type OutputSource } from '../../runtime/output/family-reader.ts';
-import { OutputReader } from '../../runtime/output/output-reader.ts';
+import { OutputReader, type OutputReaderOptions } from '../../runtime/output/output-reader.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { Caller } from '../requests/caller.ts';
@@ -26,7 +26,14 @@ export function readOutput(
   });
   const source: OutputSource = {
     clock: dependencies.clock,
-    read: (id, options) => new OutputReader({ ...dependencies, ...options, id, look: lookerAt(caller, id) }),
+    read: (id, options) =>
+      new OutputReader({
+        ...dependencies,
+        ...options,
+        id,
+        look: lookerAt(caller, id),
+        load: loaderOf(caller),
+      }),
     task: (id) => caller.call('task', { id, preview: 0 }, { wait: plainAwait }),
     tasks: (query) => caller.call('tasks', query, { wait: plainAwait }),
   };
@@ -38,6 +45,10 @@ export function readOutput(
       return this;
     },
   };
+}
+
+function loaderOf(caller: Caller): OutputReaderOptions['load'] {
+  return (query) => caller.call('workflow', query, { wait: plainAwait }) as Promise<never>;
 }
 
 /** Reads the task without its payload and result. Unlike `outcomes`, this read costs the leader no append. */

@@ -16,11 +16,12 @@ import {
   type InstanceRecord,
 } from '../../wire/messages/instances.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';
-import type { RequestBody } from '../../wire/operations.ts';
+import type { RequestBody, Sendable } from '../../wire/operations.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
 import { isFinal } from './pending-results.ts';
 import { plainAwait } from './awaiter.ts';
+import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 
 /** What a poll needs of a connection. */
 export interface Polling {
@@ -136,6 +137,19 @@ function isSame(last: InstanceRecord | undefined, next: InstanceRecord): boolean
 /** Parses the values of a snapshot that has them in their stored form. */
 export function decoded(snapshot: InstanceRecord): InstanceRecord {
   return { ...snapshot, state: unpacked(snapshot.state), result: unpacked(snapshot.result) };
+}
+
+/** One page of an instance's history. */
+export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery>): Promise<InstanceHistory> {
+  return caller.call('workflow', { ...query, history: true }).catch((error: unknown) => {
+    const isOlder =
+      error instanceof ConclaveError && error.fields?.some(({ field }) => field === 'history') === true;
+    if (!isOlder) throw error;
+    throw new ConclaveError(
+      'CONFLICT',
+      'the leader runs release 0.3.0, which keeps no history: upgrade every electable agent',
+    );
+  }) as Promise<never>;
 }
 
 interface Poller<Reply> {

@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 interface Step {
+  readonly name: string;
   readonly running: StepScope<Step> | null;
   /** Whether an abort of its outer step for this reason leaves it alone. */
   ignores(reason: unknown): boolean;
@@ -27,6 +28,10 @@ export class StepScope<Operation extends Step> {
   constructor(owner: object, operation: Operation) {
     this.owner = owner;
     this.operation = operation;
+  }
+
+  get step(): string {
+    return this.operation.name;
   }
 
   get signal(): AbortSignal {

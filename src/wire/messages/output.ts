@@ -1,8 +1,8 @@
-/** Schemas of a task's output, which goes from an agent straight to its readers, always as JSON. */
+/** Schemas of a task's output, which goes from an agent straight to its readers, always as JSON, and may also be stored. */
 import { LOG_TAIL_BYTES, UNSAVED_TRIES_MAX } from '../../domain/output/records.ts';
 import { Type, type Static } from '../validation/schema.ts';
-import { Closed } from '../views/views.ts';
-import { Count, ofAttempt, Text } from './fields.ts';
+import { Closed, type Shown } from '../views/views.ts';
+import { Count, Id, ofAttempt, Text } from './fields.ts';
 
 /** Largest value or log line, as JSON. */
 export const PIECE_BYTES_MAX = 65_536;
@@ -29,6 +29,8 @@ const pieces = Type.Array(
       kind: Type.Literal('log'),
       text: Type.String(),
       fields: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
+      /** The step that wrote it. */
+      step: Type.Optional(Type.String()),
       /** The line is not the handler's, and announces that a step is tried again. */
       withdraws: Type.Optional(WithdrawalSchema),
     }),
@@ -64,3 +66,47 @@ export const ReportedOutputSchema = Closed({
   /** The end of the log. Stored only from a `failed` report. */
   log: Type.Optional(Text(LOG_TAIL_BYTES)),
 });
+
+const tries = Type.Array(number, { maxItems: UNSAVED_TRIES_MAX });
+
+/** The `text` of a chunk, once parsed: pieces, and runs of values with consecutive numbers. */
+export const ChunkTextSchema = Type.Array(
+  Type.Union([Type.Object({ ...ofPiece, values: Type.Array(Type.Unknown()) }), pieces.items]),
+);
+
+/** A report that stores pieces: see `OutputChunk`. It is never refused. Only if the fleet can reach format 4. */
+export const ChunkReportSchema = Closed({
+  kind: Type.Literal('wrote'),
+  ...ofAttempt,
+  from: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }),
+  to: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }),
+  text: Text(2 * PIECE_BYTES_MAX),
+  withdrawn: Type.Optional(tries),
+});
+
+/** Asks for the stored output behind a piece. It goes to `api.workflow`. */
+export const StoredOutputQuerySchema = Closed({
+  id: Id,
+  outputAfter: Closed({ attempt: ofAttempt.attempt, number: Count }),
+});
+export type StoredOutputQuery = Static<typeof StoredOutputQuerySchema>;
+
+export const StoredOutputPageSchema = Closed({
+  /** In order. The first and the last may be incomplete, and an attempt between two of them wrote nothing. */
+  attempts: Type.Array(
+    Closed({
+      attempt: ofAttempt.attempt,
+      agent: Type.String(),
+      /** As in the task's `output`, like the next two. */
+      pieces: Type.Union([Count, Type.Null()]),
+      kept: Count,
+      unsaved: Type.Optional(tries),
+      /** Tries that are withdrawn although their pieces do not say so. */
+      withdrawn: Type.Optional(tries),
+      chunks: Type.Array(Type.String()),
+    }),
+  ),
+  /** Output between the position and the first of `attempts` may be missing. */
+  isCut: Type.Boolean(),
+});
+export type StoredOutputPage = Shown<typeof StoredOutputPageSchema>;

@@ -11,7 +11,7 @@ import {
   WakeSchema,
 } from './workflows.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
-import { ReportedOutputSchema } from './output.ts';
+import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
 import { UploadId } from './values.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
@@ -62,6 +62,7 @@ const OneReportSchema = Type.Union([
   Closed({ kind: Type.Literal('returned'), ...ofAttempt, needsVersion: Type.Optional(Version), output }),
   // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told. Format 4.
   Closed({ kind: Type.Literal('late'), ...ofAttempt, step: Label }),
+  ChunkReportSchema,
   // The attempt continues. `commit` grows from 1 within an attempt, so that a repeat is applied once.
   Closed({
     kind: Type.Literal('saved'),
@@ -129,6 +130,8 @@ export const InboxSchema = Type.Union([
         version: Type.Optional(Count),
         /** An operator has lowered the task's version, so the agent may continue from what a higher one stored. */
         isLowered: Type.Optional(Type.Boolean()),
+        /** The task's option of that name. */
+        keepOutput: Type.Optional(Type.Boolean()),
         /** Id of the task that submitted this one as its child. */
         parent: Type.Optional(Id),
         /** It runs such an actor of a statechart, and may use no slot. */

@@ -5,6 +5,7 @@
 import { actorRoles } from '../../domain/base/actor-tasks.ts';
 import {
   KIND_LENGTH_MAX,
+  MOVE_DATA_LENGTH_MAX,
   NAME_LENGTH_MAX,
   NOTE_LENGTH_MAX,
   STATES_MAX,
@@ -12,7 +13,7 @@ import {
 } from '../../domain/base/workflow-bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/statuses.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
-import { journalMarks } from '../../domain/workflows/workflows-model.ts';
+import { journalMarks, moveKinds } from '../../domain/workflows/workflows-model.ts';
 import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
@@ -59,6 +60,22 @@ const journalFields = {
   hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
 };
+
+const States = Type.Array(Label, { maxItems: STATES_MAX });
+/** Something that an instance took: see `InstanceMove`. */
+const MoveSchema = Closed({
+  kind: Type.Optional(Type.Enum([...moveKinds])),
+  message: Type.Optional(Count),
+  type: Type.Optional(Text(NAME_LENGTH_MAX)),
+  at: Type.Optional(Elapsed),
+  from: Type.Optional(States),
+  to: Type.Optional(States),
+  isIgnored: Type.Optional(Type.Literal(true)),
+  error: Type.Optional(Text(NOTE_LENGTH_MAX)),
+  data: Type.Optional(Text(MOVE_DATA_LENGTH_MAX)),
+  bytes: Type.Optional(Count),
+  isWrapped: Type.Optional(Type.Literal(true)),
+});
 
 /** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
 export const ChangesSchema = Closed({
@@ -115,7 +132,9 @@ export const ChangesSchema = Closed({
   /** Where the task stands, such as "waits for 20 children of scan". */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
   /** The active leaf states of a statechart, as dotted paths. */
-  states: Type.Optional(Type.Array(Label, { maxItems: STATES_MAX })),
+  states: Type.Optional(States),
+  /** For the history of a statechart's instance, oldest first. Only if the fleet can reach format 4. */
+  moves: Type.Optional(Type.Array(MoveSchema)),
   /** The chart of the task's type, for display. Send it only if the assignment's `charts` lacks its digest. `shape` is JSON text. */
   chart: Type.Optional(
     Closed({

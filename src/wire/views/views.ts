@@ -213,6 +213,13 @@ const taskFields = {
   output: Type.Optional(
     Type.Array(OutputRecordSchema, described('the latest 32 attempts that are known to have written output')),
   ),
+  storedOutput: Type.Optional(
+    Described('only if some of its output is stored: where that ends', {
+      attempt: Count('the attempt of the last stored piece'),
+      number: Count('the number of that piece'),
+      discarded: Count('a fresh retry has withdrawn the output up to this attempt; otherwise 0'),
+    }),
+  ),
   retryAdvice: Type.Optional(
     Described('only of a failed task that is read by its id, if a plain retry is refused or may not help', {
       allows: words(

@@ -53,6 +53,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
   if (options?.name !== undefined) assignment.name = options.name;
   if (options?.group !== undefined) assignment.group = options.group;
+  if (options?.keepOutput !== undefined) assignment.keepOutput = options.keepOutput;
   if (spec.parent !== undefined)
     Object.assign(assignment, given({ parent: spec.parent.id, actor: runningRoleOf(spec) }));
   if (versions !== undefined) {

@@ -57,6 +57,7 @@ import { runSchedule, setSchedule } from './schedule-requests.ts';
 import { send } from './send-endpoint.ts';
 import { latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
+import type { StoredOutputQuery } from '../../../wire/messages/output.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -70,6 +71,12 @@ const CLIENTS_MS_MAX = 800;
 /** A larger request is refused before it is decoded, unless `entryBytesMax` allows it. */
 const REQUEST_BYTES_MAX = 1_048_576;
 const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
+
+/** JSON escapes the stored text once more, and a character takes up to three bytes. */
+const storedOutput = one<StoredOutputQuery>(
+  ({ queries }, _, limit, query) => queries.storedOutput(query, limit.answerBytesMax / 4),
+  noTask,
+);
 
 const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Handler<RequestOf<V>> } = {
   submit,
@@ -90,6 +97,9 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   send,
   workflow: (leader, query, message) => {
     if ('waitMs' in query) leader.instancePolls.add(message, query);
+    else if ('history' in query)
+      list(({ queries }, _, limit) => queries.history(query, fitting(limit)))(leader, query, message);
+    else if ('outputAfter' in query) storedOutput(leader, query, message);
     else list(({ queries }, _, limit) => queries.workflow(query, fitting(limit)))(leader, query, message);
   },
   propose,

@@ -35,12 +35,13 @@ import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from '../requests/request-bytes.ts';
+import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domain/output/stored-output.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
 /** A report in the domain's form, with an upper bound of its size in an entry. Invalid changes make it a refusal. */
 interface Read {
-  readonly report: Report | Refusal;
+  readonly report: Report | Refusal | (ChunkReport & { readonly kind: 'wrote' });
   readonly bytes: number;
 }
 
@@ -56,6 +57,7 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
       read = withChanges(leader, read, each.changes, message);
       hasChanges = true;
     }
+    hasChanges ||= each.kind === 'wrote';
     bytes += read.bytes;
     return read;
   });
@@ -75,6 +77,12 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
         presentMember(leader.state, { id: agent, incarnation: from.incarnation }) !== undefined;
       const answers = reports.map(({ report: each, bytes: size }) => {
         if (each.kind === 'refused') return each;
+        if (each.kind === 'wrote') {
+          if (size > entryBytesMaxOf(leader.options.settings, leader.options.bus)) return 'recorded';
+          context.mayBreak?.(size);
+          decideChunk(context, from, each);
+          return 'recorded';
+        }
         if (mayBreak) context.mayBreak?.(size);
         // Record the results of a former member now: by the time it has rejoined, their tasks may have other attempts.
         const answer = isMember
@@ -102,6 +110,10 @@ function replyOf(term: number, answers: readonly ReportAnswer[]): ReportReply {
 /** `withChanges` replaces the changes, which are still as they were sent. */
 function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format: Format): Read {
   if (sent.kind === 'completed' && sent.resultUpload !== undefined) return withUpload(leader, agent, sent);
+  if (sent.kind === 'wrote') {
+    const bytes = CHUNK_EVENT_BYTES + Buffer.byteLength(sent.text);
+    return { report: { ...sent, id: sent.id as TaskId }, bytes };
+  }
   const each = sent as Report;
   if (each.kind === 'completed') {
     // Measure the stored size: as JSON, a result can be six times as long as in MessagePack.
@@ -162,6 +174,9 @@ function withChanges(leader: Leader, read: Read, sent: Changes, message: Incomin
     // Nothing is refused for a chart, which a later report brings again.
     const { chart, ...withoutChart } = sent;
     if (chart !== undefined) return withChanges(leader, read, withoutChart, message);
+    // Nor for its history.
+    const { moves, ...withoutMoves } = sent;
+    if (moves !== undefined) return withChanges(leader, read, withoutMoves, message);
     // A result is not refused for values that no attempt will read.
     const lean = each.kind === 'completed' ? sized({ ...changes, values: [] }) : whole;
     if (

@@ -95,6 +95,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       isCancelSeen,
       note,
       states,
+      moves: changes.moves,
       chart: changes.chart,
       shown: changes.shown,
       stop: changes.stop,
@@ -133,6 +134,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   for (const { name, value, journal } of values)
     bytes +=
       bytesInEntry.item + valueBytes(name) + 2 * journalBytes(journal) + Buffer.byteLength(value as string);
+  if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += Buffer.byteLength(successor.payload as string);
   for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);

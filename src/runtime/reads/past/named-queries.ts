@@ -9,6 +9,7 @@ import type { WorkflowQuery } from '../../../wire/messages/send.ts';
 import type { Queries } from '../queries.ts';
 import type { SchedulesQuery } from '../../../wire/messages/schedules.ts';
 import type { MachineView } from '../../../wire/views/protocol-charts.ts';
+import type { InstanceHistoryQuery } from '../../../wire/messages/instance-history.ts';
 
 /** Arguments and results are plain data. A lookup by id returns null if the item did not exist at that moment. */
 const questions = {
@@ -28,6 +29,8 @@ const questions = {
   chartMoment,
   workflow: (queries: Queries, query: WorkflowQuery & { readonly id: string }) =>
     queries.task(query.id) === null ? null : queries.workflow(query),
+  history: (queries: Queries, query: InstanceHistoryQuery & { readonly id: string }) =>
+    queries.task(query.id, 0) === null ? null : queries.history(query),
   statecharts: (queries: Queries, query: StatechartsQuery) => queries.statecharts(query),
   proposal: (queries: Queries, id: string) => queries.proposal(id),
   proposals: (queries: Queries, query: ProposalsQuery) => queries.proposals(query),

@@ -1,0 +1,76 @@
+/** The history of an instance of a statechart: one item of the task's `history` log for each move. Format 4. */
+import type { ErrorCause } from '../base/events.ts';
+import { given } from '../base/fields.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { appendToLog } from '../values/logs.ts';
+import { isLargeValue } from '../values/references.ts';
+import type { StoredMessage, WorkflowState } from './workflow-state.ts';
+import type { InstanceMove, MoveKind } from './workflows-model.ts';
+
+/** States that an instance lists as visited. */
+export const VISITED_MAX = 1_000;
+
+interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'> {
+  readonly error?: ErrorCause;
+}
+
+/** `to` is null if it equals `from`. */
+type Head = readonly [
+  at: number,
+  kind: MoveKind,
+  type: string,
+  from: readonly string[],
+  to: readonly string[] | null,
+  details?: Details,
+];
+
+/** An item is its head as JSON, a line break, and the JSON text of its data, which is not parsed when it is stored. */
+export function partsOfItem(item: string): { readonly head: Head; readonly data: string } {
+  const cut = item.indexOf('\n');
+  return { head: JSON.parse(item.slice(0, cut)) as Head, data: item.slice(cut + 1) };
+}
+
+/** Call before the messages are removed and the states are replaced. */
+export function appendMoves(state: FleetState, task: Task, moves: readonly InstanceMove[]): void {
+  let states = task.durable?.states ?? [];
+  for (const move of moves) {
+    const message = task.durable?.mailbox.get(move.message ?? 0);
+    const { kind = 'event', at = message?.at ?? state.at, from = states, to = null } = move;
+    const type = move.type ?? (message?.kind === 'sent' ? message.type : null) ?? '';
+    const stored = message === undefined ? move.data : dataOf(message);
+    const details = detailsOf(move, message, stored);
+    const head: Head = details === null ? [at, kind, type, from, to] : [at, kind, type, from, to, details];
+    const data = isLargeValue(stored) ? stored.preview : typeof stored === 'string' ? stored : 'null';
+    appendToLog(state, task, 'history', `${JSON.stringify(head)}\n${data}`);
+    states = to ?? from;
+  }
+}
+
+function dataOf(message: StoredMessage): unknown {
+  if (message.kind === 'sent') return message.data;
+  if (message.kind === 'vote') return JSON.stringify({ id: message.id, status: message.status });
+  return message.kind === 'child' && message.status === 'completed' ? message.result : undefined;
+}
+
+function detailsOf(move: InstanceMove, message: StoredMessage | undefined, stored: unknown): Details | null {
+  const { isIgnored, isWrapped } = move;
+  const bytes = isLargeValue(stored) ? stored.bytes : move.bytes;
+  const cause: ErrorCause | undefined = message?.kind === 'child' ? message.error : undefined;
+  if ((isIgnored ?? isWrapped ?? bytes ?? cause ?? move.error) === undefined) return null;
+  const text = move.error ?? cause?.message;
+  const error =
+    text === undefined ? undefined : { message: text, ...given({ name: cause?.name, code: cause?.code }) };
+  return given({ isIgnored, isWrapped, bytes, error });
+}
+
+export function noteVisits(durable: WorkflowState, moves: readonly InstanceMove[]): void {
+  for (const { from, to } of moves) {
+    for (const path of from ?? []) visit(durable, path);
+    for (const path of to ?? []) visit(durable, path);
+  }
+}
+
+function visit(durable: WorkflowState, path: string): void {
+  const { visited = [] } = durable;
+  if (visited.length < VISITED_MAX && !visited.includes(path)) durable.visited = [...visited, path];
+}

@@ -1,0 +1,63 @@
+/** Schemas of a request for the history of a statechart's instance. It goes to `api.workflow`. */
+import { moveKinds } from '../../domain/workflows/workflows-model.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import {
+  Closed,
+  Count,
+  Described,
+  described,
+  ErrorViewSchema,
+  Flag,
+  Nullable,
+  PreviewSchema,
+  Text,
+  Texts,
+  Time,
+  words,
+  type Shown,
+} from '../views/views.ts';
+import { Id, order, page, preview, TypeName } from './fields.ts';
+import { Label } from './workflows.ts';
+
+export const HISTORY_PAGE_DEFAULT = 100;
+
+/** It has either `id`, or `type` and `name`. */
+export const InstanceHistoryQuerySchema = Closed({
+  id: Type.Optional(Id),
+  type: Type.Optional(TypeName),
+  name: Type.Optional(Label),
+  history: Type.Literal(true),
+  order,
+  limit: page.limit,
+  cursor: page.cursor,
+  preview,
+});
+export type InstanceHistoryQuery = Omit<Static<typeof InstanceHistoryQuerySchema>, 'history'>;
+
+export const HistoryEntrySchema = Closed({
+  number: Count('counts from 1 within the instance'),
+  at: Time('when the event was stored, or the timer was due'),
+  kind: words(moveKinds, '`actor`: the end of an actor, or an event or snapshot from one'),
+  type: Text('type of the event, or the label of a timer'),
+  data: Type.Unknown(
+    described("the event, the instance's input or the actor's result; null if there is none, or a preview"),
+  ),
+  preview: Type.Optional(PreviewSchema),
+  error: Type.Optional(ErrorViewSchema),
+  from: Texts('leaf states before it, as dotted paths'),
+  to: Texts('leaf states after it'),
+  isIgnored: Flag('no transition took it'),
+});
+/** One event that an instance has taken. */
+export type HistoryEntry = Shown<typeof HistoryEntrySchema>;
+
+export const InstanceHistorySchema = Described('a page of the events that an instance has taken', {
+  id: Text("id of the instance's task"),
+  total: Count('entries that were ever recorded, which is the number of the latest'),
+  first: Count('number of the oldest entry that is still kept; `total` + 1 if there is none'),
+  visited: Texts('leaf states that it was ever in, as dotted paths'),
+  entries: Type.Array(HistoryEntrySchema, described('the page')),
+  next: Nullable(Type.String(), 'pass as `cursor` for the next page; null on the last page'),
+});
+/** A page of the events that an instance has taken. */
+export type InstanceHistory = Shown<typeof InstanceHistorySchema>;
