@@ -274,9 +274,11 @@ describe('a second signal ends a command at once', () => {
     const { up, document } = await startUp(['--agents', '1', ...patient]);
     const at = ['--servers', document.servers];
     await answerOf(['submit', 'sleep', '--payload', `{"ms":${NEVER_MS}}`, ...at]);
+    // An agent that has not started the task hands it back, and leaves at once.
+    await expect.poll(() => answerOf(['tasks', ...at])).toMatchObject({ tasks: [{ status: 'running' }] });
     up.signal('SIGINT');
     await vi.waitFor(async () => {
-      expect(await answerOf(['agents', ...at])).toMatchObject([{ state: 'draining' }]);
+      expect(await answerOf(['agents', ...at]), up.said()).toMatchObject([{ state: 'draining' }]);
     }, PATIENCE_MS);
     await pressIsOver();
     up.signal('SIGINT');

@@ -69,8 +69,7 @@ export async function runLocalFleet(options: LocalFleetOptions): Promise<void> {
       remark(
         compose`\nstopping: agents have ${leaveGraceMs / 1_000} s to finish their tasks; press Ctrl-C again to exit immediately`,
       );
-    await http?.close();
-    await agents.stop();
+    await Promise.all([agents.stop(), http?.close()]);
     await fleet?.close();
     await guard.close();
     await server.stop();
