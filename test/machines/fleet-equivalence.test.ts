@@ -5,6 +5,7 @@ import { DoNotRetry } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import type { StoredMachine } from '../../src/machines/stored.ts';
 import { SeededRandom, simulateFleet } from '../../src/simulation/index.ts';
+import { cachesFor, padded } from '../support/caches.ts';
 import { sample } from '../support/sample.ts';
 import { generateMachine, outsideEvents } from './support/generator.ts';
 import { LiveActor } from './support/live-actor.ts';
@@ -38,7 +39,10 @@ const job = defineMachine(
 
 test.each(SEEDS)('seed %i', async (seed) => {
   const random = new SeededRandom(seed);
-  const build = generateMachine(random, () => 2 * RECOVERY_MS + random.below(60_000));
+  const build = padded(
+    generateMachine(random, () => 2 * RECOVERY_MS + random.below(60_000)),
+    cachesFor(seed),
+  );
   const thing = defineMachine('thing', build(fromTask('job')));
   const { joinFleet, connectFleet, hostOf, pass, report, world } = simulateFleet({ seed });
   const join = (id: string) => joinFleet({ id, tasks: [thing.handle(), job.handle()] });
@@ -63,7 +67,10 @@ test.each(SEEDS)('seed %i', async (seed) => {
       const { status, saved, messages, children } = await fleet.workflow(id);
       if (status === 'failed') await fleet.handle(id).result();
       const stored = saved[0]?.value as StoredMachine;
-      const open = children.filter((child) => !['completed', 'failed', 'cancelled'].includes(child.status));
+      // A child on a killed agent is `cancelling` until that death is noticed.
+      const open = children.filter(
+        (child) => !['completed', 'failed', 'cancelled', 'cancelling'].includes(child.status),
+      );
       const isQuiet = status === 'suspended' && messages.length === 0;
       if (status === 'completed' || isQuiet) return { stored, open };
       await pass(250);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { createActor, fromCallback, fromPromise } from 'xstate';
 import { defineMachine } from '../../src/machines/index.ts';
 import { SeededRandom, simulateFleet } from '../../src/simulation/index.ts';
+import { cachesFor, padded } from '../support/caches.ts';
 import { sample } from '../support/sample.ts';
 import { outsideEvents } from './support/generator.ts';
 import { generateTree, type Census, type Leaves } from './support/tree-generator.ts';
@@ -77,7 +78,10 @@ afterAll(() => {
 
 test.each(SEEDS)('seed %i', async (seed) => {
   const random = new SeededRandom(seed);
-  const build = generateTree(random, () => DAY + random.below(20 * DAY));
+  const build = padded(
+    generateTree(random, () => DAY + random.below(20 * DAY)),
+    cachesFor(seed),
+  );
   const [ours, theirs] = [new Services(), new Services()];
   const { joinFleet, connectFleet, hostOf, pass, report, world } = simulateFleet({ seed });
   // Each agent has machines of its own, so nothing passes between them but what is stored.

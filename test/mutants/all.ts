@@ -4,6 +4,7 @@
  */
 import { accounts } from './accounts.ts';
 import { answers } from './answers.ts';
+import { caches } from './caches.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
 import { instanceMessages } from './instance-messages.ts';
@@ -57,4 +58,5 @@ export const mutants: readonly Mutant[] = [
   ...versions,
   ...steps,
   ...output,
+  ...caches,
 ];

@@ -83,5 +83,6 @@ export const sentences: Readonly<Record<string, string>> = {
   'tasks, tokens': '`attemptToken` grows from one attempt to the next.',
   'tasks, retention': 'Results evict neither failed tasks nor outcomes that a client waits for.',
   'tasks, keys': 'An idempotency key lives while its task is open, and for the window after its end.',
+  caches: 'An attempt gets exactly the saved values of the ledger, whatever its agent has kept.',
   '6, settings': 'Values are configurable, and their relations checked.',
 };

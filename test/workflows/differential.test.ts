@@ -3,6 +3,7 @@
  * code. `make differential SEEDS=2000` runs further seeds, and `SEED=n` one of them.
  */
 import { expect, test } from 'vitest';
+import { cachesFor } from '../support/caches.ts';
 import { play, type Played } from './support/on-conclave.ts';
 import { reference } from './support/reference.ts';
 
@@ -47,5 +48,6 @@ const isNotWithdrawn = (end: string) => !end.endsWith('AbortError');
 
 test.each(seeds)('seed %i gives what plain async code can give', async (seed) => {
   const hasFaults = seed % 4 !== 0;
-  for (const played of await play(seed, hasFaults)) await compare(played, hasFaults);
+  const caches = cachesFor(seed % 5);
+  for (const played of await play(seed, hasFaults, caches !== 'unused')) await compare(played, hasFaults);
 });

@@ -15,6 +15,7 @@ const descriptions = {
   journal: 'workflows that record failures and the order of their steps',
   output: 'requests for output that a reader has missed',
   largeValues: 'payloads that are fetched in parts',
+  cache: 'assignments without the saved values that it has kept',
 } as const;
 
 export type AgentFeature = keyof typeof descriptions;

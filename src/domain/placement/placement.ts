@@ -3,6 +3,8 @@
  * and ties rotate. Agents with the same handlers and capabilities form a class with one heap, and tasks with the same requirement
  * form a queue (`queues.ts`), so a choice scans classes and queues, never all agents, groups or tasks. `limiter.ts` applies limits.
  *
+ * A woken task with large saved values goes back to the agent that has them (`cached-values.ts`), unless that is much busier.
+ *
  * A group's turn ends in every queue that could have used the slot. So a group gains nothing from having many types, and does not
  * lose its place for one kind of agent by being served on another.
  *
@@ -42,6 +44,7 @@ import {
 } from '../base/state.ts';
 import { Limiter } from './limiter.ts';
 import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
+import { isCachedAfter } from '../workflows/cached-values.ts';
 import { type FeaturesOf } from '../formats/agent-features.ts';
 
 export interface PlacementOptions {
@@ -81,6 +84,9 @@ interface Head {
 }
 
 type Wanted = Pick<Queue, 'signature' | 'requirement'>;
+
+/** How much busier than the least loaded agent the one that has a task's saved values may be. Above this, work moves to new agents. */
+const EXTRA_LOAD_MAX = 0.5;
 
 export class Placement {
   readonly #state: FleetState;
@@ -214,12 +220,27 @@ export class Placement {
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
       if (isCurrent && this.#limiter.admitGroup(bucket)) {
         if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
-        this.#assign(bucket, room.key, assign);
+        this.#assign(bucket, this.#cachingAgent(queue, firstTask(bucket) as Task, room) ?? room.key, assign);
         placed += 1;
       }
       enter(queue);
     }
     return placed;
+  }
+
+  /** The agent that has kept the task's saved values, if it can take the task and is not much busier than the best one. */
+  #cachingAgent(queue: Queue, task: Task, best: Room): AgentId | undefined {
+    const last = task.durable === undefined ? undefined : currentAttempt(task);
+    if (last?.end !== 'suspended' || queue.isAlone || queue.requirement.agent !== undefined) return undefined;
+    const agentClass = this.#classOf.get(last.agent);
+    const room = agentClass?.rooms.get(last.agent);
+    if (agentClass === undefined || room === undefined || room.load > best.load + EXTRA_LOAD_MAX)
+      return undefined;
+    const isCached =
+      agentClass.ability.features?.includes('cache') === true &&
+      this.#state.members.get(last.agent)?.incarnation === last.incarnation &&
+      isCachedAfter(task, last);
+    return isCached && this.#matchingClasses(queue).includes(agentClass) ? last.agent : undefined;
   }
 
   #headOf(bucket: Bucket): Head {

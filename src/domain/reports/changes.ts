@@ -41,6 +41,7 @@ import type { InstanceMove, NamedValue } from '../workflows/workflows-model.ts';
 import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import { reasonToWait } from '../messages/decide-messages.ts';
 import type { Address } from '../base/request-fields.ts';
+import { refusalOfEdits, type ValueEdits } from './edits.ts';
 import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
 
@@ -60,6 +61,8 @@ export interface ReportedMessage extends OutgoingMessage {
 /** Validated. No two values have the same name. */
 export interface TaskChanges {
   readonly values: readonly NamedValue[];
+  /** Only with a suspension: the values that are logged as edits. */
+  readonly edits?: ValueEdits;
   readonly read: readonly number[];
   readonly cancel: readonly string[];
   readonly children: readonly ChildRequest[];
@@ -119,6 +122,7 @@ export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Rem
 export function refusalOfChanges(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   const removals = removalsOf(task, changes);
   return (
+    refusalOfEdits(context.state, task, changes.edits) ??
     refusalOfValues(task, changes, removals) ??
     refusalOfChildren(context, task, changes, removals) ??
     refusalOfStarts(context, task, changes, true) ??

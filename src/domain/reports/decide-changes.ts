@@ -17,6 +17,7 @@ import {
   type ChildRequest,
   type TaskChanges,
 } from './changes.ts';
+import { loggedValues } from './edits.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
 import { store } from '../tasks/decide-send.ts';
@@ -40,7 +41,7 @@ export function emitChanges(
   }));
   const fields: Omit<EventOf<'task.saved'>, 'type' | 'id' | 'attempt'> = given({
     commit,
-    values: unlessEmpty(changes.values),
+    values: unlessEmpty(loggedValues(changes.values, changes.edits)),
     read: unlessEmpty(read.map(({ number }) => number)),
     cancel: unlessEmpty(cancelled.map(({ key }) => key)),
     votes: unlessEmpty(votes),

@@ -147,6 +147,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'How long the value stream keeps what is no longer needed. A backup must finish within this time.',
   },
+  cacheBytesMax: {
+    unit: 'bytes',
+    reason:
+      'Saved values that an agent keeps for the next attempts of waiting tasks. A task that has more is sent whole each time it wakes.',
+  },
   submitTasksMax: { unit: 'tasks', reason: 'Maximum tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',

@@ -34,6 +34,7 @@ const defaults = {
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
   valueGraceMs: 3_600_000,
+  cacheBytesMax: 67_108_864,
   submitTasksMax: 1_000,
   tasksMax: 1_000_000,
   keptBytesMax: 201_326_592,

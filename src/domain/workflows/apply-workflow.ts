@@ -20,6 +20,8 @@ import {
   type StoredMessage,
 } from './workflow-state.ts';
 import { areSameStates } from './runs.ts';
+import { edited } from '../../lib/text-edit.ts';
+import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { workflowBytes } from '../base/bytes.ts';
 import { appendMoves, noteVisits } from './history.ts';
 
@@ -47,7 +49,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')
         task.failures = 0;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
-      setValue(durable, Object.assign({ at: state.at }, value));
+      setValue(durable, Object.assign({ at: state.at }, wholeValue(durable, value)));
     }
     durable.shown = event.shown ?? durable.shown;
     if (event.late !== undefined) {
@@ -72,6 +74,15 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (state.format >= 4 && !areSameStates(states, durable.states)) durable.enteredAt = state.at;
     durable.states = states;
   });
+}
+
+function wholeValue({ saved }: WorkflowState, logged: LoggedValue): NamedValue {
+  if (logged.copies === undefined) return logged;
+  const { copies, ...named } = logged;
+  const before = saved.get(named.name)?.value;
+  const value = typeof before === 'string' ? edited(before, { text: named.value as string, copies }) : null;
+  assert(value !== null, 'an edit does not apply to the saved value');
+  return Object.assign(named, { value });
 }
 
 export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | 'message'>): void {

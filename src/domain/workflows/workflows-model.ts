@@ -27,6 +27,11 @@ export interface NamedValue {
   readonly journal?: JournalEntry;
 }
 
+/** A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4. */
+export interface LoggedValue extends NamedValue {
+  readonly copies?: readonly number[];
+}
+
 /** A saved value's place in the history of its workflow, which replay and repair follow. */
 export interface JournalEntry {
   /** The highest `order` that the handler had been given when the work began. */
@@ -102,7 +107,7 @@ export interface WorkflowEvents {
   'task.saved': OfAttempt & {
     /** Only if the attempt continues. */
     readonly commit?: number;
-    readonly values?: readonly NamedValue[];
+    readonly values?: readonly LoggedValue[];
     /** Numbers of the messages that were read. */
     readonly read?: readonly number[];
     /** Keys of the children and votes that the task gives up. */

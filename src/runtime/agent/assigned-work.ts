@@ -17,6 +17,7 @@ import type { Ballots, VoteHandler } from './ballots.ts';
 import type { Standing } from './heartbeat.ts';
 import { HeldResults } from './held-results.ts';
 import { ReportOutbox } from './report-outbox.ts';
+import { SavedCache } from './saved-values.ts';
 import { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { isOutcome } from './reports.ts';
@@ -71,6 +72,7 @@ export class AssignedWork {
     this.attempts = new Attempts({
       ...options,
       held: this.#held,
+      cache: new SavedCache(settings.cacheBytesMax),
       shortage,
       subject: subjects.agent('report', id),
       // A third of an entry, which leaves room for a large result and for the leader's own fields.

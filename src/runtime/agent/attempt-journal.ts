@@ -2,31 +2,30 @@
 import { setListener } from './actor-attempts.ts';
 import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
 import { ConclaveError, type Problem } from '../../domain/base/errors.ts';
-import { isStepKind, recordKinds } from '../../domain/workflows/step-kinds.ts';
 import type { Blame } from '../../domain/base/events.ts';
 import type { Clock, Random } from '../../ports.ts';
 import type {
   Cancellation,
   Changes,
-  WorkflowPage,
+  WorkflowInput,
   MailboxMessage,
   Wake,
 } from '../../wire/messages/workflows.ts';
 import { NEWS_CURSOR } from '../../wire/messages/workflows.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
 import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
+import { AttemptInput, type InputHost } from './attempt-input.ts';
 import { CommitQueue } from './commit-queue.ts';
 import type { WorkflowAttempt, Interruption, Listener, SavedValue, Supervisor } from './workflow-attempt.ts';
 import type { HeldResults } from './held-results.ts';
 import { checkedWake, packedChanges, unpackedMessage } from './packed-changes.ts';
-import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
+import { fetchPages } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
 import { forever, type JournalControl, type RunningAttempt } from './running-attempt.ts';
 import type { Shortage } from './shortage.ts';
 import { storeOutput } from './handler-output.ts';
 
 /** One object serves all attempts of an agent. */
-export interface JournalHost extends PageFetcherOptions {
+export interface JournalHost extends InputHost {
   readonly changesBytesMax: number;
   readonly shortage: Shortage;
   readonly output: Pick<
@@ -57,9 +56,9 @@ const HAND_BACK_AFTER_MS = 1_000;
 export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly at: number;
   readonly generation: number;
-  readonly saved = new Map<string, SavedValue>();
-  readonly messages: MailboxMessage[] = [];
-  readonly open = new Set<string>();
+  readonly saved: ReadonlyMap<string, SavedValue>;
+  readonly messages: readonly MailboxMessage[];
+  readonly open: ReadonlySet<string>;
   readonly version: number;
   readonly startVersion: number;
   readonly isLowered: boolean;
@@ -82,6 +81,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   /** Ledger time when the attempt was accepted. */
   readonly #acceptedAt: number;
   readonly #ledgerClock: Clock;
+  readonly #input: AttemptInput;
   #completion: Changes | null = null;
   #blame: Blame | null = null;
   /** The last report, while it waits for commits. */
@@ -106,6 +106,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.#ledgerClock = host.clock.ledgerClock ?? host.clock;
     this.at = assignment.durable?.at ?? this.#acceptedAt;
     this.generation = assignment.durable?.generation ?? 0;
+    this.#input = new AttemptInput(running, host);
+    ({ saved: this.saved, messages: this.messages, open: this.open } = this.#input);
     this.#commits = new CommitQueue({
       shortage: host.shortage,
       bytesMax: host.changesBytesMax,
@@ -115,34 +117,22 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
         host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) });
       },
       retry: (again) => host.clock.setTimeout(again, REFUSAL_RETRY_MS),
+      onStored: (changes) => this.#input.stored(changes),
+      onRefused: () => this.#input.forget(),
       onEmpty: () => this.#sendLast(),
     });
   }
 
-  load(input: WorkflowPage, run: () => void): void {
-    const running = this.#running;
-    const { id, attempt } = running;
-    this.#take(input);
-    if (input.next === undefined) {
-      run();
-      return;
-    }
-    fetchPages(this.#host, {
-      running,
-      cursor: input.next,
-      onPage: (page) => this.#take(page),
-      onDone: (isComplete) => (isComplete ? run() : this.#end({ kind: 'returned', id, attempt })),
+  load(input: WorkflowInput, run: () => void): void {
+    const { id, attempt } = this.#running;
+    this.#input.load(input, {
+      onDone: (isComplete) => {
+        this.isReplaying = this.#input.hasSteps;
+        if (isComplete) run();
+        else this.#end({ kind: 'returned', id, attempt });
+      },
       onError: (error) => void this.fail(error),
     });
-  }
-
-  #take({ saved, messages, open }: WorkflowPage): void {
-    for (const each of saved) {
-      this.saved.set(each.name, { ...each, value: unpacked(each.value), stored: each.value });
-      this.isReplaying ||= isStepKind(each.kind) || Object.hasOwn(recordKinds, each.kind ?? '');
-    }
-    for (const message of messages) this.messages.push(unpackedMessage(message));
-    for (const key of open) this.open.add(key);
   }
 
   fetchMessages(after: number): ReturnType<WorkflowAttempt['fetchMessages']> {
@@ -335,7 +325,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     if (report === null) return;
     this.#last = null;
     this.#commits.close(ended);
-    this.#host.end(this.#host.held.keep(report, this.#commits.unstored));
+    this.#host.end(this.#host.held.keep(this.#input.leave(report), this.#commits.unstored));
     if (report.kind === 'completed' || (report.kind !== 'suspended' && this.supervisor === null)) return;
     const reason = report.kind === 'suspended' ? suspended : ended;
     this.#running.leftBecause = reason;

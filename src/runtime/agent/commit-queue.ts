@@ -32,6 +32,9 @@ export interface CommitQueueOptions {
   readonly bytesMax: number;
   /** The values that the task had at its assignment, by name. */
   readonly saved: ReadonlyMap<string, unknown>;
+  readonly onStored: (changes: Changes) => void;
+  /** A commit that was sent has been refused or given up. A copy of it may still be stored. */
+  readonly onRefused: () => void;
   readonly onEmpty: () => void;
 }
 
@@ -89,6 +92,7 @@ export class CommitQueue {
       this.#options.retry(() => this.#send());
       return;
     }
+    if (refusal !== null) this.#options.onRefused();
     if (refusal === null) for (const commit of sent) this.#stored(commit);
     else if (isTemporary) this.#postpone(sent, retryLaterFor(refusal, shortage.postpone()));
     else if (sent.length === 1) sent[0]?.reject(errorOf(refusal));
@@ -99,12 +103,14 @@ export class CommitQueue {
   /** Rejects every unanswered and future commit. */
   close(reason: Error): void {
     this.#closedBy ??= reason;
+    if (!this.isEmpty) this.#options.onRefused();
     for (const { reject } of [...this.#inFlight, ...this.#waiting.splice(0)]) reject(reason);
     this.#sendNext();
   }
 
   #stored({ changes, resolve }: Commit): void {
     for (const { name } of changes.values ?? []) if (!this.#options.saved.has(name)) this.#added.add(name);
+    this.#options.onStored(changes);
     resolve();
   }
 

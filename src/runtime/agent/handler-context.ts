@@ -2,6 +2,7 @@
  * The part of a handler's second argument that the runtime provides. Every member is an own, enumerable property that does not use
  * `this`, so it works when destructured and when a wrapper spreads or proxies the context.
  */
+import { getOrMake } from '../../lib/get-or-make.ts';
 import { workflowKey, type WorkflowAttempt } from './workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { AssignedTask } from './running-task.ts';
@@ -43,10 +44,12 @@ export function contextOf(running: RunningAttempt, host: ContextHost): AttemptCo
 /** Without a prototype, so that no name appears to be saved. */
 const nothingSaved = Object.freeze(Object.create(null) as AttemptContext['saved']);
 
+const savedObjects = new WeakMap<WorkflowAttempt, AttemptContext['saved']>();
+
 function savedIn({ saved }: WorkflowAttempt): AttemptContext['saved'] {
   const values = Object.create(null) as Record<string, unknown>;
-  for (const [name, { value, kind }] of saved)
-    if (kind === undefined || kind === 'step') values[name] = value;
+  for (const [name, each] of saved)
+    if (each.kind === undefined || each.kind === 'step') values[name] = each.value;
   return Object.freeze(values);
 }
 
@@ -62,7 +65,7 @@ const signalOf = Symbol('signalOf');
 /** A class, because an object literal with a getter takes four times as long to create. */
 class Context {
   readonly progress: AttemptContext['progress'];
-  readonly saved: AttemptContext['saved'];
+  declare readonly saved: AttemptContext['saved'];
   readonly write: AttemptContext['write'];
   readonly log: AttemptContext['log'];
   readonly [signalOf]: () => AbortSignal;
@@ -71,12 +74,25 @@ class Context {
   constructor(running: RunningAttempt, host: ContextHost) {
     this[signalOf] = () => signalFor(running);
     this.progress = (share, note) => host.progress(running, share, note);
-    this.saved = running.durable === null ? nothingSaved : savedIn(running.durable);
+    if (running.durable === null) this.saved = nothingSaved;
+    else Object.defineProperty(this, 'saved', Context.#saved);
     this[workflowKey] = () => host.durable(running);
     this.write = (value) => host.write(running, value);
     this.log = (text, fields) => host.log(running, text, fields);
     Object.defineProperty(this, 'signal', Context.#signal);
   }
+
+  /** Built on first use, since a long workflow has thousands of values and seldom looks at them here. */
+  static readonly #saved = {
+    get(this: Context): AttemptContext['saved'] {
+      return getOrMake(savedObjects, this[workflowKey](), savedIn);
+    },
+    set(this: Context, value: AttemptContext['saved']): void {
+      Object.defineProperty(this, 'saved', { value, enumerable: true, configurable: true, writable: true });
+    },
+    enumerable: true,
+    configurable: true,
+  };
 
   static readonly #signal = {
     get(this: Context): AbortSignal {

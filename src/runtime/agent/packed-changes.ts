@@ -25,12 +25,10 @@ const wakeValidator = validatorFor(WakeSchema);
 /** A child's payload is four levels deep in the changes. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 4;
 
-/** The stored form of a value. Throws `INVALID` or `TOO_LARGE`, naming `field`. */
-export function storedValue(value: unknown, field: string, bytesMax: number): StoredForm {
-  return limited(packed(plain(value ?? null, { field, bytesMax: 4 * bytesMax })), field, bytesMax);
-}
+const COPY_KEPT_LENGTH_MIN = 2_048;
+const copies = new WeakMap<object, unknown>();
 
-/** Like `storedValue`, for a result: this process only sends it. */
+/** The form in which a result is sent. Throws `INVALID` or `TOO_LARGE`. */
 export function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof packedToSend> {
   const field = 'result';
   // `plain` counts at most one byte for each byte of the text.
@@ -61,8 +59,9 @@ export function packedChanges({ values, ...others }: Changes): Changes {
 /** Estimates the size of packed changes in a report. */
 export function changesBytesOf({ values = [], ...others }: Changes = {}): number {
   let bytes = Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
-  for (const { name, value, journal } of values)
+  for (const { name, value, journal, edit } of values)
     bytes +=
+      bytesInMessage.number * (edit?.copies.length ?? 0) +
       bytesInMessage.savedValue +
       3 * name.length +
       2 * journalBytes(journal) +
@@ -79,7 +78,17 @@ function packedValue(each: NonNullable<Changes['values']>[number]): NonNullable<
   if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
     throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
   plain(name, { field: 'name' });
-  return { ...each, value: storedValue(value, `value ${name}`, SAVED_VALUE_BYTES_MAX) };
+  const field = `value ${name}`;
+  const copy = plain(value ?? null, { field, bytesMax: 4 * SAVED_VALUE_BYTES_MAX });
+  const stored = limited(packed(copy), field, SAVED_VALUE_BYTES_MAX);
+  const result = { ...each, value: stored };
+  if (stored.length >= COPY_KEPT_LENGTH_MIN) copies.set(result, copy);
+  return result;
+}
+
+/** The private copy from which `packedChanges` made this value's text, if that is long. It saves parsing the text again. */
+export function copyBehind(packedItem: object): unknown {
+  return copies.get(packedItem);
 }
 
 function packedOthers(given: Changes): Changes {

@@ -14,6 +14,7 @@ import { validatorFor } from '../../wire/validation/validator.ts';
 import type { ReportMessage } from '../../wire/messages/work.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import type { Attempts } from './attempts.ts';
+import { withoutEdits } from './edited-changes.ts';
 import { changesBytesOf } from './packed-changes.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
@@ -170,6 +171,8 @@ export class ReportOutbox {
    */
   #instead(report: AgentReport | undefined, problem: Problem): AgentReport[] {
     if (report === undefined) return [];
+    const whole = withoutEdits(report);
+    if (whole !== null) return [whole];
     const { kind, id, attempt } = report;
     if (kind === 'completed' || kind === 'suspended')
       return [

@@ -2,7 +2,7 @@
 import { attemptKey } from '../../domain/base/state.ts';
 import type { Problem } from '../../domain/base/errors.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
-import type { Cancellation, WorkflowPage } from '../../wire/messages/workflows.ts';
+import type { Cancellation, WorkflowInput } from '../../wire/messages/workflows.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import type { Progress } from '../heartbeats/progress.ts';
 import type { TimerHandle } from '../../ports.ts';
@@ -64,7 +64,7 @@ export type Formats = Pick<WorkMessage, 'format' | 'reachableFormat'>;
 /** What the agent tells a durable attempt. */
 export interface JournalControl {
   /** Calls `run` once the task's whole state is here, or ends the attempt if it cannot be fetched. */
-  load(input: WorkflowPage, run: () => void): void;
+  load(input: WorkflowInput, run: () => void): void;
   /** Ignored if the attempt has already suspended or failed. `report` is null if it has been sent. */
   handlerEnded(report: AgentReport | null): void;
   /** The leader's answer to the commit in flight. `refusal` is null if it was recorded. */

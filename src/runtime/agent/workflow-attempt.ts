@@ -9,10 +9,11 @@ import type { Cancellation, Changes, MailboxMessage, Wake } from '../../wire/mes
 import type { TryEnd, TryToken } from '../output/agent-output.ts';
 
 export interface SavedValue {
+  /** The attempt's own copy. */
   readonly value: unknown;
-  readonly kind?: string;
-  readonly journal?: JournalEntry;
-  /** The packed form, which a change to `value` does not affect. */
+  readonly kind?: string | undefined;
+  readonly journal?: JournalEntry | undefined;
+  /** The packed form, which a change to `value` does not affect. A step or wait may lack it. */
   readonly stored: unknown;
 }
 

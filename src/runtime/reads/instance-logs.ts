@@ -311,7 +311,9 @@ function snapshotAfter(
 ): InstanceRecord | null {
   const task = tasks.get(event.id);
   const values = event.type === 'task.saved' ? event.values : undefined;
-  const stored = values?.find(({ name }) => name === MACHINE)?.value;
+  const logged = values?.find(({ name }) => name === MACHINE);
+  // An edit comes only with a suspension, so it is the task's last save in its entry.
+  const stored = logged?.copies === undefined ? logged?.value : stateOf(task);
   const state = stored ?? saved?.state ?? stateOf(task);
   const common = { id: event.id, sequence, unread: task?.durable?.mailbox.size ?? 0, ...given({ state }) };
   switch (event.type) {

@@ -32,6 +32,19 @@ export function plain(value: unknown, options: PlainOptions = {}): unknown {
   return value === null ? null : new Copy(options).of(value);
 }
 
+/** A deep copy of what `plain` or `JSON.parse` has returned. It shares the strings, and so costs far less than parsing. */
+export function copyOfPlain(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOfPlain);
+  // A spread defines `__proto__` as a field, so assigning to that afterwards leaves the prototype alone.
+  const copy: Record<string, unknown> = { ...value };
+  for (const key of Object.keys(copy)) {
+    const field = copy[key];
+    if (typeof field === 'object' && field !== null) copy[key] = copyOfPlain(field);
+  }
+  return copy;
+}
+
 /** Longest path in an error, characters. */
 const FIELD_LENGTH_MAX = 255;
 

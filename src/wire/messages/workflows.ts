@@ -12,6 +12,7 @@ import {
   WAKE_TYPES_MAX,
 } from '../../domain/base/workflow-bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/statuses.ts';
+import { COPIES_MAX } from '../../lib/text-edit.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { journalMarks, moveKinds } from '../../domain/workflows/workflows-model.ts';
 import { Type } from '../validation/schema.ts';
@@ -88,6 +89,10 @@ export const ChangesSchema = Closed({
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
         journal: Type.Optional(Closed(journalFields)),
+        /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only with a suspension, in `columns`. Format 4. */
+        edit: Type.Optional(
+          Closed({ length: Count, copies: Type.Array(Count, { maxItems: 3 * COPIES_MAX }) }),
+        ),
       }),
     ),
   ),
@@ -242,6 +247,18 @@ const pageFields = {
 export const CancellationSchema = Type.Object({ at: Type.Number(), isExpiry: Type.Boolean() });
 export type Cancellation = Shown<typeof CancellationSchema>;
 
+/** The task has `count` saved values, as this attempt left them on the same agent. It ended with a suspension, or else failed. */
+const CachedSchema = Type.Object({
+  attempt: Count,
+  attemptToken: Count,
+  isSuspended: Type.Boolean(),
+  count: Count,
+});
+export type CachedValues = Shown<typeof CachedSchema>;
+
+/** The cursor of an assignment's first page. */
+export const FIRST_CURSOR = '0';
+
 /** Part of the assignment of a task that has durable state. */
 export const WorkflowInputSchema = Type.Object({
   /** Ledger time of the assignment. Messages stored after it are not shown, and wake the task once it has suspended. */
@@ -255,8 +272,12 @@ export const WorkflowInputSchema = Type.Object({
   /** How often the task was retried with `from` or `fresh`. Default 0. */
   generation: Type.Optional(Count),
   cancellation: Type.Optional(CancellationSchema),
+  /** The pages leave out the saved values. An agent that lacks them fetches all pages from the cursor `0`. Only with the feature `cache`. */
+  cached: Type.Optional(CachedSchema),
   ...pageFields,
 });
+
+export type WorkflowInput = Shown<typeof WorkflowInputSchema>;
 
 /** With a message's number after it, the cursor of the later messages. */
 export const NEWS_CURSOR = 'after-';

@@ -1,6 +1,7 @@
 /** Runs random workflows on a simulated fleet, with or without crashes, elections and deployments. */
 import { defineTask, DoNotRetry, type TaskHandler, type WorkflowContext } from '../../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
+import { PADDING } from '../../support/caches.ts';
 import { fails, interpret, nameOf, programOf, type Begin, type Program } from './programs.ts';
 import type { Observation } from './reference.ts';
 
@@ -26,7 +27,8 @@ const settings = {
 /** Without faults, durations are long beside the fleet's own delays, so that the order of ends is certain. */
 const UNIT_MS = { calm: 15_000, faulty: 1_500 };
 
-export async function play(seed: number, hasFaults: boolean): Promise<Played[]> {
+/** `isPadded`: each workflow saves enough for its agent to cache it. */
+export async function play(seed: number, hasFaults: boolean, isPadded: boolean): Promise<Played[]> {
   const simulation = simulateFleet({ seed, crashes: hasFaults ? 0.15 : 0 });
   const { world, sleep } = simulation;
   const random = world.random('programs');
@@ -69,6 +71,7 @@ export async function play(seed: number, hasFaults: boolean): Promise<Played[]> 
     ...[{}, { cleanupMs: 3_600_000 }].map((options, i) =>
       defineTask(`flow-${i}`, { ...options, version }).handle(async ({ payload, attempt }, context) => {
         const { program, attempts } = runs[payload as number]!;
+        if (isPadded) void context.save('padding', PADDING);
         const { ends, result } = interpret(program, beginOn(payload as number, context));
         let failure: unknown;
         const outcome = await result.catch((error: unknown) => nameOf((failure = error)));

@@ -10,7 +10,8 @@ import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
 import { encodedFor } from '../../../wire/encoding/packed.ts';
 import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
-import type { Cancellation } from '../../../wire/messages/workflows.ts';
+import { isCachedAfter } from '../../../domain/workflows/cached-values.ts';
+import type { CachedValues, Cancellation } from '../../../wire/messages/workflows.ts';
 import { isLargeValue } from '../../../domain/values/references.ts';
 
 /** One work message while it is being composed. */
@@ -24,6 +25,8 @@ export interface Draft {
   bytes: number;
   /** The agent takes long payloads from its replica (`src/runtime/agent/replicated-payloads.ts`). */
   readonly omitsPayloads: boolean;
+  /** The agent has the feature `cache`. */
+  readonly hasCache: boolean;
 }
 
 /** `later`: the message has no room for this task's durable state. */
@@ -65,12 +68,28 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (charts !== undefined) assignment.charts = charts;
   if (durable === undefined) return assignment;
   const payloadBytes = valueBytes(payload);
-  const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes });
+  const cached = draft.hasCache ? cachedFor(task, attempt) : undefined;
+  const skipsSaved = cached !== undefined;
+  const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes, skipsSaved });
   draft.bytes += payloadBytes + bytes;
   const { shown, late } = durable;
   const cancellation = cancellationOf(durable);
-  const input = { at: attempt.assignedAt, now, shown, ...page, ...given({ generation, cancellation }) };
+  const input = {
+    at: attempt.assignedAt,
+    now,
+    shown,
+    ...page,
+    ...given({ generation, cancellation, cached }),
+  };
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
+}
+
+/** What the agent has kept from the previous attempt, if it ran that too. */
+function cachedFor(task: Task, { incarnation }: Attempt): CachedValues | undefined {
+  const previous = task.attempts.at(-2);
+  if (previous?.incarnation !== incarnation || !isCachedAfter(task, previous)) return undefined;
+  const { attempt, attemptToken, end } = previous;
+  return { attempt, attemptToken, isSuspended: end === 'suspended', count: task.durable?.saved.size ?? 0 };
 }
 
 /** What an agent is told of a task that is cleaning up. */

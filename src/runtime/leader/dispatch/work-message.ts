@@ -56,9 +56,10 @@ export function composeWork(options: ComposeOptions, member: Member, box: Outbox
   const now = options.ledgerNow?.() ?? state.at;
   const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
   const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;
+  const hasCache = options.featuresOf?.(member)?.includes('cache') === true;
   const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
   for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
-    const draft = { format, state, now, omitsPayloads, bytesMax: bytesMax / 4, bytes: 0 };
+    const draft = { format, state, now, omitsPayloads, hasCache, bytesMax: bytesMax / 4, bytes: 0 };
     const message = compose(options, member, box, { itemsMax, draft });
     if (message === null) return null;
     if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };

@@ -21,19 +21,21 @@ export interface PageOptions {
   readonly bytesMax: number;
   /** Absent for the page in an assignment, which may be empty. Any other has at least one item. */
   readonly from?: number;
+  /** The page starts after the saved values, which the agent has. */
+  readonly skipsSaved?: boolean;
 }
 
 export function pageOf(
   durable: WorkflowState,
-  { format, bytesMax, from }: PageOptions,
+  { format, bytesMax, from, skipsSaved = false }: PageOptions,
 ): { readonly page: WorkflowPage; readonly bytes: number } {
   const page = {
     saved: [] as WorkflowPage['saved'][number][],
     messages: [] as MailboxMessage[],
     open: [] as string[],
   };
-  let [position, bytes] = [0, 0];
-  for (const item of itemsOf(durable)) {
+  let [position, bytes] = [skipsSaved ? durable.saved.size : 0, 0];
+  for (const item of itemsOf(durable, skipsSaved)) {
     if (position >= (from ?? 0)) {
       const size = bytesInMessage.inputItem + sizeOf(item);
       if (bytes + size > bytesMax && position !== from)
@@ -57,7 +59,7 @@ export function pageOf(
 /** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that needs more than `version`. */
 export function newsOf(
   durable: WorkflowState | undefined,
-  { format, bytesMax, from }: Required<PageOptions>,
+  { format, bytesMax, from }: Required<Omit<PageOptions, 'skipsSaved'>>,
   version: number,
 ): WorkflowPage {
   const page = { saved: [], messages: [] as MailboxMessage[], open: [] };
@@ -76,8 +78,8 @@ export function newsOf(
 type Item = StoredValue | StoredMessage | string;
 
 /** The saved values, the messages that the attempt is shown, and the keys of the children whose end it is not shown. */
-function* itemsOf({ saved, mailbox, children, shown }: WorkflowState): Iterable<Item> {
-  yield* saved.values();
+function* itemsOf({ saved, mailbox, children, shown }: WorkflowState, skipsSaved: boolean): Iterable<Item> {
+  if (!skipsSaved) yield* saved.values();
   for (const message of mailbox.values()) {
     if (message.number > shown) break;
     yield message;

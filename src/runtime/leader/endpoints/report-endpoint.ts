@@ -30,6 +30,7 @@ import { answerFormat } from '../../messaging/respond.ts';
 import { newsOf, pageOf } from '../dispatch/workflow-pages.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfChanges, inheritedBytesOf, readChanges } from '../requests/read-changes.ts';
+import { readEdits } from '../requests/read-edits.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
@@ -159,7 +160,8 @@ function withChanges(leader: Leader, read: Read, sent: Changes, message: Incomin
   const { settings, bus } = leader.options;
   const each = read.report as Report;
   // An agent cannot budget for what children inherit, so that counts only against the size of a NATS message.
-  const inherited = inheritedBytesOf(leader.state.tasks.get(each.id), sent);
+  const task = leader.state.tasks.get(each.id);
+  const inherited = inheritedBytesOf(task, sent);
   const bytesMax = entryBytesMaxOf({ entryBytesMax: settings.entryBytesMax + inherited }, bus);
   const sized = (changes: TaskChanges): Read => ({
     report: { ...each, changes } as Report,
@@ -168,8 +170,11 @@ function withChanges(leader: Leader, read: Read, sent: Changes, message: Incomin
   try {
     if (sent.successor !== undefined && each.kind !== 'completed')
       throw invalidField('changes.successor', 'goes only with a report of the kind completed');
-    const changes = readChanges(sent, each.id, { message, settings });
-    const whole = sized(changes);
+    const edited = readEdits(sent, task, formatOf(message.data, message.headers));
+    if (edited !== null && each.kind !== 'suspended')
+      throw invalidField('changes.values', 'may have edits only in a report of the kind suspended');
+    const changes = readChanges(edited?.changes ?? sent, each.id, { message, settings });
+    const whole = sized(edited === null ? changes : { ...changes, edits: edited.edits });
     if (whole.bytes <= bytesMax) return whole;
     // Nothing is refused for a chart, which a later report brings again.
     const { chart, ...withoutChart } = sent;

@@ -3,6 +3,7 @@ import { ACTOR_MESSAGE, isXStateType, ROUTE_EVENT } from '../../../domain/base/a
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
+import { loggedValues } from '../../../domain/reports/edits.ts';
 import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
 import { journalBytes } from '../../../domain/workflows/workflow-state.ts';
 import { ConclaveError, errorOf, invalidField, invalidFields, renamed } from '../../../domain/base/errors.ts';
@@ -131,9 +132,13 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
   const children = [...changes.children, ...starts];
   let bytes = bytesInEntry.event + valueBytes(read) + valueBytes(note) + valueBytes(states);
-  for (const { name, value, journal } of values)
+  for (const { name, value, journal, copies } of loggedValues(values, changes.edits))
     bytes +=
-      bytesInEntry.item + valueBytes(name) + 2 * journalBytes(journal) + Buffer.byteLength(value as string);
+      bytesInEntry.item +
+      valueBytes(name) +
+      2 * journalBytes(journal) +
+      valueBytes(copies) +
+      Buffer.byteLength(value as string);
   if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += Buffer.byteLength(successor.payload as string);

@@ -1,0 +1,36 @@
+/** Saved values that are reported and logged as edits of the text that they replace. The state always has the whole text. */
+import type { TextEdit } from '../../lib/text-edit.ts';
+import { refused, type Refusal } from '../base/decision.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import type { LoggedValue, NamedValue } from '../workflows/workflows-model.ts';
+
+export interface ValueEdit extends TextEdit {
+  /** The text that it was applied to when the report was read. */
+  readonly before: string;
+}
+
+/** By the name of the value. */
+export type ValueEdits = ReadonlyMap<string, ValueEdit>;
+
+export const unusableEdit = refused(
+  'CONFLICT',
+  'an edit does not apply to the saved value; send the whole value',
+);
+
+/** The value may have changed, or moved to the value stream, since the report was read. */
+export function refusalOfEdits(state: FleetState, task: Task, edits: ValueEdits | undefined): Refusal | null {
+  for (const [name, { before }] of edits ?? [])
+    if (state.format < 4 || task.durable?.saved.get(name)?.value !== before) return unusableEdit;
+  return null;
+}
+
+export function loggedValues(
+  values: readonly NamedValue[],
+  edits: ValueEdits | undefined,
+): readonly LoggedValue[] {
+  if (edits === undefined) return values;
+  return values.map((each) => {
+    const edit = edits.get(each.name);
+    return edit === undefined ? each : { ...each, value: edit.text, copies: edit.copies };
+  });
+}

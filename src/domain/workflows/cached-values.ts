@@ -1,0 +1,26 @@
+/**
+ * When an agent keeps a task's saved values for its next attempt. The leader and the agent apply the same rule to the same values, so
+ * neither has to tell the other, and nothing about caches is stored.
+ */
+import type { Attempt, Task } from '../base/state.ts';
+import { contentBytes } from './workflow-state.ts';
+
+/** Sending less costs less than the extra round trip after an eviction. */
+const CACHED_BYTES_MIN = 2_048;
+/** What a value's name and journal entry add to an assignment. */
+const RECORD_BYTES = 64;
+
+/** `bytes`: the sum of `valueBytes` over the values. */
+export function isWorthCaching(count: number, bytes: number): boolean {
+  return bytes + RECORD_BYTES * count >= CACHED_BYTES_MIN;
+}
+
+/** Whether the agent of this ended attempt is likely to have the task's saved values. */
+export function isCachedAfter({ durable }: Task, { end }: Attempt): boolean {
+  if (durable === undefined || (end !== 'suspended' && end !== 'failed')) return false;
+  const count = durable.saved.size;
+  let bytes = durable.savedBytes;
+  if (!isWorthCaching(count, bytes)) return false;
+  for (const message of durable.mailbox.values()) if (message.kind !== 'sent') bytes -= contentBytes(message);
+  return isWorthCaching(count, bytes);
+}

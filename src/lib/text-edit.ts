@@ -1,0 +1,79 @@
+/** Describes a text by the stretches that it shares with an earlier one. It suits long texts that change in a few places. */
+
+/** Positions and lengths count UTF-16 code units. */
+export interface TextEdit {
+  /** The new stretches, joined. */
+  readonly text: string;
+  /** Triples: take this much more of `text`, and then copy from this position of the earlier text, for this length. The rest of `text` follows. */
+  readonly copies: readonly number[];
+}
+
+export const COPIES_MAX = 64;
+/** A shorter common stretch is not worth its triple, and may well be chance. */
+const PROBE_LENGTH = 32;
+/** Each miss scans the rest of the earlier text. */
+const MISSES_MAX = 24;
+
+/** Null unless the edit saves at least half. No stretch splits a surrogate pair. */
+export function editOf(before: string, after: string): TextEdit | null {
+  const copies: number[] = [];
+  let text = '';
+  let [from, done, skip, misses] = [0, 0, 0, 0];
+  while (
+    done + skip + PROBE_LENGTH <= after.length &&
+    copies.length < 3 * COPIES_MAX &&
+    misses < MISSES_MAX
+  ) {
+    const probed = done + skip;
+    const found = before.indexOf(after.slice(probed, probed + PROBE_LENGTH), from);
+    if (found === -1) {
+      misses += 1;
+      skip = Math.max(PROBE_LENGTH, 2 * skip);
+      continue;
+    }
+    let [start, source] = [probed, found];
+    while (start > done && source > 0 && after.charCodeAt(start - 1) === before.charCodeAt(source - 1)) {
+      start -= 1;
+      source -= 1;
+    }
+    let end = probed + commonLength(before, found, after, probed);
+    if (isInsidePair(after, start)) [start, source] = [start + 1, source + 1];
+    if (isInsidePair(after, end)) end -= 1;
+    copies.push(start - done, source, end - start);
+    text += after.slice(done, start);
+    [from, done, skip] = [source + end - start, end, 0];
+  }
+  text += after.slice(done);
+  return 2 * text.length > after.length ? null : { text, copies };
+}
+
+/** Null if the edit does not fit the earlier text, or the result would be longer than `lengthMax`. */
+export function edited(before: string, { text, copies }: TextEdit, lengthMax = Infinity): string | null {
+  const parts: string[] = [];
+  let [taken, total] = [0, text.length];
+  for (let i = 0; i < copies.length; i += 3) {
+    const [own = Infinity, from = Infinity, length = Infinity] = copies.slice(i, i + 3);
+    total += length;
+    if (taken + own > text.length || from + length > before.length) return null;
+    parts.push(text.slice(taken, taken + own), before.slice(from, from + length));
+    taken += own;
+  }
+  parts.push(text.slice(taken));
+  // Joining copies the characters. Concatenating would keep every earlier text alive.
+  return total > lengthMax ? null : parts.join('');
+}
+
+/** Compares whole slices, which is many times faster than a loop over characters. */
+function commonLength(a: string, aFrom: number, b: string, bFrom: number): number {
+  const most = Math.min(a.length - aFrom, b.length - bFrom);
+  let length = 0;
+  for (let step = 2 ** (31 - Math.clz32(most)); step >= 1; step /= 2) {
+    const [i, j] = [aFrom + length, bFrom + length];
+    if (length + step <= most && a.slice(i, i + step) === b.slice(j, j + step)) length += step;
+  }
+  return length;
+}
+
+function isInsidePair(text: string, position: number): boolean {
+  return (text.charCodeAt(position) & 0xfc00) === 0xdc00;
+}

@@ -1,0 +1,96 @@
+/** What an attempt is given of its task, from the cache or the leader, and the saved values that it leaves in the cache. */
+import { isStepKind, recordKinds } from '../../domain/workflows/step-kinds.ts';
+import {
+  FIRST_CURSOR,
+  type Changes,
+  type MailboxMessage,
+  type WorkflowInput,
+  type WorkflowPage,
+} from '../../wire/messages/workflows.ts';
+import { withEdits } from './edited-changes.ts';
+import { copyBehind, unpackedMessage } from './packed-changes.ts';
+import { fetchPages, type PageFetcherOptions, type PageRequest } from './page-fetcher.ts';
+import type { AgentReport } from './reports.ts';
+import type { RunningAttempt } from './running-attempt.ts';
+import { AttemptValue, SavedRecord, SavedRecords, type SavedCache } from './saved-values.ts';
+import type { SavedValue } from './workflow-attempt.ts';
+
+export interface InputHost extends PageFetcherOptions {
+  readonly cache: SavedCache;
+}
+
+export class AttemptInput {
+  readonly saved = new Map<string, SavedValue>();
+  readonly messages: MailboxMessage[] = [];
+  readonly open = new Set<string>();
+  /** Whether any saved value is the record of a step or wait. */
+  hasSteps = false;
+  readonly #running: RunningAttempt;
+  readonly #host: InputHost;
+  /** The saved values as the ledger has them. Null until all are here, and once they are uncertain or too large to keep. */
+  #records: SavedRecords | null;
+
+  constructor(running: RunningAttempt, host: InputHost) {
+    this.#running = running;
+    this.#host = host;
+    this.#records = running.assignment.durable === undefined ? new SavedRecords() : null;
+  }
+
+  load(input: WorkflowInput, { onDone, onError }: Pick<PageRequest, 'onDone' | 'onError'>): void {
+    const running = this.#running;
+    const cached = this.#host.cache.take(running.id, input.cached);
+    const records = cached ?? new SavedRecords();
+    const isMiss = cached === null && input.cached !== undefined;
+    const onPage = (page: WorkflowPage): void => this.#take(page, records);
+    const done = (isComplete: boolean): void => {
+      if (isComplete) this.#show(records);
+      onDone(isComplete);
+    };
+    if (!isMiss) onPage(input);
+    const cursor = isMiss ? FIRST_CURSOR : input.next;
+    if (cursor === undefined) done(true);
+    else fetchPages(this.#host, { running, cursor, onPage, onDone: done, onError });
+  }
+
+  /** Call with packed changes that the ledger has. */
+  stored({ values = [] }: Changes): void {
+    for (const each of values) this.#records?.set(new SavedRecord(each, copyBehind(each)));
+    if ((this.#records?.memoryBytes ?? 0) > this.#host.cache.bytesMax) this.#records = null;
+  }
+
+  /** Call when it is uncertain whether a commit is stored. */
+  forget(): void {
+    this.#records = null;
+  }
+
+  /** Keeps the saved values as the ledger will have them after the attempt's last report. Returns that report as it is to be sent. */
+  leave(report: AgentReport): AgentReport {
+    const { id, attempt, assignment, formats } = this.#running;
+    const { attemptToken } = assignment;
+    const { format = 0 } = formats;
+    const isSuspended = report.kind === 'suspended';
+    const goesOn = isSuspended || (report.kind === 'failed' && !report.isFinal);
+    const records = this.#records;
+    if (!goesOn || records === null || attemptToken === undefined || format === 0) return report;
+    const sent = format >= 4 ? withEdits(report, records) : report;
+    if (isSuspended) this.stored(report.changes ?? {});
+    this.#host.cache.keep(id, { attempt, attemptToken, isSuspended, records });
+    // The journal may live on with a handler that never settles, and the next attempt changes the records.
+    this.#records = null;
+    return sent;
+  }
+
+  #take({ saved, messages, open }: WorkflowPage, records: SavedRecords): void {
+    for (const each of saved) records.set(new SavedRecord(each));
+    for (const message of messages) this.messages.push(unpackedMessage(message));
+    for (const key of open) this.open.add(key);
+  }
+
+  #show(records: SavedRecords): void {
+    this.#records = records;
+    for (const record of records.byName.values()) {
+      this.saved.set(record.name, new AttemptValue(record));
+      this.hasSteps ||= isStepKind(record.kind) || Object.hasOwn(recordKinds, record.kind ?? '');
+    }
+  }
+}

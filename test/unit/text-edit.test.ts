@@ -1,0 +1,49 @@
+/** Edits of long texts. */
+import { expect, test } from 'vitest';
+import { edited, editOf } from '../../src/lib/text-edit.ts';
+import { SeededRandom } from '../../src/simulation/index.ts';
+
+const isWellFormed = (text: string) => Buffer.from(text).toString() === text;
+
+test.each([['ab'], ['abcdefghijklmnopqrstuvwxyz{}":,'], ['😀😁𝄞x']])(
+  'an edit of a text made of %s gives the new text, also after UTF-8',
+  (alphabet) => {
+    const random = new SeededRandom(1);
+    const letters = Array.from(alphabet);
+    const textOf = (length: number) => Array.from({ length }, () => letters[random.below(letters.length)]!);
+    let found = 0;
+    for (let round = 0; round < 200; round += 1) {
+      const text = textOf(random.below(3_000));
+      const before = text.join('');
+      for (let i = random.below(6); i > 0; i -= 1)
+        text.splice(random.below(text.length + 1), random.below(50), ...textOf(random.below(50)));
+      const after = text.join('');
+      const edit = editOf(before, after);
+      if (edit === null) continue;
+      found += 1;
+      expect(edited(before, edit)).toBe(after);
+      expect(isWellFormed(edit.text)).toBe(true);
+    }
+    expect(found).toBeGreaterThan(150);
+  },
+);
+
+test.each([
+  ['a run of one letter', 'x'.repeat(20_000)],
+  ['similar records', Array.from({ length: 500 }, (_, id) => ({ id, status: 'open', owner: 'nobody yet' }))],
+])('changes before and after %s take few characters', (_, bulk) => {
+  const textOf = (state: string, count: number) =>
+    JSON.stringify({ state, bulk, count, last: [state, count] });
+  expect(editOf(textOf('even', 9), textOf('odd', 10))?.text.length).toBeLessThan(80);
+});
+
+test('there is no edit between unrelated texts', () => {
+  expect(editOf('a'.repeat(5_000), 'b'.repeat(5_000))).toBeNull();
+});
+
+test.each([[[3, 0, 1]], [[0, 4, 2]], [[0, 0]], [[0, 0, 5, 0, 0, 5]]])(
+  'the copies %j are refused',
+  (copies) => {
+    expect(edited('hello', { text: 'ab', copies }, 10)).toBeNull();
+  },
+);
