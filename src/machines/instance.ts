@@ -17,7 +17,7 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
 import { sendByName, sendChecks } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { followSnapshots, readHistory, untilTaken } from '../sdk/requests/instances.ts';
+import { followSnapshots, readHistory, untilTaken, type Followed } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import { atCall } from '../sdk/requests/stack.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
@@ -201,7 +201,7 @@ export function instanceOf(
       checkNames<RequestOptions>(options, { ...sendChecks, ...waitChecks });
       const { timeoutMs, signal, ...sending } = options;
       signal?.throwIfAborted();
-      const send = (): Promise<Receipt> =>
+      const send = (): Promise<Followed> =>
         withChecked(event, (message) =>
           sendByName(session, definition, { type, name, message }, sending, (each) =>
             session.sends.followed(each),
@@ -249,7 +249,7 @@ export function instanceOf(
 async function request(
   session: FleetSession,
   title: string,
-  send: () => Promise<Receipt>,
+  send: () => Promise<Followed>,
   options: WaitForOptions,
 ): Promise<InstanceRecord> {
   const isLimited = options.timeoutMs !== undefined || options.signal !== undefined;

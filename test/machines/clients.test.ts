@@ -1,5 +1,5 @@
 /** `request`, `subscribe` and `waitFor` after `send`, in a simulated fleet. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { z } from 'zod';
 import type { ConclaveError, Log } from '../../src/index.ts';
@@ -55,6 +55,16 @@ function recorded(instance: Awaited<ReturnType<typeof start>>['instance']) {
 const upTo = (last: number): number[] => Array.from({ length: last + 1 }, (_, i) => i);
 
 describe('request', () => {
+  test('sends its only poll before the message is stored', async () => {
+    const { instance, world } = await start();
+    const publish = vi.spyOn(world.broker, 'publish');
+    expect((await instance.request(add)).context.n).toBe(1);
+    const verbs = publish.mock.calls.map(([, { subject }]) => subject.split('.').at(-1));
+    expect(verbs.filter((verb) => verb === 'send' || verb === 'workflow')).toEqual(['send', 'workflow']);
+    const stored = publish.mock.calls.findIndex(([, { subject }]) => subject.includes('.inbox.'));
+    expect(verbs.indexOf('workflow')).toBeLessThan(stored);
+  });
+
   test('starts the instance and gets its snapshot without waiting for a poll to time out', async () => {
     const { instance, world } = await start({ isStarted: false });
     const before = world.now;

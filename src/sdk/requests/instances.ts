@@ -35,16 +35,29 @@ const POLL_WAIT_MS = 5_000;
 const RETRY_MS = 1_000;
 const asking: AskOptions = { timeoutMs: 60_000, heldMs: POLL_WAIT_MS, wait: plainAwait };
 
+/** The receipt of a message whose sender waits for the snapshot. */
+export interface Followed extends Pick<ReceiptView, 'id' | 'number'> {
+  readonly firstPoll?: Promise<MessageDelivery | null> | undefined;
+}
+
+/** Asks what becomes of the message that has just been sent with this request key. Resolves with null after any error. */
+export function pollForSent(caller: Pick<Caller, 'call'>, key: string): Promise<MessageDelivery | null> {
+  return caller.call('workflow', { sent: key, waitMs: POLL_WAIT_MS }, asking).then(
+    (reply: unknown) => reply as MessageDelivery,
+    () => null,
+  );
+}
+
 /**
  * Resolves with the first snapshot that includes the message, decoded. Throws `ALREADY_ENDED` if the instance has ended or failed
  * without it, `INVALID` if it was dropped, `CONFLICT` if the task is no instance, or the signal's reason.
  */
 export async function untilTaken(
   client: Polling,
-  receipt: Pick<ReceiptView, 'id' | 'number'>,
+  { id, number, firstPoll }: Followed,
   signal?: AbortSignal,
 ): Promise<InstanceRecord> {
-  let latest: MessageDelivery = { ...receipt, status: 'waiting' };
+  let latest: MessageDelivery = { id, number, status: 'waiting' };
   signal?.throwIfAborted();
   await new Promise<void>((resolve, reject) => {
     const end = (settle: () => void): void => {
@@ -54,6 +67,7 @@ export async function untilTaken(
     };
     const onAbort = (): void => end(() => reject(signal?.reason as Error));
     const poll = repeatPoll<MessageDelivery>(client, {
+      firstPoll,
       query: () => ({ id: latest.id, message: latest.number }),
       onReply: (delivery) => {
         latest = delivery;
@@ -153,6 +167,8 @@ export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery
 }
 
 interface Poller<Reply> {
+  /** A poll that is already under way. It resolves with null if it has failed. */
+  readonly firstPoll?: Promise<Reply | null> | undefined;
   readonly query: (
     isAfterOutage: boolean,
   ) => Omit<Extract<RequestBody<'workflow'>, { waitMs: number }>, 'waitMs'>;
@@ -175,11 +191,13 @@ function repeatPoll<Reply>({ caller, bus, clock }: Polling, poller: Poller<Reply
     abandon();
     statuses.close();
   };
-  const ask = (isAfterOutage: boolean): void => {
+  const ask = (isAfterOutage: boolean, begun?: Promise<unknown>): void => {
     const own = abandon();
-    caller.call('workflow', { ...poller.query(isAfterOutage), waitMs: POLL_WAIT_MS }, asking).then(
+    const replied =
+      begun ?? caller.call('workflow', { ...poller.query(isAfterOutage), waitMs: POLL_WAIT_MS }, asking);
+    replied.then(
       (reply) => {
-        if (own === latest) poller.onReply(reply as Reply);
+        if (own === latest && reply !== null) poller.onReply(reply as Reply);
         if (own === latest) ask(false);
       },
       (error: unknown) => {
@@ -194,6 +212,6 @@ function repeatPoll<Reply>({ caller, bus, clock }: Polling, poller: Poller<Reply
   const statuses = bus.onStatus((status) => {
     if (status === 'online') ask(true);
   });
-  ask(false);
+  ask(false, poller.firstPoll);
   return { close };
 }

@@ -7,6 +7,7 @@ import type { AskOptions } from './caller.ts';
 import { explainOlderPoll } from '../../compat/older-leader.ts';
 import type { SubmitsOptions } from './submits.ts';
 import type { Receipt } from '../tasks/task.ts';
+import { pollForSent, type Followed } from './instances.ts';
 import { plainAwait } from './awaiter.ts';
 
 export type Outbound = Sendable<Omit<SendMessage, 'key' | 'isFollowed'>>;
@@ -39,16 +40,19 @@ export class Sends {
     return (await this.#send([outbound], { wait: plainAwait }))[0] as Receipt;
   }
 
-  /** Like `one`, but the leader keeps the recipient's snapshots for the poll that follows. */
-  async followed(outbound: Outbound): Promise<Receipt> {
+  /** Like `one`, but the leader keeps the recipient's snapshots for `untilTaken`, whose first poll leaves with the message. */
+  async followed(outbound: Outbound): Promise<Followed> {
     const { caller, random } = this.#options;
     this.#batcher.flush();
     const body = { ...outbound, key: random.id(), isFollowed: true } as const;
-    const receipt = (await caller.call('send', body, { wait: plainAwait }).catch((error: unknown) => {
+    const sent = caller.call('send', body, { wait: plainAwait });
+    // The leader does not remember the request key of a message that has an idempotency key.
+    const firstPoll = outbound.idempotencyKey === undefined ? pollForSent(caller, body.key) : undefined;
+    const receipt = (await sent.catch((error: unknown) => {
       throw explainOlderPoll(error);
     })) as Receipt;
     this.#remember(outbound, receipt);
-    return receipt;
+    return { ...receipt, firstPoll };
   }
 
   /**

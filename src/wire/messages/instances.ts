@@ -18,14 +18,14 @@ import {
   type Shown,
 } from '../views/views.ts';
 import { Label } from './workflows.ts';
-import { Id, TypeName } from './fields.ts';
+import { Id, key, TypeName } from './fields.ts';
 
 /** Name and kind of the saved value in which an instance keeps its state. */
 export const MACHINE = 'machine';
 
 const WaitMs = Type.Integer({ minimum: 0, maximum: 30_000 });
 
-/** A long poll. It has either `id`, or `type` and `name`. */
+/** A long poll. It has either `id`, or `type` and `name`, or `sent`. */
 export const InstancePollSchema = Closed({
   id: Type.Optional(Id),
   type: Type.Optional(TypeName),
@@ -36,6 +36,8 @@ export const InstancePollSchema = Closed({
   after: Type.Optional(Type.String({ maxLength: 64 })),
   /** With `id`: asks only what becomes of the message with this number. */
   message: Type.Optional(Type.Integer({ minimum: 1 })),
+  /** Like `message`, for the `send` with this request key. The poll can then leave in the same write, without waiting for the receipt. */
+  sent: key,
 });
 export type InstancePoll = Static<typeof InstancePollSchema>;
 

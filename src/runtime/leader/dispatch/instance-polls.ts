@@ -8,6 +8,7 @@ import {
   invalidFields,
   problem,
   problemOf,
+  type FieldProblem,
 } from '../../../domain/base/errors.ts';
 import type { MessageReceipt } from '../../../domain/base/request-fields.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
@@ -53,6 +54,7 @@ const LEASE_MS = 10_000;
 /** Share of a message that a list of snapshots may fill, since encoding can lengthen their values. */
 const REPLY_SHARE = 1 / 6;
 const tooMany = problem('LIMIT_REACHED', 'too many clients are waiting for instances; retry later');
+const notSent = problem('NOT_FOUND', 'no message was sent with this request key');
 
 export class InstancePolls {
   readonly logs: InstanceLogs;
@@ -73,10 +75,15 @@ export class InstancePolls {
       if (error.code === 'NOT_FOUND') requestQueue.refuseLater(message, problemOf(error));
       else requestQueue.refuse(message, problemOf(error));
     };
-    const wrong = wrongAddress(poll);
+    const wrong = poll.sent === undefined ? wrongAddress(poll) : besideSent(poll);
     if (wrong.length > 0) onRefusal(invalidFields(wrong));
     else if (this.#isFull) requestQueue.refuse(message, tooMany);
-    else if (number === undefined) {
+    else if (poll.sent !== undefined) {
+      const [receipt] = this.#options.state.requests.get(poll.sent)?.receipts ?? [];
+      // The send may still come, so this needs no proof of leadership: the client asks again with its receipt.
+      if (receipt === undefined) requestQueue.refuse(message, notSent);
+      else this.#holdDelivery(message, receipt, waitMs, onRefusal);
+    } else if (number === undefined) {
       const address = id === undefined ? { type, name } : { id };
       this.#hold(message, waitMs, { address, look: this.#snapshotsFor(message, poll), onRefusal });
     } else if (id === undefined) onRefusal(invalidField('message', 'needs an id'));
@@ -176,6 +183,12 @@ export class InstancePolls {
       lease.watch.close();
     });
   }
+}
+
+function besideSent(poll: InstancePoll): FieldProblem[] {
+  return (['id', 'type', 'name', 'after', 'message'] as const)
+    .filter((field) => poll[field] !== undefined)
+    .map((field) => ({ field, message: 'must not be given with sent' }));
 }
 
 /** No reply: the request now waits for another task. */
