@@ -6,6 +6,7 @@ import type { JoinOptions } from 'conclave';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { totalOf, type Tally } from './contestants/values.ts';
 import { ask, endProcess, startProcess } from './processes.ts';
 import type { Share } from './report/profile.ts';
 
@@ -24,14 +25,17 @@ export interface Usage {
 }
 
 /** `heap` is `usage` after a garbage collection; `profile` starts a CPU profile and `profiled` ends it. */
-export type Question = 'usage' | 'heap' | 'profile' | 'profiled';
+export type Question = 'usage' | 'heap' | 'tally' | 'profile' | 'profiled';
 
 export interface AgentPool {
   usages(question?: 'usage' | 'heap'): Promise<readonly Usage[]>;
+  tally(): Promise<Tally>;
   /** CPU profile of each agent during `run`, in the order of `usages`. */
   profiled(run: () => Promise<unknown>): Promise<readonly (readonly Share[])[]>;
   /** Sends SIGKILL. Returns a function that starts a replacement and resolves when that has joined. */
   kill(id: string): Promise<() => Promise<void>>;
+  /** Sends SIGSTOP. Only `kill` ends it. */
+  freeze(id: string): void;
   end(): Promise<void>;
 }
 
@@ -67,6 +71,11 @@ export async function startAgentPool({ agents, ...options }: AgentPoolOptions): 
     priorities.set(id, priority);
     children.set(id, await startAgent({ ...options, id, priority }));
   };
+  const childOf = (id: string): ChildProcess => {
+    const child = children.get(id);
+    if (child === undefined) throw new Error(`there is no ${id}`);
+    return child;
+  };
   const askAll = <T>(question: Question): Promise<readonly T[]> =>
     Promise.all(Array.from(children.values(), (child) => ask<T>(child, question)));
   const end = async (): Promise<void> => {
@@ -82,18 +91,26 @@ export async function startAgentPool({ agents, ...options }: AgentPoolOptions): 
   }
   return {
     usages: (question = 'usage') => askAll(question),
+    tally: async () => totalOf(await askAll<Tally>('tally')),
     profiled: async (run) => {
       await askAll('profile');
       await run();
       return askAll('profiled');
     },
     kill: async (id) => {
-      const child = children.get(id);
-      if (child === undefined) throw new Error(`there is no ${id}`);
+      const child = childOf(id);
       const ended = once(child, 'exit');
       child.kill('SIGKILL');
       await ended;
       return () => start(id, priorities.get(id) ?? 0);
+    },
+    freeze: (id) => {
+      const child = childOf(id);
+      // A stopped process would not notice that this one has ended.
+      const kill = (): void => void child.kill('SIGKILL');
+      process.once('exit', kill);
+      child.once('exit', () => process.off('exit', kill));
+      child.kill('SIGSTOP');
     },
     end,
   };

@@ -2,7 +2,7 @@
 import type { JoinOptions } from 'conclave';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { resultFor } from './contestants/values.ts';
+import { ownTally, resultFor } from './contestants/values.ts';
 import type { AgentOptions, Question, Usage } from './agent-pool.ts';
 import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
@@ -21,6 +21,7 @@ const collect = runInNewContext('gc') as () => void;
 
 const answers: Readonly<Record<Question, () => unknown>> = {
   usage: () => usage(),
+  tally: ownTally,
   heap: () => {
     collect();
     return usage();

@@ -13,6 +13,7 @@ import { Missing } from './contestants/programs.ts';
 import type { Release } from './contestants/release.ts';
 import { startRestate } from './contestants/restate.ts';
 import { isolatingPrefix } from './isolation.ts';
+import { conversationOf } from './measures/conversation.ts';
 import type { Finding } from './measures/finding.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
 import { eventsOf, workflowsOf, type DurablePace, type DurableSides } from './measures/workflows.ts';
@@ -24,6 +25,8 @@ export interface DurableRequest extends DurablePace {
   readonly release: Release | null;
   /** The number of suspended tasks. There are half as many open statecharts. */
   readonly suspended: number;
+  /** The late turn of a conversation. */
+  readonly turns: number;
 }
 
 export interface DurableResults {
@@ -83,15 +86,22 @@ async function measure(request: DurableRequest, { url, pid }: PrivateServer): Pr
       await earlier?.close();
       return findings;
     });
-  const [hasWorkflows, hasEvents] = [rows.includes('workflows'), rows.includes('statecharts')];
-  const restate = hasWorkflows || hasEvents ? await rivalOf('restate', startRestate) : null;
+  const hasWorkflows = rows.includes('workflows');
+  const sizes = (['small', 'large'] as const).filter((size) =>
+    rows.includes(size === 'small' ? 'statecharts' : 'large-statecharts'),
+  );
+  const restate = hasWorkflows || sizes.length > 0 ? await rivalOf('restate', startRestate) : null;
   const dbos = hasWorkflows ? await rivalOf('dbos', startDbos) : null;
   if (hasWorkflows)
     await besideRelease('workflows', (sides) => workflowsOf({ ...sides, restate, dbos }, request));
   await dbos?.close();
-  if (hasEvents)
-    await besideRelease('events', (sides) => eventsOf({ ...sides, restate, dbos: null }, request));
+  for (const size of sizes)
+    await besideRelease(`${size}-events`, (sides) =>
+      eventsOf({ ...sides, restate, dbos: null }, size, request),
+    );
   await restate?.close();
+  if (rows.includes('conversation'))
+    await inNewFleet('conversation', (ours) => conversationOf(ours, request));
   if (rows.includes('suspended')) {
     await inNewFleet('suspended', (ours) => suspendedOf(ours, suspended, request));
     await inNewFleet('instances', (ours) => openInstancesOf(ours, suspended / 2));

@@ -24,7 +24,7 @@ import { Missing } from './contestants/programs.ts';
 import { previousRelease } from './contestants/release.ts';
 import { measureDurableRows } from './durable-rows.ts';
 import { backlogOf, backlogSettings } from './measures/backlog.ts';
-import { failOverOf } from './measures/fail-over.ts';
+import { failOverOf, frozenLeaderOf } from './measures/fail-over.ts';
 import { atLeast, type Finding } from './measures/finding.ts';
 import { groupedThroughputOf, GROUPS, placementCostOf } from './measures/groups.ts';
 import { assignmentsOf, idleLeadersOf } from './measures/growth.ts';
@@ -45,6 +45,8 @@ const defaults = isShort
       turnMs: 200,
       tasksInTurn: 5,
       kills: 1,
+      freezes: 1,
+      turns: 40,
       pending: 3_000,
       suspended: 500,
       agents: [10, 100],
@@ -55,6 +57,8 @@ const defaults = isShort
       turnMs: 2_000,
       tasksInTurn: 300,
       kills: 30,
+      freezes: 7,
+      turns: 1_000,
       pending: 1_000_000,
       suspended: 100_000,
       agents: [10, 1_000, 10_000],
@@ -107,7 +111,7 @@ const loads: readonly (Throughput & { readonly row: Row })[] = [
     measure: 'batches of 2, 200 KB each',
     // As many bytes in flight as with 10 KB.
     load: { batch: 2, payloadBytes: 200_000, underWay: 40 },
-    beside: [{ rival: null, target: atLeast(1) }],
+    beside: [{ rival: null, target: atLeast(1.5) }],
   },
 ];
 const replicated: Throughput = {
@@ -214,6 +218,12 @@ async function measureFailOver({ url }: PrivateServer): Promise<readonly string[
   return rival === null ? [] : [rival.name];
 }
 
+async function measureFreezes({ url }: PrivateServer): Promise<void> {
+  const ours = await startConclave({ servers: url, fleet: 'frozen' });
+  add(await frozenLeaderOf(ours, scale));
+  await ours.close();
+}
+
 async function measureGrowth(server: PrivateServer): Promise<void> {
   const options = { servers: server.url, pids: [server.pid], settings: backlogSettings };
   const few = await startConclave({ ...options, fleet: 'few' });
@@ -263,13 +273,15 @@ if (hasTasks) await measureTasks(server, rivals);
 if (isAsked('replicas')) await measureReplicas(rivals);
 for (const rival of rivals) await rival.close();
 const elections = isAsked('fail-over') ? await measureFailOver(server) : [];
+if (isAsked('frozen')) await measureFreezes(server);
 if (isAsked('backlog', 'start')) await measureGrowth(server);
 if (isAsked('assignment')) add(await assignmentsOf(scale.agents, scale));
 if (isAsked('groups')) await measureGroups(server);
 if (isAsked('placement')) add(await placementCostOf(isShort ? 1_000 : 100_000, scale));
 if (isAsked('idle')) add(await idleLeadersOf(server.url, scale.agents, scale));
 await server.stop();
-const engines = isAsked('workflows', 'statecharts', 'suspended') ? await measureDurable() : [];
+const hasDurable = isAsked('workflows', 'statecharts', 'large-statecharts', 'conversation', 'suspended');
+const engines = hasDurable ? await measureDurable() : [];
 
 const others = [...warm].map(({ name }) => name).filter((name) => name !== 'Conclave');
 const settings = [

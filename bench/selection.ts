@@ -11,6 +11,7 @@ export const rows = [
   'latency',
   'replicas',
   'fail-over',
+  'frozen',
   'backlog',
   'start',
   'assignment',
@@ -19,6 +20,8 @@ export const rows = [
   'idle',
   'workflows',
   'statecharts',
+  'large-statecharts',
+  'conversation',
   'suspended',
 ] as const;
 export type Row = (typeof rows)[number];

@@ -44,6 +44,7 @@ export async function startBare({ servers, replicas = 1 }: BareOptions): Promise
     children.push(await startBareProcess(servers, i));
   }
   let submitBytes = 0;
+  let purgedBytes = 0;
   let latest = 0;
   const waiting = new Map<number, { left: number; readonly resolve: () => void }>();
   nc.subscribe(subjects.outcome, {
@@ -64,6 +65,13 @@ export async function startBare({ servers, replicas = 1 }: BareOptions): Promise
     carry: async (traffic) => {
       submitBytes = traffic.submit;
       for (const child of children) await ask(child, traffic);
+    },
+    // Its payloads and results are padding, so the bytes that count are those that the stream has stored.
+    tally: async () => {
+      const counts = await Promise.all(children.map((child) => ask<number>(child, 'tally')));
+      purgedBytes += (await streams.info(STREAM)).state.bytes;
+      await streams.purge(STREAM);
+      return { jobs: counts.reduce((sum, count) => sum + count, 0), bytes: purgedBytes };
     },
     work: ({ length }) =>
       new Promise((resolve) => {
@@ -133,16 +141,27 @@ interface Worker {
 
 async function serve(servers: readonly string[], index: number): Promise<void> {
   const nc = await connect({ servers: [...servers] });
-  const nobody = { submit: 0, ledger: 0, assign: 0, report: 0, outcome: 0, followers: 0 };
+  const nobody = { submit: 0, ledger: 0, assign: 0, report: 0, outcome: 0, fetched: 0, followers: 0 };
   const worker: Worker = { nc, index, traffic: nobody };
   const report = together((parts) => {
     for (const data of messagesOf(parts, worker.traffic.report)) nc.publish(subjects.report, data);
   });
-  nc.subscribe(subjects.inbox(index), { callback: (_, { data }) => partsIn(data).forEach(report) });
+  let jobs = 0;
+  nc.subscribe(subjects.inbox(index), {
+    callback: (_, { data }) => {
+      const parts = partsIn(data);
+      jobs += tasksIn(parts);
+      parts.forEach(report);
+    },
+  });
   if (index === 0) lead(worker);
   await nc.flush();
   let isFollower = false;
-  process.on('message', (traffic: Traffic) => {
+  process.on('message', (traffic: Traffic | 'tally') => {
+    if (traffic === 'tally') {
+      process.send?.(jobs);
+      return;
+    }
     const follows = index > 0 && index <= traffic.followers && !isFollower;
     isFollower ||= follows;
     worker.traffic = traffic;
@@ -196,7 +215,9 @@ function lead(worker: Worker): void {
       expected.set('Nats-Expected-Last-Sequence', String(sequence));
       const options = { timeout: 60_000, headers: expected };
       const answer = await nc.request(subjects.ledger, Buffer.alloc(Math.min(left, BYTES_MAX)), options);
-      sequence = answer.json<{ readonly seq: number }>().seq;
+      const { seq, error } = answer.json<{ readonly seq: number; readonly error?: object }>();
+      if (error !== undefined) throw new Error(`the stream refused an entry: ${JSON.stringify(error)}`);
+      sequence = seq;
     }
   };
   nc.subscribe(subjects.submit, { callback: take(() => submitted) });

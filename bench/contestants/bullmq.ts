@@ -58,6 +58,7 @@ export async function startBullMq(): Promise<Contestant> {
       const job = await queue.add('work', payload, awaited);
       await Promise.all([job.waitUntilFinished(events), workers.done([job.id])]);
     },
+    tally: () => workers.tally(),
     close: async () => {
       await workers.end();
       await events.close();

@@ -8,6 +8,7 @@ import { startProfile, type Share } from '../report/profile.ts';
 import { PATIENCE_MS, PROCESSES, type Contestant } from './contestant.ts';
 import type { Release } from './release.ts';
 import { trafficOf, type Traffic } from './traffic.ts';
+import { resultLengthFor, textLengthIn } from './values.ts';
 
 const TYPE = 'work';
 const CLOCK_TICKS_PER_SECOND = 100;
@@ -85,7 +86,10 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
       const outcomes = await Promise.all(handles.map((handle) => handle.outcome()));
       const missed = outcomes.find(({ status }) => status !== 'completed');
       if (missed !== undefined) throw new Error(`a task is ${missed.status}`);
+      if (outcomes.some(({ result }, i) => textLengthIn(result) !== resultLengthFor(payloads[i])))
+        throw new Error('a result has not arrived whole');
     },
+    tally: () => pool.tally(),
     leave: async (tasks) => {
       await fleet.submitMany(Array.from({ length: tasks }, () => ({ type: TYPE, priority: 1 })));
     },

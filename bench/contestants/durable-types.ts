@@ -1,6 +1,6 @@
 /** The workflows and statecharts that the benchmark's agents run. */
 import { moduleOf } from '../library.ts';
-import { CONTEXT_BYTES, STEPS } from './durable.ts';
+import { ANSWER_BYTES, CONTEXT_BYTES, randomText, STEPS, type ActorSize } from './durable.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -11,22 +11,26 @@ export function durableTypesOf(library?: string) {
   const { assign, createMachine, setup } = moduleOf('xstate', library);
   const steps = defineTask('steps');
   const sleeper = defineTask('sleeper');
+  const conversation = defineTask('conversation');
 
   /** Each event changes its state, so that a client can wait until the event's result is stored. */
-  const counter = defineMachine(
-    'counter',
-    setup({
-      types: { context: {} as { text: string; count: number }, events: {} as { type: 'add' } },
-      actions: { count: assign({ count: ({ context }) => context.count + 1 }) },
-    }).createMachine({
-      context: { text: 'x'.repeat(CONTEXT_BYTES), count: 0 },
-      initial: 'even',
-      states: {
-        even: { on: { add: { target: 'odd', actions: 'count' } } },
-        odd: { on: { add: { target: 'even', actions: 'count' } } },
-      },
-    }),
-  );
+  const counterOf = (size: ActorSize) =>
+    defineMachine(
+      `${size}-counter`,
+      setup({
+        types: { context: {} as { text: string; count: number }, events: {} as { type: 'add' } },
+        actions: { count: assign({ count: ({ context }) => context.count + 1 }) },
+      }).createMachine({
+        context: () => ({ text: randomText(CONTEXT_BYTES[size]), count: 0 }),
+        initial: 'even',
+        states: {
+          even: { on: { add: { target: 'odd', actions: 'count' } } },
+          odd: { on: { add: { target: 'even', actions: 'count' } } },
+        },
+      }),
+    );
+
+  const counters = { small: counterOf('small'), large: counterOf('large') };
 
   /** Holds 1 KB of context and a timer. */
   const reminder = defineMachine(
@@ -45,8 +49,18 @@ export function durableTypesOf(library?: string) {
       return count;
     }),
     sleeper.handle((_, { sleep }) => sleep('day', DAY_MS)),
-    counter.handle(),
+    // Returns how many characters its answers have.
+    conversation.handle(async (_, { receive, step }) => {
+      const answers: string[] = [];
+      while ((await receive<{ type: string }>(`question${answers.length}`))?.type === 'ask')
+        answers.push(
+          (await step(`answer${answers.length}`, () => ({ text: randomText(ANSWER_BYTES) }))).text,
+        );
+      return answers.reduce((sum, text) => sum + text.length, 0);
+    }),
+    counters.small.handle(),
+    counters.large.handle(),
     reminder.handle(),
   ];
-  return { steps, sleeper, counter, reminder, handlers };
+  return { steps, sleeper, conversation, counters, reminder, handlers };
 }

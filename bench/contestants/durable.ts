@@ -1,19 +1,62 @@
 /** Systems that run workflows or keep actors' state, and the load that each of them gets. */
+import { randomBytes } from 'node:crypto';
 
 export const STEPS = 5;
 /** Workflows or events that are under way at any time. */
 export const UNDER_WAY = 200;
 export const INSTANCES = 1_000;
-/** The state of an actor, apart from its counter. */
-export const CONTEXT_BYTES = 200;
+/** The state of each kind of actor, apart from its counter. */
+export const CONTEXT_BYTES = { small: 200, large: 20_000 } as const;
+export type ActorSize = keyof typeof CONTEXT_BYTES;
+export const ANSWER_BYTES = 5_000;
+
+/** Actors of one kind, by number. None gets an event while it has another under way. */
+export interface Actors {
+  /** Sends an event, and resolves when the actor's new state is stored. */
+  send(instance: number): Promise<void>;
+  /** The same, with the call that returns an answer. */
+  request(instance: number): Promise<void>;
+  /** Throws unless every actor has stored its whole state, and has counted each of its events once. */
+  check(): Promise<void>;
+}
+
+/** Counts each actor's events, to compare with what the actor says. */
+export class EventCounts {
+  readonly #counts = new Map<number, number>();
+
+  /** Returns the count with this event. */
+  add(instance: number): number {
+    const count = (this.#counts.get(instance) ?? 0) + 1;
+    this.#counts.set(instance, count);
+    return count;
+  }
+
+  async check(size: ActorSize, read: (instance: number) => Promise<ActorState>): Promise<void> {
+    for (const [instance, expected] of this.#counts) {
+      const { text, count } = await read(instance);
+      if (count !== expected || text.length !== CONTEXT_BYTES[size])
+        throw new Error(`actor ${instance} has ${count} of ${expected} events, and ${text.length} bytes`);
+    }
+  }
+}
+
+export interface ActorState {
+  readonly text: string;
+  readonly count: number;
+}
+
+/** Random, so that no store can compress it. */
+export function randomText(bytes: number): string {
+  return randomBytes(bytes).toString('base64url').slice(0, bytes);
+}
 
 /** Whatever it confirms is on disk. */
 export interface DurableContestant {
   readonly name: string;
   /** Runs one workflow of `STEPS` steps that do nothing. Resolves with its result. */
   workflow(): Promise<void>;
-  /** Sends an event to this actor, which has no other under way. Resolves when its new state is stored. Null: it has no actors. */
-  readonly event: ((instance: number) => Promise<void>) | null;
+  /** Null: it has no actors. */
+  readonly actors: Readonly<Record<ActorSize, Actors>> | null;
   close(): Promise<void>;
 }
 

@@ -63,6 +63,7 @@ export async function startGraphileWorker(): Promise<Contestant> {
       const jobs = await utils.addJobs(payloads.map((payload) => ({ identifier: 'work', payload })));
       await workers.done(jobs.map(({ id }) => id));
     },
+    tally: () => workers.tally(),
     close: async () => {
       await workers.end();
       await utils.release();

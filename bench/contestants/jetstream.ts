@@ -69,6 +69,7 @@ export async function startJetStreamQueue(binary: string | undefined): Promise<C
       const { seq } = await publishAll(client, NAME, payloads);
       await workers.done(payloads.map((_, i) => String(seq - i)));
     },
+    tally: () => workers.tally(),
     close: async () => {
       await workers.end();
       await connection.close();

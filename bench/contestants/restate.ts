@@ -10,7 +10,17 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from '../../test/support/free-port.ts';
 import { hasOnlyLoopback } from '../isolation.ts';
 import { endProcess, startProcess } from '../processes.ts';
-import { checkResult, CONTEXT_BYTES, STEPS, type DurableContestant } from './durable.ts';
+import {
+  checkResult,
+  CONTEXT_BYTES,
+  EventCounts,
+  randomText,
+  STEPS,
+  type Actors,
+  type ActorSize,
+  type ActorState,
+  type DurableContestant,
+} from './durable.ts';
 import { Missing, packageOf, startRestateServer } from './programs.ts';
 
 /** The parts of `@restatedev/restate-sdk` that this file uses. */
@@ -47,15 +57,25 @@ export async function startRestate(): Promise<DurableContestant> {
   return {
     name: `Restate ${server.version}`,
     workflow: async () => checkResult(await post(session, '/steps/run')),
-    event: async (instance) => {
-      await post(session, `/counter/${instance}/add`);
-    },
+    actors: { small: actorsOf(session, 'small'), large: actorsOf(session, 'large') },
     close: async () => {
       session.destroy();
       await endProcess(services);
       await server.stop();
     },
   };
+}
+
+function actorsOf(session: ClientHttp2Session, size: ActorSize): Actors {
+  const counts = new EventCounts();
+  const request = async (instance: number): Promise<void> => {
+    const count = counts.add(instance);
+    const answer = await post(session, `/${size}/${instance}/add`);
+    if (answer !== count)
+      throw new Error(`actor ${instance} answered ${JSON.stringify(answer)}, not ${count}`);
+  };
+  const read = (instance: number) => post(session, `/${size}/${instance}/read`) as Promise<ActorState>;
+  return { send: request, request, check: () => counts.check(size, read) };
 }
 
 /** The admin API refuses requests until the server has provisioned itself. */
@@ -93,11 +113,16 @@ async function runSteps(context: Context): Promise<number> {
   return count;
 }
 
-async function add(context: Context): Promise<number> {
-  const stored = await context.get<{ text: string; count: number }>('context');
-  const count = (stored?.count ?? 0) + 1;
-  context.set('context', { text: stored?.text ?? 'x'.repeat(CONTEXT_BYTES), count });
-  return count;
+/** The state is one value, as a statechart's context is. */
+function counterOf(size: ActorSize): Definition {
+  const add = async (context: Context): Promise<number> => {
+    const stored = await context.get<ActorState>('context');
+    const count = (stored?.count ?? 0) + 1;
+    context.set('context', { text: stored?.text ?? firstText, count });
+    return count;
+  };
+  const firstText = randomText(CONTEXT_BYTES[size]);
+  return { name: size, handlers: { add, read: (context) => context.get('context') } };
 }
 
 async function serve(port: number): Promise<void> {
@@ -112,7 +137,8 @@ async function serve(port: number): Promise<void> {
   const library = packageOf(SDK).exports as Library;
   const services = [
     library.service({ name: 'steps', handlers: { run: runSteps } }),
-    library.object({ name: 'counter', handlers: { add } }),
+    library.object(counterOf('small')),
+    library.object(counterOf('large')),
   ];
   const server = createServer(library.createEndpointHandler({ services, logger: () => undefined }));
   await once(server.listen(port, '127.0.0.1'), 'listening');

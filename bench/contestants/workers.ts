@@ -3,12 +3,14 @@
  * recorded: no rival pays for reading them from its store.
  */
 import type { ChildProcess } from 'node:child_process';
-import { endProcess, startProcess } from '../processes.ts';
+import { ask, endProcess, startProcess } from '../processes.ts';
 import { PROCESSES } from './contestant.ts';
+import { ownTally, totalOf, type Tally } from './values.ts';
 
 export interface Workers {
   /** Resolves when all of these jobs are done. */
   done(ids: readonly string[]): Promise<void>;
+  tally(): Promise<Tally>;
   end(): Promise<void>;
 }
 
@@ -20,8 +22,9 @@ export async function startWorkers(program: string, words: readonly string[]): P
   /** Jobs that finished before anything waited for them. */
   const early = new Set<string>();
   const waiting = new Map<string, () => void>();
-  const hear = (jobs: readonly Done[]): void => {
-    for (const [id] of jobs) {
+  const hear = (message: readonly Done[] | Tally): void => {
+    if ('jobs' in message) return;
+    for (const [id] of message) {
       const tell = waiting.get(id);
       if (tell === undefined) early.add(id);
       else tell();
@@ -47,6 +50,7 @@ export async function startWorkers(program: string, words: readonly string[]): P
           else waiting.set(id, tell);
         }
       }),
+    tally: async () => totalOf(await Promise.all(children.map((child) => ask<Tally>(child, 'tally')))),
     end: async () => {
       for (const child of children) await endProcess(child);
     },
@@ -57,6 +61,7 @@ export async function startWorkers(program: string, words: readonly string[]): P
 export function tellDone(): (...job: Done) => void {
   const jobs: Done[] = [];
   process.on('disconnect', () => process.exit(0));
+  process.on('message', () => process.send?.(ownTally()));
   return (...job) => {
     if (jobs.push(job) === 1) setImmediate(() => process.send?.(jobs.splice(0)));
   };

@@ -1,4 +1,7 @@
-/** Measures the time from SIGKILL of the leader until its successor is working. */
+/** Measures the time from SIGKILL or SIGSTOP of the leader until its successor is working. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Conclave } from '../contestants/conclave.ts';
+import { PROCESSES, SLOTS } from '../contestants/contestant.ts';
 import type { Election } from '../contestants/election.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';
@@ -33,4 +36,66 @@ export async function failOverOf(
     });
     return because(finding, [ours.explain?.() ?? '']);
   });
+}
+
+const BATCH = 100;
+/** More than two heartbeats, so that the agent that replaces a frozen one is settled. */
+const LOADED_MS = 2_500;
+
+/** The leader stops with its connection open, while a client keeps every slot busy. Throws if any task does not complete. */
+export async function frozenLeaderOf(
+  ours: Conclave,
+  { freezes }: { readonly freezes: number },
+): Promise<readonly Finding[]> {
+  const times: Freeze[] = [];
+  for (let i = 0; i < freezes; i += 1) times.push(await freeze(ours));
+  const rowOf = (until: string, field: keyof Freeze): Finding =>
+    findingOf({
+      measure: `leader frozen under batches of ${BATCH}, until ${until}, median of ${freezes}`,
+      unit: 'ms',
+      ours: times.map((each) => each[field]),
+    });
+  return [
+    rowOf('the next has assigned a task', 'assignedMs'),
+    rowOf('all tasks that were under way have completed', 'completedMs'),
+  ];
+}
+
+interface Freeze {
+  readonly assignedMs: number;
+  readonly completedMs: number;
+}
+
+async function freeze(ours: Conclave): Promise<Freeze> {
+  const { fleet, pool } = ours;
+  const payloads = Array.from({ length: BATCH }, () => null);
+  const underWay = new Set<Promise<void>>();
+  const load = new AbortController();
+  const loop = async (): Promise<void> => {
+    while (!load.signal.aborted) {
+      const batch = ours.work(payloads);
+      underWay.add(batch);
+      await batch;
+      underWay.delete(batch);
+    }
+  };
+  const loops = Promise.all(Array.from({ length: (PROCESSES * SLOTS) / BATCH }, loop));
+  await delay(LOADED_MS);
+  const { leader, term } = await fleet.status();
+  const startedAt = performance.now();
+  pool.freeze(leader ?? '');
+  const completed = Promise.all(underWay).then(() => performance.now() - startedAt);
+  const assignedMs = await new Promise<number>((resolve) => {
+    const events = fleet.onEvent('task.assigned', (_, __, place) => {
+      if (place.term <= term) return;
+      resolve(performance.now() - startedAt);
+      events.close();
+    });
+  });
+  const completedMs = await completed;
+  load.abort();
+  await loops;
+  const restart = await pool.kill(leader ?? '');
+  await restart();
+  return { assignedMs, completedMs };
 }

@@ -1,5 +1,5 @@
 /** Measures the latency of a single task, from submit until the client has its outcome. */
-import type { Contestant } from '../contestants/contestant.ts';
+import { checked, type Contestant } from '../contestants/contestant.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding, type Target } from './finding.ts';
 import { withReasons } from './reasons.ts';
@@ -21,11 +21,14 @@ export async function latencyOf(
   const rival = rivals.find(({ name }) => name.startsWith(beside));
   const turnOf = (side: Contestant) => async (): Promise<readonly number[]> => {
     const times: number[] = [];
-    for (let i = 0; i < tasksInTurn; i += 1) {
-      const startedAt = performance.now();
-      await (side.workOne?.(null) ?? side.work([null]));
-      times.push(performance.now() - startedAt);
-    }
+    await checked(side, { payloadBytes: 0 }, async () => {
+      for (let i = 0; i < tasksInTurn; i += 1) {
+        const startedAt = performance.now();
+        await (side.workOne?.(null) ?? side.work([null]));
+        times.push(performance.now() - startedAt);
+      }
+      return times.length;
+    });
     return times;
   };
   await limit?.carry(await ours.traffic(async () => (await turnOf(ours)()).length));

@@ -29,13 +29,17 @@ export interface Throughput {
   readonly beside: readonly { readonly rival: string | null; readonly target?: Target }[];
 }
 
+/** The observer of the traffic gets each value up to six times, and nats-server drops a subscriber that is 64 MiB behind. */
+const OBSERVED_BYTES_MAX = 8_000_000;
+
 export async function throughputOf(
   { ours, rivals, release, limit }: Sides,
   { rounds, turnMs }: Pace,
   { measure, load, beside }: Throughput,
 ): Promise<readonly Finding[]> {
   const turn = (): Promise<number> => tasksOf(ours, load, turnMs);
-  await limit?.carry(await ours.traffic(turn));
+  const observed = OBSERVED_BYTES_MAX / (load.payloadBytes + (load.resultBytes ?? 0));
+  await limit?.carry(await ours.traffic(() => tasksOf(ours, load, turnMs, observed)));
   const sides = [ours, release, ...rivals, limit].filter((side) => side !== null);
   const rates = await inTurns(
     rounds,

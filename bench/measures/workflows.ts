@@ -1,6 +1,15 @@
 /** Steps of workflows and events of statecharts: how many per second, and how long one takes alone. */
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
-import { callsWithin, INSTANCES, STEPS, UNDER_WAY, type DurableContestant } from '../contestants/durable.ts';
+import {
+  callsWithin,
+  CONTEXT_BYTES,
+  INSTANCES,
+  STEPS,
+  UNDER_WAY,
+  type Actors,
+  type ActorSize,
+  type DurableContestant,
+} from '../contestants/durable.ts';
 import { BESIDE_RELEASE } from '../contestants/release.ts';
 import { inTurns, quantile } from './figures.ts';
 import { atLeast, findingOf, type Finding, type Target } from './finding.ts';
@@ -62,31 +71,47 @@ export async function workflowsOf(
 
 export async function eventsOf(
   { ours, release, restate }: DurableSides,
+  size: ActorSize,
   pace: DurablePace,
 ): Promise<Finding[]> {
-  for (const side of [ours, release, restate])
-    if (side !== null) await callsWithin(pace.warmMs, eventOf(side));
-  const many = await compare(ours, pace, {
-    measure: `events to ${INSTANCES} statecharts, ${UNDER_WAY} under way`,
-    unit: 'events/s',
-    turn: (side) => rateOf(eventOf(side), { ms: pace.turnMs, each: 1 }),
-    beside: [
-      { rival: restate, target: atLeast(3) },
-      { rival: release, target: BESIDE_RELEASE },
-    ],
-  });
-  const alone = await compare(ours, pace, {
-    measure: 'one event alone, until its new state is stored, median',
-    unit: 'ms',
-    turn: (side) => medianOf(eventOf(side), Math.ceil(pace.tasksInTurn / 2)),
-    beside: [{ rival: restate, target: noSlower }, { rival: release }],
-  });
-  return [...many, ...alone];
-}
-
-function eventOf({ name, event }: DurableContestant): Call {
-  if (event === null) throw new Error(`${name} has no actors`);
-  return event;
+  const sides = [ours, release, restate].filter((side) => side !== null);
+  const actorsOf = ({ name, actors }: DurableContestant): Actors => {
+    if (actors === null) throw new Error(`${name} has no actors`);
+    return actors[size];
+  };
+  const sendOf =
+    (side: DurableContestant): Call =>
+    (instance) =>
+      actorsOf(side).send(instance);
+  const requestOf =
+    (side: DurableContestant): Call =>
+    (instance) =>
+      actorsOf(side).request(instance);
+  for (const side of sides) await callsWithin(pace.warmMs, sendOf(side));
+  const context = size === 'small' ? '' : ` with ${CONTEXT_BYTES[size] / 1_000} KB of context`;
+  const findings = [
+    ...(await compare(ours, pace, {
+      measure: `events to ${INSTANCES} statecharts${context}, ${UNDER_WAY} under way`,
+      unit: 'events/s',
+      turn: (side) => rateOf(sendOf(side), { ms: pace.turnMs, each: 1 }),
+      beside: [
+        { rival: restate, target: atLeast(size === 'small' ? 4 : 3) },
+        { rival: release, target: BESIDE_RELEASE },
+      ],
+    })),
+  ];
+  if (size === 'small') {
+    await callsWithin(pace.warmMs / 3, requestOf(ours));
+    const alone = await compare(ours, pace, {
+      measure: 'one event alone, as a request, median',
+      unit: 'ms',
+      turn: (side) => medianOf(requestOf(side), Math.ceil(pace.tasksInTurn / 2)),
+      beside: [{ rival: restate, target: { ...noSlower, value: 0.7 } }, { rival: release }],
+    });
+    findings.push(...alone);
+  }
+  for (const side of sides) await actorsOf(side).check();
+  return findings;
 }
 
 async function rateOf(
