@@ -184,6 +184,13 @@ test('fleet.cancel', async () => {
   expect(await fleet.cancel(id)).toBe('cancelled');
 });
 
+test('fleet.delete', async () => {
+  const task = await fleet.submit(scan, { path: '/home/ada' });
+  await task.result();
+  await fleet.delete(task.id);
+  await expect(fleet.task(task.id)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+});
+
 test('fleet.cancelMany', async () => {
   await fleet.submitMany(scan, [{ path: '/etc' }, { path: '/usr' }], { delayMs: 60_000 });
   const { count, before } = await fleet.cancelMany({ type: 'scan' }, { dryRun: true });

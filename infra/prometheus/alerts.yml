@@ -72,7 +72,7 @@ groups:
           summary: The runs of a schedule keep failing, or its ticks keep being skipped.
           description: The label `schedule` names it. `conclave status` gives the cause and the remedy.
       - alert: ConclaveNearlyFull
-        expr: max by (job, setting) (conclave_capacity_used_ratio{setting="keptBytesMax"}) > 0.7 or max by (job, setting) (conclave_capacity_used_ratio) > 0.9
+        expr: max by (job, setting) (conclave_capacity_used_ratio) > 0.9
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -4,7 +4,7 @@ import { VERSION } from '../sdk/version.ts';
 import { offered, type Surface } from '../wire/surfaces.ts';
 import { addAgent } from './commands/agent.ts';
 import { addAgents } from './commands/agents.ts';
-import { addCancel, addRetry } from './commands/change-tasks.ts';
+import { addCancel, addDelete, addRetry } from './commands/change-tasks.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addConfig } from './commands/config.ts';
 import { addDecode } from './commands/decode.ts';
@@ -59,7 +59,7 @@ const operationCommands: Surface<Listing> = {
   failures: ['Tasks:', addFailures],
   types: ['Tasks:', addTypes],
   explain: ['Tasks:', addExplain],
-  cancel: ['Tasks:', addCancel],
+  cancel: ['Tasks:', addCancel, addDelete],
   retry: ['Tasks:', addRetry],
   outcomes: { omitted: '`submit --wait` uses it' },
   send: ['Tasks:', addSend],

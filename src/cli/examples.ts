@@ -42,6 +42,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   snapshot: ['conclave snapshot --type order --name order-17 --follow'],
   explain: ['conclave explain 01M8343JPDZWZFWX0000000000'],
   cancel: ['conclave cancel 01M8343JPDZWZFWX0000000000', 'conclave cancel --type scan --status pending'],
+  delete: ['conclave delete 01M8343JPDZWZFWX0000000000'],
   retry: ['conclave retry 01M8343JPDZWZFWX0000000000', 'conclave retry --code TIMED_OUT --agent scanner_2'],
   propose: [
     'conclave propose policy_change --data \'{"threshold":0.95}\' --wait',

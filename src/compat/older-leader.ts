@@ -38,6 +38,11 @@ export function explainOlderRetry(error: unknown): unknown {
   return rejects(error, 'from') ? needsUpgrade('a retry from a step', error) : error;
 }
 
+/** Likewise for `delete` in `cancel`. */
+export function explainOlderDelete(error: unknown): unknown {
+  return rejects(error, 'delete') ? needsUpgrade('deleting a task', error) : error;
+}
+
 /** Likewise for `isFollowed` in `send`, and `waitMs` in `workflow`. */
 export function explainOlderPoll(error: unknown): unknown {
   return rejects(error, 'waitMs') || rejects(error, 'isFollowed')

@@ -3,7 +3,12 @@
  * elections and retransmission, which now have fixed or derived timings.
  */
 import { invalidFields } from '../domain/base/errors.ts';
-import { defaultSettings, settingsFrom, type Settings } from '../domain/settings/settings.ts';
+import {
+  defaultSettings,
+  retentionOfRuns,
+  settingsFrom,
+  type Settings,
+} from '../domain/settings/settings.ts';
 import { warnOnce, type WarningLog } from './deprecation.ts';
 
 /** With their defaults in 0.1.0. */
@@ -61,9 +66,8 @@ export function effectiveSettings(given: Given = {}): Settings {
 /** A program that spreads `defaultSettings` has not chosen these values, and is not warned. */
 export function warnOfIgnoredSettings(log: WarningLog, given: Given = {}): void {
   const names = Object.keys(ignoredSettings) as (keyof typeof ignoredSettings)[];
-  const isSpread = Object.keys(publicDefaults).every((name) => name in given);
   for (const name of names) {
-    if (given[name] === undefined || (isSpread && given[name] === ignoredSettings[name])) continue;
+    if (given[name] === undefined || (isSpread(given) && given[name] === ignoredSettings[name])) continue;
     warnOnce(log, `settings.${name}`, ignoredSettingText(name));
   }
 }
@@ -74,9 +78,15 @@ export function warnOfIgnoredSettings(log: WarningLog, given: Given = {}): void 
  */
 function isSpreadDefault(name: string, given: Given): boolean {
   if (given[name] !== defaultSettings[name as keyof Settings]) return false;
+  // The limits of runs follow only a limit of tasks that the program has changed.
+  if (Object.entries(retentionOfRuns).flat().includes(name) && isSpread(given)) return true;
   // Either release may be meant, so keep proposals for the longer of the two times.
   if (name === 'decidedProposalsMs') return Number(given['endedTasksMs']) > defaultSettings.endedTasksMs;
   return ['endedTasksBytesMax', 'decidedProposalsBytesMax', 'retryBackoffMsMax'].includes(name);
+}
+
+function isSpread(given: Given): boolean {
+  return Object.keys(publicDefaults).every((name) => name in given);
 }
 
 function isPositive(value: unknown): boolean {

@@ -19,6 +19,7 @@ import { FleetSession, type FleetOptions } from './fleet/session.ts';
 import { submitMany, submitOne, submitToEach } from './fleet/submit.ts';
 import {
   cancelTask,
+  deleteTask,
   changeTasks,
   listTasks,
   retryTask,
@@ -244,6 +245,14 @@ export class Fleet {
   /** Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. */
   cancelMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return changeTasks(this.#session, 'cancel', tasks, options);
+  }
+
+  /**
+   * Removes an ended task at once, with the tasks that it continued, but not its children. Its bytes are erased within `ledgerKeptMs`
+   * and a day. Throws `NOT_FOUND`, or `CONFLICT` if the task is open.
+   */
+  delete(id: string): Promise<void> {
+    return deleteTask(this.#session, id);
   }
 
   /**

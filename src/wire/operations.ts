@@ -115,6 +115,7 @@ export const operations = {
     bulkRequest: BulkSchema,
     answers: Type.Union([
       Type.Object({ id: Id, status: Type.Union([Type.Literal('cancelled'), Type.Literal('cancelling')]) }),
+      Type.Object({ id: Id, isDeleted: Type.Literal(true) }),
       BulkAnswerSchema,
     ]),
   },

@@ -247,6 +247,7 @@ describe('API5, function level', () => {
     createTask: 'operate',
     cancelTask: 'operate',
     retryTask: 'operate',
+    deleteTask: 'operate',
     sendMessage: 'operate',
     sendMessageByName: 'operate',
     requestSnapshot: 'read and operate',

@@ -56,7 +56,7 @@ export const taskOptions: readonly Mutant[] = [
     rule: 'formats, task options',
     breaks: 'an option that format 2 cannot store is dropped silently',
     file: 'src/domain/tasks/decide-tasks.ts',
-    find: 'requireFormatFor(context, created)',
+    find: 'requireFormatOfOptions(context, created)',
     replace: 'null',
     tests: of('unit/task-options', 'is refused or dropped in a lower format'),
   },

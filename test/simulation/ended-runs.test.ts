@@ -1,7 +1,8 @@
 /** How long ended runs are kept, how a task shortens that, and what `delete` removes. */
 import { describe, expect, test } from 'vitest';
 import { defineTask, type Handler } from '../../src/index.ts';
-import { HOUR, MINUTE, stage } from './support/workflow-stage.ts';
+import { smallSettings, textOf } from './support/value-fleet.ts';
+import { DAY, HOUR, MINUTE, stage } from './support/workflow-stage.ts';
 
 const notFound = { code: 'NOT_FOUND' };
 const handlers = {
@@ -12,6 +13,12 @@ const handlers = {
     throw new Error('broken');
   },
   parent: ({ payload }, { call }) => call('child', { type: 'plain', ...(payload as object) }),
+  order: async ({ payload }, { step, sleep, call }) => {
+    await step('note', () => payload);
+    await sleep('pause', 1_000);
+    return call('child', { type: 'plain' });
+  },
+  chain: ({ payload }, { continueAsNew }) => (payload === 0 ? 'end' : continueAsNew(Number(payload) - 1)),
 } satisfies Record<string, Handler>;
 
 describe('keepMs', () => {
@@ -55,5 +62,89 @@ describe('keepMs', () => {
     ).rejects.toMatchObject(refusal);
     const parent = await fleet.submit({ type: 'parent', payload: { keepMs: HOUR }, maxRetries: 0 });
     await expect(parent.result()).rejects.toThrow('keepMs needs ledger format 4');
+  });
+});
+
+test('after 29 days, a run has its steps and result, and is found by id, name, type and time', async () => {
+  const { fleet, pass, outcome } = await stage(handlers);
+  const { id } = await outcome('order', { name: 'o-1', payload: 'tea' });
+  await pass(29 * DAY);
+  expect(await fleet.handle(id).result()).toBe('done');
+  expect(await fleet.named('order', 'o-1').result()).toBe('done');
+  expect(JSON.stringify(await fleet.workflow(id))).toMatch(/"tea".*done/);
+  for (const filter of [{}, { name: 'o-1' }, { type: 'order' }, { since: '30d', until: '28d' }])
+    expect((await fleet.tasks(filter)).tasks).toMatchObject([{ id }]);
+  await pass(2 * DAY);
+  await expect(fleet.task(id)).rejects.toMatchObject(notFound);
+});
+
+describe('delete', () => {
+  test('removes an ended run at once, and frees the name of a failed one', async () => {
+    const { fleet, outcome, report } = await stage(handlers);
+    const [done, failed] = [
+      await outcome('flow', { name: 'a' }),
+      await outcome('broken', { name: 'b', maxRetries: 0 }),
+    ];
+    for (const { id } of [done, failed]) await fleet.delete(id);
+    expect((await fleet.tasks()).total).toBe(0);
+    await expect(fleet.named('flow', 'a').workflow()).rejects.toMatchObject(notFound);
+    await expect(fleet.delete(done.id)).rejects.toMatchObject(notFound);
+    expect((await fleet.submit({ type: 'broken', name: 'b' })).id).not.toBe(failed.id);
+    expect(report().problems).toEqual([]);
+  });
+
+  test('removes a whole chain by any of its ids', async () => {
+    const { fleet, outcome } = await stage(handlers);
+    const { id } = await outcome('chain', { payload: 3 });
+    expect((await fleet.tasks()).total).toBe(4);
+    await fleet.delete(id);
+    expect((await fleet.tasks()).total).toBe(0);
+  });
+
+  test.each([
+    ['a fleet that stays idle', 0],
+    ['a fleet that goes on deleting', 5],
+  ])(
+    'erases its bytes from the ledger, snapshots and values within two days, in %s',
+    async (_, everyHours) => {
+      const settings = { ...smallSettings, snapshotLookMs: 500, valueGraceMs: HOUR, snapshotEntries: 12 };
+      const { fleet, outcome, pass, world, worker, report } = await stage(handlers, { settings });
+      const ledger = world.ledger('default');
+      const inStream = (text: string) =>
+        [...ledger.values.contents!.messages.values()].some((data) => Buffer.from(data).includes(text));
+      // Too little is deleted for compaction to pay.
+      const others = [1, 2, 3].map((salt) => textOf(20_000, salt));
+      const waiting = await fleet.submitMany(others.map((payload) => ({ type: 'later', payload })));
+      const { id } = await outcome('order', { payload: 'secret' });
+      const large = await outcome('flow', { payload: textOf(20_000, 'secret') });
+      await pass(2_000);
+      expect([inStream('secret'), ledger.snapshots.complete.length > 0]).toEqual([true, true]);
+      for (const each of [id, large.id]) await fleet.delete(each);
+      const { sequence } = await fleet.status();
+      for (let hour = 1; hour <= 48; hour += 1) {
+        await pass(HOUR);
+        if (hour % everyHours === 0) await fleet.delete((await outcome('plain')).id);
+        // The recent past can still be viewed.
+        if (hour === 23) expect(ledger.first).toBe(1);
+      }
+      await pass(1_000);
+      expect(inStream('secret')).toBe(false);
+      expect(ledger.first).toBeGreaterThan(sequence);
+      expect(ledger.snapshots.complete.filter((each) => each.sequence < sequence)).toEqual([]);
+      await worker('bob', { later: ({ payload }) => payload });
+      expect(await Promise.all(waiting.map((task) => task.result()))).toEqual(others);
+      expect(report().problems).toEqual([]);
+    },
+  );
+
+  test('is refused for an open task, and below ledger format 4', async () => {
+    const { fleet, outcome } = await stage(handlers, { settings: { formatMax: 3 } });
+    const open = await fleet.submit({ type: 'unhandled' });
+    await expect(fleet.delete(open.id)).rejects.toMatchObject({
+      code: 'CONFLICT',
+      message: expect.stringContaining('cancel it first'),
+    });
+    await expect(fleet.delete((await outcome('plain')).id)).rejects.toThrow('needs ledger format 4');
+    expect((await fleet.tasks()).total).toBe(2);
   });
 });

@@ -1,6 +1,5 @@
 /** A full fleet always makes progress, stays bounded, computes each step once, and says that it is full. */
 import { describe, expect, test } from 'vitest';
-import { BEGUN_SHARE } from '../../src/domain/capacity/capacity.ts';
 import type { Handler } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage, type StageOptions } from './support/workflow-stage.ts';
@@ -173,7 +172,7 @@ describe('a full fleet drains', { timeout: 240_000 }, () => {
     });
     const tasks = await fleet.submitMany(list(100, 'review'));
     await pass(DAY);
-    expect(await used()).toBeGreaterThan(1.1 * keptBytesMax);
+    expect(await used()).toBeGreaterThan(keptBytesMax);
     await Promise.all(tasks.map((task) => task.send({ ok: true })));
     await drain('review', MINUTE, 10);
     expect(repeated()).toEqual([]);
@@ -199,7 +198,7 @@ describe('access to the reserve', { timeout: 120_000 }, () => {
     await pass(HOUR);
     await stuck!.send('yes');
     await pass(10_000);
-    expect(await used()).toBeGreaterThan(BEGUN_SHARE * keptBytesMax);
+    expect(await used()).toBeGreaterThan(keptBytesMax);
     await other!.send('yes');
     await pass(MINUTE);
     expect(await count('review', 'completed')).toBe(1);
@@ -224,12 +223,14 @@ describe('a result that cannot be stored yet', { timeout: 120_000 }, () => {
       { slots: 1, ...options },
     );
     const { fleet, pass } = staged;
-    const [order, ping, writer, ...fillers] = await fleet.submitMany([
+    const tasks = await fleet.submitMany([
+      // They are older, so a new leader gives them its first turns.
+      ...list(80, 'filler'),
       { type: 'order', delayMs: HOUR, maxRetries: 0 },
       { type: 'ping', delayMs: 2 * HOUR },
       { type: 'writer', delayMs: HOUR + 50_000 },
-      ...list(80, 'filler'),
     ]);
+    const [fillers, [order, ping, writer]] = [tasks.slice(0, 80), tasks.slice(80)];
     await pass(HOUR + MINUTE);
     const makeRoom = () => Promise.all(fillers.map((task) => task.cancel()));
     return { ...staged, ...counter, order: order!, ping: ping!, writer: writer!, makeRoom };
@@ -309,7 +310,7 @@ describe('before anything is refused', () => {
     }
     expect([health, refusal]).toMatchObject(['degraded', { code: 'LIMIT_REACHED' }]);
     expect((await fleet.status()).reasons).toEqual([
-      expect.stringMatching(/nearly full: it uses 8\d % of keptBytesMax/),
+      expect.stringMatching(/is full: it uses 10\d % of keptBytesMax/),
     ]);
     expect(await count('echo', 'completed')).toBe(0);
     expect((await fleet.task(failed.id)).status).toBe('failed');

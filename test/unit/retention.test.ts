@@ -77,7 +77,7 @@ describe('ended tasks', () => {
     done(fleet);
     expect(timers.nextAt()).toBe(at + 1_050);
     expect(timers.takeDue(at + 1_049)).toBeNull();
-    expect(timers.takeDue(at + 1_050)).toEqual({ kind: 'tasks.drop', at: at + 1_050 });
+    expect(timers.takeDue(at + 1_050)).toEqual({ kind: 'tasks.drop', queue: 'ended', at: at + 1_050 });
     expect(timers.takeDue(at + 1_050)).toBeNull();
   });
 

@@ -4,7 +4,6 @@ import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
 import type { ProposalId } from '../../src/domain/base/ids.ts';
 import { decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
-import { keptFailedTasks } from '../../src/domain/retention/task-retention.ts';
 import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
@@ -209,7 +208,7 @@ describe('children', () => {
       [{ key: 'a', result: 'result' }],
     ]);
     fleet.wait(15 * DAY);
-    decideTasksDrop(fleet, keptFailedTasks);
+    decideTasksDrop(fleet, 'failed');
     expect(fleet.statusOf(b)).toBe('cancelled');
   });
 
@@ -312,28 +311,29 @@ describe('keptBytesMax', () => {
   const submit = (fleet: Harness) =>
     refusalOf(decideSubmit(fleet, { key: `${fleet.state.tasksCreated}`, digest: '', tasks: [taskOf()] }));
 
-  test('new tasks are refused at 80 % only while a task is suspended, and messages are still accepted', () => {
+  test('new tasks are refused once it is reached, and awaited messages are still accepted', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
-    fleet.save(id, { values: [value('a', 810_000)] });
-    expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['accepted', 'accepted']);
-    fleet.suspend(id, {}, { messages: [] });
+    const other = fleet.running('ada');
+    fleet.suspend(id, { values: [value('a', 990_000)] }, { messages: [] });
+    expect(submit(fleet)).toBe('accepted');
+    fleet.save(other, { values: [value('a', 10_000)] });
     expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['LIMIT_REACHED', 'accepted']);
   });
 
-  test('past 110 %, a task gets only the messages that it waits for, and finally only small ones', () => {
+  test('beyond it, a task gets only the messages that it waits for, and finally only small ones', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     fleet.suspend(id, { values: [value('a', 1_400_000)] }, { messages: [] });
     const answers = ['x'.repeat(5_000), 'yes', 'again'].map((data) => refusalOf(fleet.send(id, { data })));
     expect(answers).toEqual(['LIMIT_REACHED', 'accepted', 'LIMIT_REACHED']);
   });
 
-  test('started work has priority, and may always shrink or complete', () => {
+  test('a task may grow until it is reached, and may always shrink or complete', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     const [begun, fresh] = [fleet.running('ada'), fleet.running('ada')];
     fleet.save(begun, { values: [value('a')] });
     fleet.suspend(id, { values: [value('a', 910_000)] });
-    expect(fleet.save(fresh, { values: [value('a')] })).toBe('LIMIT_REACHED');
     expect(fleet.save(begun, { values: [value('b', 200_000)] })).toBe('recorded');
+    expect(fleet.save(fresh, { values: [value('a')] })).toBe('LIMIT_REACHED');
     expect(fleet.save(begun, { children: [child('k')] })).toBe('LIMIT_REACHED');
     expect(fleet.save(begun, { values: [value('b', 199_000)] })).toBe('recorded');
     expect(fleet.finish(begun, { values: [value('c', 200_000)] })).toBe('recorded');
@@ -342,7 +342,7 @@ describe('keptBytesMax', () => {
   test('ended tasks are dropped to make room for suspended ones', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     for (let i = 0; i < 30; i += 1) fleet.runs(fleet.submit(), 'x'.repeat(10_000));
-    fleet.suspend(id, { values: [value('a', 600_000)] });
+    fleet.suspend(id, { values: [value('a', 800_000)] });
     expect(submit(fleet)).toBe('LIMIT_REACHED');
     fleet.pass(10);
     expect(submit(fleet)).toBe('accepted');

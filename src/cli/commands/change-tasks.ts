@@ -1,4 +1,4 @@
-/** `conclave cancel` and `conclave retry`, for one task or many. A bulk change is counted first and needs confirmation. */
+/** `conclave cancel` and `conclave retry`, for one task or many, and `conclave delete`. A bulk change is counted first and needs confirmation. */
 import { taskFilterNames } from '../../domain/tasks/filters.ts';
 import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
@@ -67,6 +67,19 @@ export function addRetry(program: Command): void {
       'with an id: forget this step and all that ended after it; also of a suspended task',
     )
     .option('--skip', 'with an id: drop the message that made it fail');
+}
+
+export function addDelete(program: Command): void {
+  program
+    .command('delete')
+    .description('remove an ended task with its steps, output and history; this cannot be undone')
+    .argument('<id>', 'task id', recordId('id'))
+    .action(async (id: string, _: object, command: Command) => {
+      await withFleet(command, async ({ fleet, print }) => {
+        await fleet.delete(id);
+        print({ id }, () => `task ${id} is deleted`);
+      });
+    });
 }
 
 function addChange(

@@ -54,6 +54,8 @@ export interface DecisionContext {
 export type Shortfall = 'bytes' | 'tasks';
 
 export interface RoomKeeper {
+  /** Whether tasks wait for bytes, and have not been called yet. */
+  readonly hasQueueForBytes?: boolean;
   /** Whether a task that lacks room may use the reserve. `startsTasks`: its changes add tasks. */
   admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean;
   /** What the task's running attempt was last refused for, if it was. */

@@ -1,44 +1,63 @@
-/** The queues in which ended tasks wait to be dropped, with their byte totals. From format 3 on, failed tasks have their own. */
+/**
+ * The queues in which ended tasks wait to be dropped, with their byte totals. From format 3 on failed tasks have their own, and from
+ * format 4 on so have runs.
+ */
 import { present } from '../../lib/assert.ts';
 import { bytesWithGate } from './bytes.ts';
 import { isEnded, type FleetState, type Task } from './state.ts';
 
-export function isKeptAsFailed({ format }: Pick<FleetState, 'format'>, { status }: Task): boolean {
-  return status === 'failed' && format >= 3;
+/** The fields of `FleetState` that hold them. */
+export const endedQueues = ['ended', 'failed', 'runs', 'failedRuns'] as const;
+export type EndedQueue = (typeof endedQueues)[number];
+
+/** Whether the task has a name or the state of a workflow, unlike a plain task. */
+export function isRun({ spec, durable }: Task): boolean {
+  return durable !== undefined || spec.options?.name !== undefined;
+}
+
+export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedQueue {
+  const isFailed = task.status === 'failed' && format >= 3;
+  if (format >= 4 && isRun(task)) return isFailed ? 'failedRuns' : 'runs';
+  return isFailed ? 'failed' : 'ended';
+}
+
+/** The bytes of the tasks in one queue. */
+export function bytesIn({ bytes }: FleetState, queue: EndedQueue): number {
+  return queue === 'ended' ? bytes.ended - bytes.failed - bytes.runs - bytes.failedRuns : bytes[queue];
 }
 
 export function addEnded(state: FleetState, task: Task): void {
-  const bytes = bytesWithGate(state, task);
-  state.bytes.ended += bytes;
-  if (isKeptAsFailed(state, task)) {
-    state.bytes.failed += bytes;
-    state.failed.add(task.spec.id);
-  } else state.ended.add(task.spec.id);
+  const queue = queueOf(state, task);
+  state[queue].add(task.spec.id);
+  count(state, queue, bytesWithGate(state, task));
 }
 
 /** Call before the task changes. */
 export function removeEnded(state: FleetState, task: Task): void {
-  const bytes = bytesWithGate(state, task);
-  state.bytes.ended -= bytes;
-  if (state.ended.delete(task.spec.id)) return;
-  state.failed.delete(task.spec.id);
-  state.bytes.failed -= bytes;
+  const queue = queueOf(state, task);
+  state[queue].delete(task.spec.id);
+  count(state, queue, -bytesWithGate(state, task));
 }
 
 /** Call when a task's size has changed outside `applyTask`. */
 export function addGrowth(state: FleetState, task: Task, bytes: number): void {
   state.bytes.kept += bytes;
-  if (!isEnded(task)) return;
-  state.bytes.ended += bytes;
-  if (isKeptAsFailed(state, task)) state.bytes.failed += bytes;
+  if (isEnded(task)) count(state, queueOf(state, task), bytes);
 }
 
 /** Call when the format has been raised. */
-export function separateFailed(state: FleetState): void {
-  for (const id of [...state.ended]) {
-    const task = present(state.tasks.get(id), 'task ', id);
-    if (!isKeptAsFailed(state, task)) continue;
-    removeEnded(state, task);
-    addEnded(state, task);
-  }
+export function requeueEnded(state: FleetState): void {
+  for (const queue of ['ended', 'failed'] as const)
+    for (const id of [...state[queue]]) {
+      const task = present(state.tasks.get(id), 'task ', id);
+      if (queueOf(state, task) === queue) continue;
+      state[queue].delete(id);
+      count(state, queue, -bytesWithGate(state, task));
+      addEnded(state, task);
+    }
+}
+
+function count(state: FleetState, queue: EndedQueue, bytes: number): void {
+  state.bytes.ended += bytes;
+  if (queue !== 'ended') state.bytes[queue] += bytes;
 }

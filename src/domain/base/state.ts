@@ -178,8 +178,10 @@ export interface KeptBytes {
   kept: number;
   /** The part of `kept` that is ended tasks, each with the proposal that it waited for. */
   ended: number;
-  /** The part of `ended` that is the tasks in `FleetState.failed`. */
+  /** The parts of `ended` that are the tasks in the queues of these names. */
   failed: number;
+  runs: number;
+  failedRuns: number;
   /** Decided proposals that are not the approval of a retained task. */
   decided: number;
 }
@@ -242,10 +244,13 @@ export interface FleetState extends FeatureState {
   readonly keysByRecipient: Map<number, Set<string>>;
   /** The open tasks of each schedule that has any, by its name. Follows from `tasks`. */
   readonly openRuns: Map<string, Set<TaskId>>;
-  /** Tasks that have ended and are kept, in the order of their ends, except those in `failed`. */
+  /** Tasks that have ended and are kept, in the order of their ends, except those in the next three queues. */
   readonly ended: IdSet<TaskId>;
   /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
   readonly failed: IdSet<TaskId>;
+  /** Like `ended` and `failed`, for the tasks for which `isRun` holds. Empty below format 4. */
+  readonly runs: IdSet<TaskId>;
+  readonly failedRuns: IdSet<TaskId>;
   /** Ever submitted, dropped ones too. */
   tasksCreated: number;
   readonly counts: Counts;

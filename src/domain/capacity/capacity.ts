@@ -1,26 +1,33 @@
-/** How new work and work that has begun share `keptBytesMax` and `tasksMax`, so that a full fleet can still finish its tasks. */
+/**
+ * The capacity rule: when open work fills `keptBytesMax`, new work is refused, and open tasks grow only in turns, until some have ended.
+ * Ended tasks give way before that (`src/domain/retention/`), and the turns use a reserve beyond the limit (`reserve.ts`).
+ */
 import { bytesLimitOf, type DecisionContext, type Shortfall } from '../base/decision.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { Settings } from '../settings/settings.ts';
+import { KEPT_BYTES_MAX } from './ledger-size.ts';
 
-/** While tasks are suspended, clients may fill this share of `keptBytesMax`. The rest is for work that has begun. */
-const CLIENTS_SHARE = 0.8;
-/** While tasks are suspended, a task may save for the first time only below this share. */
-export const FIRST_SAVE_SHARE = 0.9;
-/** Work that has begun may grow freely below this share. It is above 1, since pending tasks may have filled the fleet before any suspended. */
-export const BEGUN_SHARE = 1.1;
-/** The reserve lies above that, and has two limits. Each is also bounded in bytes, so that the state fits into a snapshot. */
-const RESERVE = { share: 1.35, bytesMax: 220 * 2 ** 20 };
-const LAST_RESERVE = { share: 1.75, bytesMax: 234 * 2 ** 20 };
+/** The size of the reserve, as a share of `keptBytesMax`. */
+const RESERVE_SHARE = 0.75;
+/** So that the state fits into a snapshot, open work stays below the first size, and with the latest results below the second. */
+const USED_BYTES_MAX = 1.22 * KEPT_BYTES_MAX;
+export const STATE_BYTES_MAX = 1.3 * KEPT_BYTES_MAX;
+/** Children may exceed `tasksMax` by this share, since their parents may have filled it. */
+const CHILDREN_SHARE = 0.1;
 
 export interface LimitedState {
   readonly state: FleetState;
   readonly settings: Pick<Settings, 'keptBytesMax' | 'tasksMax'>;
 }
 
-/** Bytes that dropping completed and cancelled tasks would not free. */
+/** Bytes that do not give way to new work: all but ended tasks, of which only failed plain tasks count. */
 export function usedBytesOf({ bytes }: FleetState): number {
   return bytes.kept - bytes.ended + bytes.failed;
+}
+
+/** The same for tasks. */
+export function usedTasksOf({ tasks, counts, failedRuns }: FleetState): number {
+  return tasks.size - counts.tasks.completed - counts.tasks.cancelled - failedRuns.size;
 }
 
 export function openTasksOf({ tasks, counts }: FleetState): number {
@@ -28,49 +35,46 @@ export function openTasksOf({ tasks, counts }: FleetState): number {
   return tasks.size - completed - failed - cancelled;
 }
 
-/** Below this, every task that has been given a turn may grow. */
-export function reserveBytesOf({ settings }: LimitedState): number {
-  return Math.min(RESERVE.share * settings.keptBytesMax, RESERVE.bytesMax);
+/** Negative in a full fleet. */
+export function freeBytesOf({ state, settings }: LimitedState): number {
+  return settings.keptBytesMax - usedBytesOf(state);
 }
 
-/** Below this, the task with the latest turn may grow. */
-export function lastReserveBytesOf({ settings }: LimitedState): number {
-  return Math.min(LAST_RESERVE.share * settings.keptBytesMax, LAST_RESERVE.bytesMax);
+/** The share of the reserve that is in use: below 0 if the fleet is not full, and 1 or more if nothing can grow. */
+export function reserveUseOf(fleet: LimitedState): number {
+  const { keptBytesMax } = fleet.settings;
+  return (
+    -freeBytesOf(fleet) / Math.max(1, Math.min(RESERVE_SHARE * keptBytesMax, USED_BYTES_MAX - keptBytesMax))
+  );
 }
 
-/** The kept bytes at which clients' new tasks are refused. */
-export function clientsBytesMaxOf({ state, settings }: LimitedState): number {
-  return (state.counts.tasks.suspended === 0 ? 1 : CLIENTS_SHARE) * settings.keptBytesMax;
+/** Half of the reserve is kept for the task with the latest turn, so that it can finish. */
+export function isReserveLow(fleet: LimitedState): boolean {
+  return reserveUseOf(fleet) >= 0.5;
 }
 
 /** Reason for rejecting a new task from a client, or null. */
 export function newWorkLimitOf(context: DecisionContext): string | null {
   const limit = context.refusalOfNew?.() ?? bytesLimitOf(context);
-  if (limit !== null || context.state.bytes.kept < clientsBytesMaxOf(context)) return limit;
-  return `the fleet uses ${100 * CLIENTS_SHARE} % of its ${context.settings.keptBytesMax} bytes (keptBytesMax), and keeps the rest so that its suspended tasks can finish`;
+  // Room that becomes free goes to the tasks that wait for it.
+  return limit ?? (context.roomQueue?.hasQueueForBytes === true ? shortfallText(context, 'bytes') : null);
 }
 
 /** A message of up to this size that its task waits for is accepted however full the fleet is. */
 const SMALL_MESSAGE_BYTES = 4_096;
 
-/** Reason for rejecting a client's messages to an open task, or null. They count as work that has begun, since they may end it. */
+/** Reason for rejecting a client's messages to an open task, or null. One that the task waits for may end it, so it uses the reserve. */
 export function messageLimitOf(fleet: LimitedState, bytes: number, isAwaited: boolean): string | null {
-  const used = usedBytesOf(fleet.state);
-  if (used < BEGUN_SHARE * fleet.settings.keptBytesMax) return null;
-  if (isAwaited && (bytes <= SMALL_MESSAGE_BYTES || used < reserveBytesOf(fleet))) return null;
+  if (freeBytesOf(fleet) > 0) return null;
+  if (isAwaited && (bytes <= SMALL_MESSAGE_BYTES || !isReserveLow(fleet))) return null;
   return `${shortfallText(fleet, 'bytes')}; until then, a task gets only a small message that it waits for`;
 }
 
-/** How many more bytes the fleet has for this task without the reserve. A task that has saved nothing gives way to those that have. */
-export function freeBytesFor({ state, settings }: LimitedState, task: Task): number {
-  const share = hasBegun(task) || state.counts.tasks.suspended === 0 ? BEGUN_SHARE : FIRST_SAVE_SHARE;
-  return share * settings.keptBytesMax - usedBytesOf(state);
-}
-
-/** What keeps a task from growing without the reserve, or null. Its children may exceed `tasksMax`, which their parents may have filled. */
-export function shortfallOf(fleet: LimitedState, task: Task, startsTasks: boolean): Shortfall | null {
-  if (startsTasks && openTasksOf(fleet.state) >= BEGUN_SHARE * fleet.settings.tasksMax) return 'tasks';
-  return freeBytesFor(fleet, task) > 0 ? null : 'bytes';
+/** What keeps a task from growing without a turn, or null. */
+export function shortfallOf(fleet: LimitedState, startsTasks: boolean): Shortfall | null {
+  if (startsTasks && openTasksOf(fleet.state) >= (1 + CHILDREN_SHARE) * fleet.settings.tasksMax)
+    return 'tasks';
+  return freeBytesOf(fleet) > 0 ? null : 'bytes';
 }
 
 export function shortfallText({ settings }: LimitedState, lack: Shortfall): string {

@@ -4,34 +4,26 @@ import { commandText, type WorkProblem } from '../base/work-problems.ts';
 import type { FleetState } from '../base/state.ts';
 import { KEPT_BYTES_MAX } from './ledger-size.ts';
 import type { Settings } from '../settings/settings.ts';
-import { usedBytesOf } from './capacity.ts';
+import { usedBytesOf, usedTasksOf } from './capacity.ts';
 
-/** The settings that bound what a fleet holds, each with the share of it at which the fleet is degraded. */
-const warningShares = {
-  // New tasks are refused at 80 % as soon as any task suspends.
-  keptBytesMax: 0.7,
-  tasksMax: 0.9,
-  requestKeysMax: 0.9,
-  proposalsOpenMax: 0.9,
-} satisfies Partial<Settings>;
-
-type LimitName = keyof typeof warningShares;
+/** The fleet is degraded when it uses this share of a limit. */
+const WARNING_SHARE = 0.9;
 
 export interface Capacity {
-  /** `used` leaves out completed and cancelled tasks, which are dropped when their room is needed. */
+  /** `used` leaves out the ended tasks that are dropped when their room is needed. */
   readonly limits: readonly { readonly setting: string; readonly used: number; readonly max: number }[];
   /** Tasks that wait for room. */
   readonly waiting: number;
 }
 
 export function capacityOf(state: FleetState, settings: Settings, waiting: number): Capacity {
-  const used: Record<LimitName, number> = {
+  const used = {
     keptBytesMax: usedBytesOf(state),
-    tasksMax: state.tasks.size - state.counts.tasks.completed - state.counts.tasks.cancelled,
+    tasksMax: usedTasksOf(state),
     requestKeysMax: Math.max(state.requests.size, state.keys.size),
     proposalsOpenMax: state.counts.proposals.open,
   };
-  const names = Object.keys(used) as LimitName[];
+  const names = Object.keys(used) as (keyof typeof used)[];
   const limits = names.map((setting) => ({
     setting,
     used: Math.ceil(used[setting]),
@@ -51,7 +43,7 @@ export function fullestOf({ limits }: Pick<Capacity, 'limits'>): Capacity['limit
 }
 
 export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkProblem | null {
-  const near = limits.filter(({ setting, used, max }) => used >= warningShares[setting as LimitName] * max);
+  const near = limits.filter(({ used, max }) => used >= WARNING_SHARE * max);
   const worst = fullestOf({ limits: near });
   if (worst === undefined) return null;
   const { setting, used, max } = worst;

@@ -58,6 +58,7 @@ export function settingsWithin(given: Settings, ledgerBytesMax: number | undefin
     ...settings,
     keptBytesMax: Math.round(settings.keptBytesMax * share),
     endedTasksBytesMax: Math.round(settings.endedTasksBytesMax * share),
+    endedRunsBytesMax: Math.round(settings.endedRunsBytesMax * share),
     decidedProposalsBytesMax: Math.round(settings.decidedProposalsBytesMax * share),
   };
 }

@@ -8,19 +8,14 @@
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
-import {
-  BEGUN_SHARE,
-  hasBegun,
-  lastReserveBytesOf,
-  reserveBytesOf,
-  usedBytesOf,
-  type LimitedState,
-} from './capacity.ts';
+import { hasBegun, isReserveLow, reserveUseOf, type LimitedState } from './capacity.ts';
 
 /** The patience with an unused reserve. */
 const PATIENCE_MS_MIN = 1_000;
 /** The patience reaches a year when this share of the reserve is used, which leaves the rest to the latest turn. */
 const PASSED_SHARE = 0.85;
+/** Beyond this share of the reserve the patience grows, and no task that has not begun overtakes a turn: it loses nothing by waiting. */
+const FIRST_TURNS_SHARE = 0.125;
 /** The least patience with a task that is running, has child tasks, or sleeps no longer than this. */
 const ACTIVE_PATIENCE_MS = 120_000;
 
@@ -45,16 +40,18 @@ export class Reserve {
   /** Whether the task's turn lets it grow now. */
   allows({ spec }: Task): boolean {
     if (!this.#holders.has(spec.id)) return false;
-    const limitOf = this.#latest?.task.spec.id === spec.id ? lastReserveBytesOf : reserveBytesOf;
-    return usedBytesOf(this.#fleet.state) < limitOf(this.#fleet);
+    return this.#latest?.task.spec.id === spec.id
+      ? reserveUseOf(this.#fleet) < 1
+      : !isReserveLow(this.#fleet);
   }
 
   /** The ledger time from which this task may have the next turn. */
   nextTurnAt(task: Task): number {
-    const { state, settings } = this.#fleet;
-    const limit = hasBegun(task) ? lastReserveBytesOf(this.#fleet) : BEGUN_SHARE * settings.keptBytesMax;
-    if (usedBytesOf(state) >= limit) return Infinity;
+    const { state } = this.#fleet;
+    const use = reserveUseOf(this.#fleet);
+    if (hasBegun(task) ? use >= 1 : isReserveLow(this.#fleet)) return Infinity;
     if (this.#latest === null) return 0;
+    if (use >= FIRST_TURNS_SHARE && !hasBegun(task)) return Infinity;
     // A parent needs its children to end. They come after older workflows, so those must not wait either.
     const isParent = hasChildTasks(this.#latest.task);
     if (isParent && rootOf(state, task).ordinal <= rootOf(state, this.#latest.task).ordinal) return 0;
@@ -97,9 +94,7 @@ export class Reserve {
   }
 
   #patienceMs(): number {
-    const from = BEGUN_SHARE * this.#fleet.settings.keptBytesMax;
-    const span = PASSED_SHARE * (lastReserveBytesOf(this.#fleet) - from);
-    const used = (usedBytesOf(this.#fleet.state) - from) / span;
+    const used = (reserveUseOf(this.#fleet) - FIRST_TURNS_SHARE) / (PASSED_SHARE - FIRST_TURNS_SHARE);
     return PATIENCE_MS_MIN * (YEAR_MS / PATIENCE_MS_MIN) ** (Math.min(1, Math.max(0, used)) ** 2);
   }
 }

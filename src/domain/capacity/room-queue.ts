@@ -9,13 +9,11 @@ import { taskOf, type LedgerEvent } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../base/state.ts';
 import {
-  FIRST_SAVE_SHARE,
-  freeBytesFor,
+  freeBytesOf,
   hasBegun,
-  shortfallOf,
+  isReserveLow,
   openTasksOf,
-  reserveBytesOf,
-  usedBytesOf,
+  shortfallOf,
   type LimitedState,
 } from './capacity.ts';
 import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
@@ -58,6 +56,10 @@ export class RoomQueue implements RoomKeeper {
     return this.#waiting.size;
   }
 
+  get hasQueueForBytes(): boolean {
+    return this.#queues.bytes.peek() !== undefined;
+  }
+
   /** Whether there is no shortage, so that nothing is tracked. */
   get isIdle(): boolean {
     return this.#waiting.size + this.#called.size + this.#refused.size === 0 && this.#reserve.isUnused;
@@ -76,8 +78,7 @@ export class RoomQueue implements RoomKeeper {
     const { id } = task.spec;
     const reserve = this.#reserve;
     // The rest of the reserve is for the children that it has.
-    if (startsTasks && usedBytesOf(this.#fleet.state) >= reserveBytesOf(this.#fleet) && hasChildTasks(task))
-      return false;
+    if (startsTasks && isReserveLow(this.#fleet) && hasChildTasks(task)) return false;
     if (reserve.allows(task)) return true;
     const isNext =
       (this.#first() === undefined || reserve.isInherited(task)) && reserve.nextTurnAt(task) <= at;
@@ -138,8 +139,8 @@ export class RoomQueue implements RoomKeeper {
       const task = this.#queues[lack].peek()?.task;
       if (task === undefined) continue;
       if (this.#reserve.allows(task)) return task;
-      const fitting = Math.min(CALLED_MAX, freeBytesFor(this.#fleet, task) / SAVED_VALUE_BYTES_MAX);
-      if (shortfallOf(this.#fleet, task, lack === 'tasks') !== null) isBlocked ||= task === first;
+      const fitting = Math.min(CALLED_MAX, freeBytesOf(this.#fleet) / SAVED_VALUE_BYTES_MAX);
+      if (shortfallOf(this.#fleet, lack === 'tasks') !== null) isBlocked ||= task === first;
       else if (this.#called.size < fitting) return task;
     }
     if (!isBlocked || this.#reserve.nextTurnAt(first) > at) return undefined;
@@ -154,9 +155,7 @@ export class RoomQueue implements RoomKeeper {
 
   #isShortageOver(): boolean {
     const { state, settings } = this.#fleet;
-    return (
-      usedBytesOf(state) < FIRST_SAVE_SHARE * settings.keptBytesMax && openTasksOf(state) < settings.tasksMax
-    );
+    return freeBytesOf(this.#fleet) > 0 && openTasksOf(state) < settings.tasksMax;
   }
 
   #expireCalls(at: number): void {

@@ -4,7 +4,7 @@
  */
 import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
-import { isKeptAsFailed } from '../base/ended-tasks.ts';
+import { endedQueues, queueOf } from '../base/ended-tasks.ts';
 import { waitingAloneOn } from '../tasks/running-alone.ts';
 import type { LedgerEvent } from '../base/events.ts';
 import type { InvariantCheck, Touched } from '../base/feature.ts';
@@ -241,7 +241,12 @@ function checkTotals(state: FleetState, check: InvariantCheck): void {
   compare(
     'ends of tasks',
     sum(outcomes),
-    state.ended.size + state.failed.size + tasksDropped + retriedByHand,
+    state.ended.size +
+      state.failed.size +
+      state.runs.size +
+      state.failedRuns.size +
+      tasksDropped +
+      retriedByHand,
   );
   compare('proposals opened', state.proposalsCreated, state.proposals.size + proposalsDropped);
   compare('decisions', sum(decisions), state.proposals.size - counts.proposals.open + proposalsDropped);
@@ -269,8 +274,9 @@ function sum(numbers: Readonly<Record<string, number>>): number {
 /** The retention queues hold exactly the ended tasks, oldest first. */
 function checkKept(state: FleetState, check: InvariantCheck): void {
   const ended = [...state.tasks.values()].filter(isEnded);
-  for (const ids of [state.ended, state.failed]) {
-    const own = ended.filter((task) => isKeptAsFailed(state, task) === (ids === state.failed));
+  for (const queue of endedQueues) {
+    const ids = state[queue];
+    const own = ended.filter((task) => queueOf(state, task) === queue);
     check(isEach(ids, own), `${ids.size} of ${own.length} ended tasks wait to be dropped`);
     const ends = [...ids].map((id) => state.tasks.get(id)?.endedAt ?? 0);
     check(isAscending(ends), `ended tasks do not wait in the order of their ends: ${ends.join(', ')}`);
@@ -280,7 +286,7 @@ function checkKept(state: FleetState, check: InvariantCheck): void {
 /** I5, for byte totals. */
 function checkBytes(state: FleetState, check: InvariantCheck): void {
   const counted = measured(state);
-  for (const name of ['kept', 'ended', 'failed', 'decided'] as const) {
+  for (const name of ['kept', ...endedQueues, 'decided'] as const) {
     const [recorded, right] = [state.bytes[name], counted[name]];
     check(recorded === right, `I5: bytes ${name}: counted ${right}, the sum says ${recorded}`);
   }

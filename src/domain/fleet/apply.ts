@@ -8,7 +8,7 @@ import { firstEntry } from '../../lib/first-entry.ts';
 import { applyMember } from '../members/apply-member.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes, taskBytes } from '../base/bytes.ts';
-import { separateFailed, removeEnded } from '../base/ended-tasks.ts';
+import { removeEnded, requeueEnded } from '../base/ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
 import { NewerFormat } from '../formats/format.ts';
@@ -86,7 +86,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
         throw new NewerFormat(`ledger entry ${state.sequence} (format ${event.format})`);
       assert(event.format > state.format, `format ${event.format} after ${state.format}`);
       state.format = event.format;
-      separateFailed(state);
+      requeueEnded(state);
       adoptKeys(state);
       break;
     case 'member.joined':

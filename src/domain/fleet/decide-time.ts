@@ -5,7 +5,6 @@ import { timerSources } from './features.ts';
 import { fail } from '../tasks/decide-attempts.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { decideHungRetry } from '../placement/hung-retries.ts';
-import { keptFailedTasks } from '../retention/task-retention.ts';
 import type { Timer } from './timers.ts';
 import { expireIfDue } from '../tasks/expiry.ts';
 import { wakeIfDue } from '../tasks/decide-follow-ups.ts';
@@ -52,10 +51,7 @@ export function decideTimer(context: DecisionContext, timer: Timer): void {
       decideOwnDrop(context, timer.id);
       break;
     case 'tasks.drop':
-      decideTasksDrop(context);
-      break;
-    case 'failedTasks.drop':
-      decideTasksDrop(context, keptFailedTasks);
+      decideTasksDrop(context, timer.queue);
       break;
     case 'proposals.drop':
       decideProposalsDrop(context);

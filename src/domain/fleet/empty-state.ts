@@ -30,6 +30,8 @@ export function emptyState(): FleetState {
     openRuns: new Map(),
     ended: new IdSet(),
     failed: new IdSet(),
+    runs: new IdSet(),
+    failedRuns: new IdSet(),
     tasksCreated: 0,
     ...initialFeatureState(),
     counts: {
@@ -48,6 +50,6 @@ export function emptyState(): FleetState {
       reassigned: 0,
       retries: 0,
     },
-    bytes: { kept: 0, ended: 0, failed: 0, decided: 0 },
+    bytes: { kept: 0, ended: 0, failed: 0, runs: 0, failedRuns: 0, decided: 0 },
   };
 }

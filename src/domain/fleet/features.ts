@@ -16,6 +16,7 @@ import { applyTask } from './apply-task.ts';
 import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
 import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
 import { valuesFeature } from '../values/values-feature.ts';
+import { erasureFeature } from '../retention/erasure-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -49,6 +50,7 @@ const features = Object.values({
   lifetime: lifetimeFeature,
   messages: messagesFeature,
   values: valuesFeature,
+  erasure: erasureFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

@@ -12,6 +12,7 @@ import { incidentsModel } from '../incidents/incidents-model.ts';
 import { lifetimeModel } from '../workflows/lifetime-model.ts';
 import { messagesModel } from '../messages/messages-model.ts';
 import { valuesModel } from '../values/values-model.ts';
+import { erasureModel } from '../retention/erasure-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -25,6 +26,7 @@ const models = {
   lifetime: lifetimeModel,
   messages: messagesModel,
   values: valuesModel,
+  erasure: erasureModel,
 };
 
 export type FeatureName = keyof typeof models;

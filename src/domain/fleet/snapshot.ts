@@ -8,7 +8,7 @@
  */
 import { emptyState } from './empty-state.ts';
 import { type Records, taskBytes, bytesWithGate, keyBytes } from '../base/bytes.ts';
-import { isKeptAsFailed } from '../base/ended-tasks.ts';
+import { endedQueues, queueOf, type EndedQueue } from '../base/ended-tasks.ts';
 import type { Candidate, ElectionCause, HandoverReason } from '../base/events.ts';
 import { broken, Fields } from '../base/fields.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
@@ -33,6 +33,7 @@ import {
 } from './snapshot-rows.ts';
 import { isEnded, isGate, type Counts, type FleetState, type KeptBytes } from '../base/state.ts';
 import { present } from '../../lib/assert.ts';
+import { sumOf } from '../../lib/sum.ts';
 import { bytesOfWindows } from '../limits/window.ts';
 import { chartBytes } from '../statecharts/statecharts-model.ts';
 
@@ -42,9 +43,10 @@ const VERSION_OFFSET = 4;
 /** Plain data: arrays, objects, primitives and user-supplied values. */
 export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
-/** Every field of the state must be saved, unless it follows from the others. `failed` is saved from format 3 on. */
+/** Every field of the state must be saved, unless it follows from the others. Queues of ended tasks are saved from their format on. */
 type SnapshotFields = Record<
-  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'openRuns' | 'bytes' | 'failed'>
+  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'openRuns' | 'bytes' | EndedQueue>
+  | 'ended'
   | 'v'
   | 'lastHash',
   unknown
@@ -87,6 +89,7 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
     keys: Array.from(state.keys, rememberedRow),
     ended: [...state.ended],
     ...(state.format >= 3 ? { failed: [...state.failed] } : {}),
+    ...(state.format >= 4 ? { runs: [...state.runs], failedRuns: [...state.failedRuns] } : {}),
     decided,
     counts: plainCounts(state.counts, format),
     ...features,
@@ -142,6 +145,8 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     openRuns: new Map(),
     ended: new IdSet(field('ended').texts<TaskId>()),
     failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
+    runs: new IdSet(format >= 4 ? field('runs').texts<TaskId>() : []),
+    failedRuns: new IdSet(format >= 4 ? field('failedRuns').texts<TaskId>() : []),
     ...restoreFeatureState(field, format),
     counts: countsIn(field('counts').any(), format),
   };
@@ -197,28 +202,29 @@ function typeCountIn(row: unknown): [string, number] {
 
 /** Checks that every referenced record exists, and that the retention queues match the ended records. */
 function checkReferences(state: Records): void {
-  const { members, tasks, proposals, ended, decided, counts } = state;
+  const { members, tasks, proposals, decided, counts } = state;
   for (const { id, held } of members.values())
     for (const task of held)
       if (!tasks.has(task)) throw broken(`${id} holds task ${task}, which does not exist`);
-  for (const id of [...ended, ...state.failed]) {
-    const task = tasks.get(id);
-    if (task === undefined || !isEnded(task)) throw broken(`task ${id} is wrongly listed as ended`);
-    if (ended.has(id) === isKeptAsFailed(state, task)) throw broken(`task ${id} is in the wrong list`);
-  }
+  for (const queue of endedQueues)
+    for (const id of state[queue]) {
+      const task = tasks.get(id);
+      if (task === undefined || !isEnded(task)) throw broken(`task ${id} is wrongly listed as ended`);
+      if (queueOf(state, task) !== queue) throw broken(`task ${id} is in the wrong list`);
+    }
   for (const id of decided) {
     const proposal = proposals.get(id);
     const isOver = proposal !== undefined && proposal.decidedAt !== null && !isGate(state, proposal);
     if (!isOver) throw broken(`proposal ${id} is wrongly listed as decided`);
   }
   const { completed, failed, cancelled } = counts.tasks;
-  if (ended.size + state.failed.size !== completed + failed + cancelled)
+  if (sumOf(endedQueues, (queue) => state[queue].size) !== completed + failed + cancelled)
     throw broken(`the list of ended tasks is incomplete`);
 }
 
 /** Recomputes the byte totals from the records. `state.bytes` must equal the result. */
 export function measured(state: Records): KeptBytes {
-  const bytes = { kept: 0, ended: 0, failed: 0, decided: 0 };
+  const bytes = { kept: 0, ended: 0, failed: 0, runs: 0, failedRuns: 0, decided: 0 };
   for (const task of state.tasks.values()) bytes.kept += taskBytes(task);
   for (const proposal of state.proposals.values()) bytes.kept += proposal.bytes;
   for (const { windows } of state.limits.values()) bytes.kept += bytesOfWindows(windows);
@@ -226,9 +232,9 @@ export function measured(state: Records): KeptBytes {
   for (const backlog of state.backlogs.values()) bytes.kept += backlog.bytes;
   for (const store of [state.requests, state.keys])
     for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
-  for (const id of state.failed) bytes.failed += bytesWithGate(state, present(state.tasks.get(id), id));
-  bytes.ended = bytes.failed;
-  for (const id of state.ended) bytes.ended += bytesWithGate(state, present(state.tasks.get(id), id));
+  for (const queue of endedQueues)
+    for (const id of state[queue]) bytes[queue] += bytesWithGate(state, present(state.tasks.get(id), id));
+  bytes.ended += bytes.failed + bytes.runs + bytes.failedRuns;
   for (const id of state.decided) bytes.decided += present(state.proposals.get(id), id).bytes;
   return bytes;
 }

@@ -17,7 +17,8 @@ import type { AgentId, ProposalId, TaskId } from '../base/ids.ts';
 import { RetentionWatch } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
-import { keptFailedTasks, keptTasks } from '../retention/task-retention.ts';
+import { endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
+import { keptIn } from '../retention/task-retention.ts';
 import { openRunsOf } from '../schedules/open-runs.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
@@ -31,8 +32,8 @@ export type Timer =
   | { readonly kind: 'task.drop'; readonly at: number; readonly id: TaskId }
   | { readonly kind: 'member.forget'; readonly at: number; readonly id: AgentId }
   | { readonly kind: 'feature'; readonly at: number; readonly source: string; readonly id: string }
-  | { readonly kind: Drop; readonly at: number };
-type Drop = 'tasks.drop' | 'failedTasks.drop' | 'proposals.drop';
+  | { readonly kind: 'tasks.drop'; readonly at: number; readonly queue: EndedQueue }
+  | { readonly kind: 'proposals.drop'; readonly at: number };
 
 export type TimerSettings = RetentionSettings & Pick<Settings, 'forgetMembersMs'>;
 
@@ -50,15 +51,16 @@ export class Timers {
   readonly #heap = new KeyedHeap<Pending>((a, b) => a.timer.at < b.timer.at);
   readonly #state: FleetState;
   readonly #settings: TimerSettings;
-  readonly #ended: RetentionWatch<TaskId>;
-  readonly #failed: RetentionWatch<TaskId>;
+  readonly #ended: readonly { readonly queue: EndedQueue; readonly watch: RetentionWatch<TaskId> }[];
   readonly #decided: RetentionWatch<ProposalId>;
 
   constructor(state: FleetState, settings: TimerSettings, isAwaited?: (id: TaskId) => boolean) {
     this.#state = state;
     this.#settings = settings;
-    this.#ended = new RetentionWatch(() => keptTasks(state, settings, isAwaited));
-    this.#failed = new RetentionWatch(() => keptFailedTasks(state, settings, isAwaited));
+    this.#ended = endedQueues.map((queue) => ({
+      queue,
+      watch: new RetentionWatch(() => keptIn(state, settings, queue, isAwaited)),
+    }));
     this.#decided = new RetentionWatch(() => keptProposals(state, settings));
     for (const task of state.tasks.values()) this.#watchTask(task);
     for (const source of timerSources) for (const id of source.ids(state)) this.#watchRecord(source, id);
@@ -98,8 +100,7 @@ export class Timers {
         break;
       case 'tasks.dropped':
         for (const each of event.ids) this.#set(each, null);
-        this.#ended.dropped(event.ids.length);
-        this.#failed.dropped(event.ids.length);
+        for (const { watch } of this.#ended) watch.dropped(event.ids.length);
         break;
       default:
         this.#watchChanged(event);
@@ -108,12 +109,9 @@ export class Timers {
 
   /** Ledger time of the next timer; null when there is none. */
   nextAt(): number | null {
-    const at = Math.min(
-      this.#heap.peek()?.timer.at ?? Infinity,
-      this.#ended.nextAt() ?? Infinity,
-      this.#failed.nextAt() ?? Infinity,
-      this.#decided.nextAt() ?? Infinity,
-    );
+    let at = Math.min(this.#heap.peek()?.timer.at ?? Infinity, this.#decided.nextAt() ?? Infinity);
+    for (const { queue, watch } of this.#ended)
+      if (this.#state[queue].size > 0) at = Math.min(at, watch.nextAt() ?? Infinity);
     return at === Infinity ? null : at;
   }
 
@@ -125,11 +123,12 @@ export class Timers {
       this.#set(key, this.#repeatOf(timer, now));
       return timer;
     }
-    return (
-      takeDrop(this.#ended, 'tasks.drop', now) ??
-      takeDrop(this.#failed, 'failedTasks.drop', now) ??
-      takeDrop(this.#decided, 'proposals.drop', now)
-    );
+    for (const { queue, watch } of this.#ended) {
+      const at = this.#state[queue].size > 0 ? watch.takeDue(now) : null;
+      if (at !== null) return { kind: 'tasks.drop', at, queue };
+    }
+    const at = this.#decided.takeDue(now);
+    return at === null ? null : { kind: 'proposals.drop', at };
   }
 
   /** The timer that replaces a due one, until an event changes it. */
@@ -212,11 +211,4 @@ function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
   if (task.status !== 'running' && (format < 3 || task.status !== 'cancelling')) return null;
   const startedAt = attempt?.startedAt ?? attempt?.assignedAt ?? now;
   return { kind: 'task.timeout', at: startedAt + runTimeoutMs, id, attempt: task.attempt };
-}
-
-function takeDrop<Id>(watch: RetentionWatch<Id>, kind: Drop, now: number): Timer | null {
-  const at = watch.nextAt();
-  if (at === null || at > now) return null;
-  watch.take(now);
-  return { kind, at };
 }

@@ -378,7 +378,7 @@ function refusalOfGrowth(
   let growth = savedGrowthOf(task, changes, removals);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
-  const lack = shortfallOf(context, task, tasks > 0);
+  const lack = shortfallOf(context, tasks > 0);
   if (lack === null || context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
   return refused('LIMIT_REACHED', shortfallText(context, lack));
 }

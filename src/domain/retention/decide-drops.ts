@@ -6,20 +6,22 @@ import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Task } from '../base/state.ts';
-import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
-import { clientsBytesMaxOf, usedBytesOf, type LimitedState } from '../capacity/capacity.ts';
+import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
+import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
+import { bytesIn, type EndedQueue } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
 import { isLargeValue } from '../values/references.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
 
-/** A client may be about to ask for a result this young. It is not dropped for a request that is refused anyway. */
+/** A client may be about to ask for a result this young. */
 export const JUST_ENDED_MS = 5_000;
 
 /** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
-export function decideTasksDrop(context: DecisionContext, keptOf = keptTasks): void {
-  dropTasks(context, oldestToDrop(keptOf(context.state, context.settings, context.isAwaited), context.at));
+export function decideTasksDrop(context: DecisionContext, queue: EndedQueue = 'ended'): void {
+  const { state, settings, isAwaited, at } = context;
+  dropTasks(context, oldestToDrop(keptIn(state, settings, queue, isAwaited), at));
 }
 
 /** The ledger time at which an ended task's own `keepMs` has passed, or null. */
@@ -35,29 +37,31 @@ export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
 }
 
 /** Whether `tasks` new tasks from a client would be refused for lack of room. */
-export function lacksRoomFor(fleet: LimitedState, tasks: number): boolean {
-  const { state, settings } = fleet;
-  return state.bytes.kept >= clientsBytesMaxOf(fleet) || state.tasks.size + tasks > settings.tasksMax;
+export function lacksRoomFor({ state, settings }: LimitedState, tasks: number): boolean {
+  return state.bytes.kept >= settings.keptBytesMax || state.tasks.size + tasks > settings.tasksMax;
 }
 
-/** Drops the oldest completed and cancelled tasks that nobody awaits, as far as `tasks` new ones need it. At most one batch. */
+/**
+ * Drops the oldest ended tasks that nobody awaits, as far as `tasks` new ones need it: first from the larger of the two queues of
+ * results, and failed runs last. At most one batch, and nothing if the new tasks would be refused anyway.
+ */
 export function decideDropForRoom(context: DecisionContext, tasks: number): void {
-  const { state, settings, at, isAwaited } = context;
-  const bytesMax = clientsBytesMaxOf(context);
-  const isInVain =
-    usedBytesOf(state) >= bytesMax || state.tasks.size - state.ended.size + tasks > settings.tasksMax;
-  let excessBytes = state.bytes.kept - bytesMax;
+  const { state, settings, isAwaited } = context;
+  if (usedBytesOf(state) >= settings.keptBytesMax || usedTasksOf(state) + tasks > settings.tasksMax) return;
+  let excessBytes = state.bytes.kept - settings.keptBytesMax;
   let excess = state.tasks.size + tasks - settings.tasksMax;
+  const sizeOf = (queue: EndedQueue): number => (excess > 0 ? state[queue].size : bytesIn(state, queue));
+  const results = (['runs', 'ended'] as const).toSorted((a, b) => sizeOf(b) - sizeOf(a));
   const ids: TaskId[] = [];
-  for (const id of state.ended) {
-    if ((excessBytes < 0 && excess <= 0) || ids.length === DROP_BATCH_MAX) break;
-    const task = present(state.tasks.get(id), 'task ', id);
-    if (isInVain && (task.endedAt ?? 0) + JUST_ENDED_MS > at) break;
-    if (task.status === 'failed' || isAwaited?.(id) === true) continue;
-    excessBytes -= bytesWithGate(state, task);
-    excess -= 1;
-    ids.push(id);
-  }
+  for (const queue of [...results, 'failedRuns'] as const)
+    for (const id of state[queue]) {
+      if ((excessBytes < 0 && excess <= 0) || ids.length === DROP_BATCH_MAX) break;
+      const task = present(state.tasks.get(id), 'task ', id);
+      if ((queue === 'ended' && task.status === 'failed') || isAwaited?.(id) === true) continue;
+      excessBytes -= bytesWithGate(state, task);
+      excess -= 1;
+      ids.push(id);
+    }
   dropTasks(context, ids);
 }
 
@@ -84,7 +88,7 @@ export function decideDropForValues(context: DecisionContext, bytesMax: number):
   dropTasks(context, ids);
 }
 
-function dropTasks(context: DecisionContext, ids: readonly TaskId[]): void {
+export function dropTasks(context: DecisionContext, ids: readonly TaskId[]): void {
   if (ids.length === 0) return;
   const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
   context.mayBreak?.((ids.length + gates.length) * bytesInEntry.id);

@@ -1,118 +1,122 @@
 /**
- * Which ended tasks are kept. In format 2 they are all in one queue. From format 3 on, failed tasks have a queue of their own, young
- * results may use free room, and a task stays while a client waits for its outcome.
+ * The limits of each queue of ended tasks. Ended tasks have limits of their own, and beyond those only the room that open work leaves
+ * free. From format 3 on, young results may exceed their byte limit, and a task stays while a client waits for its outcome.
  */
 import { present } from '../../lib/assert.ts';
 import { bytesWithGate } from '../base/bytes.ts';
+import { bytesIn, endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
 import { slackBytesOf, slackOf, type Kept } from '../settings/retention.ts';
-import type { Settings } from '../settings/settings.ts';
+import type { retentionOfRuns, Settings } from '../settings/settings.ts';
 import type { FleetState } from '../base/state.ts';
-import { FIRST_SAVE_SHARE, usedBytesOf } from '../capacity/capacity.ts';
+import { STATE_BYTES_MAX, usedBytesOf } from '../capacity/capacity.ts';
 
+type RunLimit = keyof typeof retentionOfRuns;
 export type TaskRetentionSettings = Pick<
   Settings,
-  'tasksMax' | 'keptBytesMax' | 'endedTasksMax' | 'endedTasksBytesMax' | 'endedTasksMs' | 'failedTasksMax'
+  'tasksMax' | 'keptBytesMax' | RunLimit | (typeof retentionOfRuns)[RunLimit]
 >;
 
-type IsAwaited = (id: TaskId) => boolean;
-
-/** Failed tasks are kept this long, or for `endedTasksMs` if that is longer. */
+/** Failed tasks are kept this long, or as long as the others if that is longer. */
 export const FAILED_TASKS_MS = 1_209_600_000;
 /** Failed tasks may take this share of the bytes of ended tasks. */
 const FAILED_BYTES_SHARE = 0.5;
-/** Young results may fill `keptBytesMax` up to this share. The rest stays free for new work. */
-const YOUNG_BYTES_SHARE = 0.9;
+/** Even a full fleet keeps its latest results, up to this share of `endedTasksBytesMax`, until new work needs the room. */
+const LATEST_BYTES_SHARE = 0.25;
 
-/** While tasks are suspended, ended tasks give way once the fleet uses this share, which is below the one at which clients are refused. */
-const YIELDING_BYTES_SHARE = 0.75;
-/** The share of `endedTasksBytesMax` that results keep even then, until new work needs the room. */
-const RESULTS_BYTES_SHARE_MIN = 0.25;
-/** Results never make the state larger than this, so that it fits into a snapshot. */
-const STATE_BYTES_MAX = 250 * 2 ** 20;
+const isNeverAwaited = (): boolean => false;
 
-const isNeverAwaited: IsAwaited = () => false;
-
-/** Completed and cancelled tasks; in format 2, failed ones too. */
-export function keptTasks(
+export function keptIn(
   state: FleetState,
   settings: TaskRetentionSettings,
-  isAwaited = isNeverAwaited,
+  queue: EndedQueue,
+  isAwaited: (id: TaskId) => boolean = isNeverAwaited,
 ): Kept<TaskId> {
-  const { bytes } = state;
-  const isFormat3 = state.format >= 3;
-  const { keptBytesMax } = settings;
-  const isYielding =
-    state.counts.tasks.suspended > 0 || (isFormat3 && usedBytesOf(state) >= FIRST_SAVE_SHARE * keptBytesMax);
-  const spareBytesMax = isFormat3
-    ? (isYielding ? YIELDING_BYTES_SHARE : YOUNG_BYTES_SHARE) * keptBytesMax
-    : -Infinity;
+  const isFailed = queue === 'failed' || queue === 'failedRuns';
+  const ms = queue === 'ended' || queue === 'failed' ? settings.endedTasksMs : settings.endedRunsMs;
+  const hasYoung = state.format >= 3 && !isFailed;
   return {
-    ids: state.ended,
-    endedAt: (id) => endedAtOf(state, id),
-    bytesOf: (id) => bytesOf(state, id),
-    // Failed tasks beyond their share are about to be dropped, and must not push out results meanwhile.
-    bytes: () => bytes.ended - Math.max(0, bytes.failed - failedBytesMaxOf(settings)),
-    spareBytes: () => spareBytesMax - bytes.kept,
-    isAwaited: isFormat3 ? isAwaited : isNeverAwaited,
-    max:
-      settings.endedTasksMax -
-      Math.max(0, Math.min(state.failed.size, failedMaxOf(settings)) - extraRoomOf(settings)),
-    bytesMax: isYielding ? yieldedBytesMaxOf(state, settings) : settings.endedTasksBytesMax,
-    ms: settings.endedTasksMs,
+    ids: state[queue],
+    endedAt: (id) => present(state.tasks.get(id)?.endedAt, 'end of task ', id),
+    bytesOf: (id) => bytesWithGate(state, present(state.tasks.get(id), 'task ', id)),
+    bytes: () => bytesIn(state, queue),
+    spareBytes: () => (hasYoung ? ceilingOf(settings) - state.bytes.kept : -Infinity),
+    isAwaited: state.format >= 3 ? isAwaited : isNeverAwaited,
+    max: countMaxOf(state, settings, queue),
+    bytesMax: bytesMaxOf(state, settings, queue),
+    ms: isFailed ? Math.max(FAILED_TASKS_MS, ms) : ms,
   };
 }
 
-function yieldedBytesMaxOf(state: FleetState, settings: TaskRetentionSettings): number {
+/** Whether the fleet is full because ended tasks exceed their limits: clients have not fetched them yet. */
+export function isFullOfResults(state: FleetState, settings: TaskRetentionSettings): boolean {
   const { keptBytesMax, endedTasksBytesMax } = settings;
-  const failed = Math.min(state.bytes.failed, failedBytesMaxOf(settings));
-  const others = state.bytes.kept - state.bytes.ended;
-  const least = Math.min(RESULTS_BYTES_SHARE_MIN * endedTasksBytesMax + failed, STATE_BYTES_MAX - others);
-  return Math.min(endedTasksBytesMax, Math.max(failed, least, YIELDING_BYTES_SHARE * keptBytesMax - others));
+  const exceeds = (bytes: number, max: number): boolean => bytes > max + 2 * slackBytesOf(max);
+  return (
+    state.bytes.kept >= keptBytesMax &&
+    state.format >= 3 &&
+    exceeds(state.bytes.ended, endedTasksBytesMax) &&
+    endedQueues.some((queue) => exceeds(bytesIn(state, queue), bytesMaxOf(state, settings, queue)))
+  );
 }
 
-export function keptFailedTasks(
-  state: FleetState,
-  settings: TaskRetentionSettings,
-  isAwaited = isNeverAwaited,
-): Kept<TaskId> {
-  return {
-    ids: state.failed,
-    endedAt: (id) => endedAtOf(state, id),
-    bytesOf: (id) => bytesOf(state, id),
-    bytes: () => state.bytes.failed,
-    isAwaited,
-    max: failedMaxOf(settings),
-    bytesMax: failedBytesMaxOf(settings),
-    ms: Math.max(FAILED_TASKS_MS, settings.endedTasksMs),
-  };
+/** Runs and plain tasks share a limit that is the same for both, as it is if only that of tasks was given. */
+function countMaxOf(state: FleetState, settings: TaskRetentionSettings, queue: EndedQueue): number {
+  const { tasksMax, endedTasksMax, endedRunsMax, failedTasksMax, failedRunsMax } = settings;
+  const extraRoom = Math.max(0, Math.floor((tasksMax - endedTasksMax - slackOf(endedTasksMax)) / 2));
+  // Failed tasks fit beside `endedTasksMax` into half of what that leaves of `tasksMax`, and then take up to half of its places.
+  const failedMax = Math.min(failedTasksMax, extraRoom + Math.floor(endedTasksMax / 2));
+  const failedRuns = failedRunsMax === failedTasksMax ? state.failedRuns.size : 0;
+  const endedMax =
+    endedTasksMax - Math.max(0, Math.min(state.failed.size + failedRuns, failedMax) - extraRoom);
+  switch (queue) {
+    case 'ended':
+      return shareOf(endedMax, endedRunsMax === endedTasksMax ? state.runs.size : 0);
+    case 'failed':
+      return shareOf(failedMax, failedRuns);
+    case 'runs':
+      if (endedRunsMax === endedTasksMax) return shareOf(endedMax, state.ended.size);
+      return Math.min(endedRunsMax, Math.ceil(tasksMax / 2));
+    case 'failedRuns':
+      if (failedRunsMax === failedTasksMax) return shareOf(failedMax, state.failed.size);
+      return Math.min(failedRunsMax, Math.ceil(tasksMax / 4));
+  }
 }
 
-/** Whether the fleet is full because ended tasks exceed their share: they are young, or clients have not fetched them yet. */
-export function isFullOfResults({ format, bytes }: FleetState, settings: TaskRetentionSettings): boolean {
-  const { keptBytesMax, endedTasksBytesMax } = settings;
-  if (bytes.kept < keptBytesMax || format < 3) return false;
-  return bytes.ended > endedTasksBytesMax + 2 * slackBytesOf(endedTasksBytesMax);
+/** Without a value stream, runs stay in memory, and so share `endedTasksBytesMax` with plain tasks. */
+function bytesMaxOf(state: FleetState, settings: TaskRetentionSettings, queue: EndedQueue): number {
+  const { endedTasksBytesMax, endedRunsBytesMax } = settings;
+  const { failed, runs, failedRuns } = state.bytes;
+  const isShared = state.valueStream === null || endedRunsBytesMax === endedTasksBytesMax;
+  const failedMax = FAILED_BYTES_SHARE * endedTasksBytesMax;
+  if (queue === 'failed') return shareOf(failedMax, isShared ? failedRuns : 0);
+
+  const used = usedBytesOf(state);
+  const latest = Math.max(0, Math.min(LATEST_BYTES_SHARE * endedTasksBytesMax, (STATE_BYTES_MAX - used) / 2));
+  const failedRunsMax = Math.min(
+    FAILED_BYTES_SHARE * endedRunsBytesMax,
+    isShared ? shareOf(failedMax, failed) : Infinity,
+    Math.max(latest, ceilingOf(settings) - used),
+  );
+  if (queue === 'failedRuns') return failedRunsMax;
+
+  // Failed tasks beyond their limits are about to be dropped, and must not push out results meanwhile.
+  const failedRunsKept = Math.min(failedRuns, failedRunsMax);
+  const endedMax = endedTasksBytesMax - Math.min(failedMax, failed + (isShared ? failedRuns : 0));
+  const free = Math.max(latest, ceilingOf(settings) - used - failedRunsKept);
+  const plainMax = Math.min(shareOf(endedMax, isShared ? runs : 0), free - Math.min(runs, latest / 2));
+  if (queue === 'ended') return plainMax;
+
+  const plain = Math.min(bytesIn(state, 'ended'), plainMax);
+  return Math.min(endedRunsBytesMax - failedRunsKept, isShared ? endedMax - plain : Infinity, free - plain);
 }
 
-/** How many failed tasks fit beside `endedTasksMax`. Half of what that leaves of `tasksMax` stays free for new work. */
-function extraRoomOf({ tasksMax, endedTasksMax }: TaskRetentionSettings): number {
-  return Math.max(0, Math.floor((tasksMax - endedTasksMax - slackOf(endedTasksMax)) / 2));
+/** What is left of a limit of which another queue may take up to half. */
+function shareOf(limit: number, other: number): number {
+  return limit - Math.min(other, Math.floor(limit / 2));
 }
 
-/** Under a low `tasksMax`, failed tasks also take up to half of the places of results. */
-function failedMaxOf(settings: TaskRetentionSettings): number {
-  return Math.min(settings.failedTasksMax, extraRoomOf(settings) + Math.floor(settings.endedTasksMax / 2));
-}
-
-function failedBytesMaxOf({ endedTasksBytesMax }: TaskRetentionSettings): number {
-  return FAILED_BYTES_SHARE * endedTasksBytesMax;
-}
-
-function endedAtOf({ tasks }: FleetState, id: TaskId): number {
-  return present(tasks.get(id)?.endedAt, 'end of task ', id);
-}
-
-function bytesOf(state: FleetState, id: TaskId): number {
-  return bytesWithGate(state, present(state.tasks.get(id), 'task ', id));
+/** Drops begin when a limit is exceeded by its slack, so this makes them begin before `keptBytesMax`. */
+function ceilingOf({ keptBytesMax }: TaskRetentionSettings): number {
+  return keptBytesMax - slackBytesOf(keptBytesMax);
 }

@@ -88,10 +88,13 @@ export class RetentionWatch<Id> {
     this.#kept = kept;
   }
 
-  /** Records that the due drop is being decided at this time. */
-  take(at: number): void {
-    this.#lastDropAt = at;
+  /** The time of the drop that is due, or null. The caller must decide it. */
+  takeDue(now: number): number | null {
+    const at = this.nextAt();
+    if (at === null || at > now) return null;
+    this.#lastDropAt = now;
     this.#wasBatchFull = false;
+    return at;
   }
 
   /** A drop removed this many records. After a full batch the next one does not wait for awaited records. */

@@ -184,6 +184,22 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     unit: 'tasks',
     reason: 'Maximum retained failed tasks, in addition to `endedTasksMax`. Requires ledger format 3.',
   },
+  endedRunsMax: {
+    unit: 'tasks',
+    reason: 'Maximum retained completed and cancelled runs. Default: `endedTasksMax`, if that is given.',
+  },
+  endedRunsBytesMax: {
+    unit: 'bytes',
+    reason: 'Maximum bytes that ended runs take in memory. Default: `endedTasksBytesMax`, if that is given.',
+  },
+  endedRunsMs: {
+    unit: 'ms',
+    reason: 'Maximum age of a retained ended run. Default: `endedTasksMs`, if that is given.',
+  },
+  failedRunsMax: {
+    unit: 'tasks',
+    reason: 'Maximum retained failed runs. Default: `failedTasksMax`, if that is given.',
+  },
   idempotencyWindowMs: {
     unit: 'ms',
     reason:

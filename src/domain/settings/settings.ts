@@ -42,6 +42,10 @@ const defaults = {
   endedTasksBytesMax: 67_108_864,
   endedTasksMs: 86_400_000,
   failedTasksMax: 10_000,
+  endedRunsMax: 200_000,
+  endedRunsBytesMax: 201_326_592,
+  endedRunsMs: 2_592_000_000,
+  failedRunsMax: 200_000,
   requestWindowMs: 120_000,
   idempotencyWindowMs: 3_600_000,
   requestKeysMax: 1_000_000,
@@ -80,6 +84,14 @@ const keys = Object.keys(defaultSettings) as Key[];
 /** Settings that may be 0, which means none or never. 0 has no meaning for any other setting. */
 export const mayBeZero: ReadonlySet<string> = new Set<Key>(['ledgerKeptMs', 'maxRetries', 'preemptMargin']);
 
+/** Each limit on ended runs, and the limit on ended tasks that is its default if that one is given. */
+export const retentionOfRuns = {
+  endedRunsMax: 'endedTasksMax',
+  endedRunsBytesMax: 'endedTasksBytesMax',
+  endedRunsMs: 'endedTasksMs',
+  failedRunsMax: 'failedTasksMax',
+} as const satisfies Partial<Record<Key, Key>>;
+
 /** Fills in defaults. Throws `INVALID` naming every unknown, wrong or contradictory setting. */
 export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> = {}): Settings {
   const problems: FieldProblem[] = [];
@@ -100,6 +112,8 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
       values[name] = value;
     }
   }
+  for (const [ofRuns, ofTasks] of Object.entries(retentionOfRuns))
+    if (values[ofTasks] !== undefined) values[ofRuns] ??= values[ofTasks];
   const settings = { ...defaults, ...derivedSettings({ ...defaults, ...values }), ...values };
   if (!('valueBytesMax' in values) && 'payloadBytesMax' in values)
     settings.valueBytesMax = Math.min(settings.payloadBytesMax, VALUE_BYTES_MAX);

@@ -58,6 +58,8 @@ export interface CompactionLimits {
   readonly bytesMax: number;
   /** Values are being refused, so any garbage is worth the copying. */
   readonly isUrgent: boolean;
+  /** The goal is at least this sequence, whatever it costs. */
+  readonly erase?: number;
 }
 
 /** Records that one round copies at most, so that its event fits into any entry. */
@@ -78,6 +80,7 @@ export function planCompaction(state: ValueState, limits: CompactionLimits): Com
     if (found > garbage && (limits.isUrgent || found >= count)) goal = end;
     garbage = Math.max(garbage, found);
   }
+  goal = Math.max(goal, Math.min(limits.erase ?? 0, limits.last));
   const records: LiveRecord[] = [];
   let room = limits.bytesMax;
   for (const record of live) {

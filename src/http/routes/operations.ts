@@ -11,7 +11,7 @@ import { addLimitChanges, addLimits } from './limits.ts';
 import { addAdminRoutes } from './admin.ts';
 import { addStatecharts } from './statecharts.ts';
 import { addStatusRoutes } from './status.ts';
-import { addCancel, addExplanation, addRetry, addSubmit, addTask, addTasks } from './tasks.ts';
+import { addCancel, addDelete, addExplanation, addRetry, addSubmit, addTask, addTasks } from './tasks.ts';
 import { addLowerVersion } from './versions.ts';
 import { addRequests, addSend, addWorkflow } from './workflows.ts';
 import { addScheduleChanges, addScheduleRun, addSchedules } from './schedules.ts';
@@ -26,7 +26,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   failures: [addFailures],
   types: [addTypes],
   explain: [addExplanation],
-  cancel: [addCancel, addBulkCancel],
+  cancel: [addCancel, addBulkCancel, addDelete],
   retry: [addRetry, addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },
   send: [addSend, addRequests],

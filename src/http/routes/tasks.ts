@@ -1,4 +1,4 @@
-/** Routes to submit, list, get, explain, cancel and retry tasks. */
+/** Routes to submit, list, get, explain, cancel, retry and delete tasks. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type TaskInput, withLargeValues } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
@@ -17,6 +17,7 @@ import { addItem, addView, reading } from '../requests/read-route.ts';
 import { exactly, examples, shapes } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
+import { explainOlderDelete } from '../../compat/older-leader.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { SUBMIT_BYTES_MAX } from '../requests/limits.ts';
 import { whenOf } from '../schemas/moment-query.ts';
@@ -32,6 +33,7 @@ const manyTasks = {
   required: ['tasks'],
 };
 const changed = written('Task', 'task_id');
+const deleted = { ...changed, description: 'the id of the task, which is gone' };
 const retried = {
   ...changed,
   properties: {
@@ -204,6 +206,30 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       const task = queries.task(id, undefined, { latest: true });
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
       return reads.answer(reply, shapes.task.outward(task ?? { id }));
+    },
+  );
+}
+
+export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Backend): void {
+  app.post<ById>(
+    `${path}/:task_id/delete`,
+    writing('operate', {
+      operationId: 'deleteTask',
+      tags: ['tasks'],
+      summary: 'Delete an ended task',
+      description:
+        'Removes the task at once, with the tasks that it continued, but not its children. Its bytes are erased within `ledgerKeptMs` and a day.',
+      params: byId('task_id'),
+      response: { 200: answers('deleted', deleted), ...problems(404, 409) },
+    }),
+    async (request, reply) => {
+      const { task_id: id } = request.params;
+      await writes
+        .write({ request, reply }, 'cancel', { id, delete: true, key: freshKey() })
+        .catch((error: unknown) => {
+          throw explainOlderDelete(error);
+        });
+      return reads.answer(reply, { task_id: id });
     },
   );
 }

@@ -35,22 +35,38 @@ export function heldForPast(
 
 /**
  * Returns the sequence up to which the ledger may be purged, or 0 to keep everything. That is the last of `points` whose next
- * entry is older than `before`, or one point further if the ledger is too large.
+ * entry is older than `before`, or one point further if the ledger is too large or has an entry older than `erasedBefore`.
  */
 export function* unneeded(
   connection: Pick<LedgerConnection, 'readSlot'>,
-  of: { readonly points: readonly number[]; readonly before: number; readonly bounds: Bounds },
+  of: {
+    readonly points: readonly number[];
+    readonly before: number;
+    readonly erasedBefore?: number | null;
+    readonly bounds: Bounds;
+  },
 ): Coroutine<number> {
-  const { before, bounds } = of;
+  const { before, bounds, erasedBefore = null } = of;
   const isTooLarge = bounds.bytes > LEDGER_SHARE * bounds.bytesMax;
   let upTo = 0;
   for (const next of of.points.filter((point) => point >= bounds.first)) {
-    const read = yield* answerTo(connection.readSlot.bind(connection, next + 1));
-    const at = read.kind === 'entry' ? decodeEntry(read.data)?.at : undefined;
-    if (at !== undefined && at < before) upTo = next;
-    else return isTooLarge ? next : upTo;
+    if (((yield* timeOf(connection, next + 1)) ?? Infinity) < before) upTo = next;
+    else if (isTooLarge) return next;
+    else if (erasedBefore === null) return upTo;
+    else {
+      const oldest = yield* timeOf(connection, Math.max(bounds.first, upTo + 1));
+      return (oldest ?? Infinity) <= erasedBefore ? next : upTo;
+    }
   }
   return upTo;
+}
+
+function* timeOf(
+  connection: Pick<LedgerConnection, 'readSlot'>,
+  sequence: number,
+): Coroutine<number | undefined> {
+  const read = yield* answerTo(connection.readSlot.bind(connection, sequence));
+  return read.kind === 'entry' ? decodeEntry(read.data)?.at : undefined;
 }
 
 function bytesOf(snapshots: readonly StoredSnapshot[]): number {

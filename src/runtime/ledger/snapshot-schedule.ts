@@ -34,6 +34,8 @@ const SNAPSHOT_TASKS_PER_ENTRY = 30;
 const TURN_SHARE = 0.25;
 /** Time allowed to each process ahead for saving a large state, for each unit of stretch above 1. */
 const SAVE_MS = 3_000;
+/** The same for a round of erasure, which is due for all processes at once. */
+const ERASING_MS = 15_000;
 
 export class SnapshotSchedule {
   readonly #options: SnapshotScheduleOptions;
@@ -64,9 +66,11 @@ export class SnapshotSchedule {
   isDue(): boolean {
     const { clock, replica } = this.#options;
     const turn = this.#turn();
-    if (this.#intervalsPassed() < 1 + TURN_SHARE * turn) return false;
+    const isErasing = (replica.state.erasure?.sequence ?? 0) > this.#newest.sequence;
+    if (!isErasing && this.#intervalsPassed() < 1 + TURN_SHARE * turn) return false;
     this.#exceededAt ??= clock.now();
-    return clock.now() - this.#exceededAt >= turn * SAVE_MS * (snapshotStretch(replica.state.bytes.kept) - 1);
+    const waitMs = SAVE_MS * (snapshotStretch(replica.state.bytes.kept) - 1) + (isErasing ? ERASING_MS : 0);
+    return clock.now() - this.#exceededAt >= turn * waitMs;
   }
 
   /** Since the newest snapshot, by whichever measure has advanced furthest. */

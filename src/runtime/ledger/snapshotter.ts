@@ -10,6 +10,7 @@
  *   name, so the newest two survive concurrent drops by several processes.
  */
 import { snapshotOf } from '../../domain/fleet/snapshot.ts';
+import { erasedBefore } from '../../domain/retention/erasure-feature.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
 import { decodeEntry, hashOf } from '../../wire/encoding/entry.ts';
@@ -278,7 +279,12 @@ export class Snapshotter {
     const { replica, settings } = this.#options;
     if (this.#isUrged || settings.ledgerKeptMs === 0) return Infinity;
     const before = replica.state.at - settings.ledgerKeptMs;
-    return yield* unneeded(connection, { points, before, bounds });
+    return yield* unneeded(connection, {
+      points,
+      before,
+      erasedBefore: erasedBefore(replica.state, before),
+      bounds,
+    });
   }
 
   /** Ends a pass. A non-null `reason` means that it failed, and it is retried with backoff. */

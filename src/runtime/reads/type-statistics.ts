@@ -6,6 +6,7 @@
 import type { LedgerEvent } from '../../domain/base/events.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
+import { bytesIn, type EndedQueue } from '../../domain/base/ended-tasks.ts';
 import type { TaskRetentionSettings } from '../../domain/retention/task-retention.ts';
 import {
   firstAttemptOf,
@@ -179,12 +180,15 @@ function completeFrom(state: FleetState, retention: TaskRetentionSettings | unde
   const hasLostSuccesses = outcomes.completed > tasks.completed;
   const hasLostFailures = outcomes.failed - retriedByHand > tasks.failed;
   if (!hasLostSuccesses && !hasLostFailures) return -Infinity;
-  let [ended, failed] = [state.at, state.at];
-  for (const { endedAt, spec } of state.tasks.values()) {
-    if (endedAt === null) continue;
-    if (state.failed.has(spec.id)) failed = Math.min(failed, endedAt);
-    else ended = Math.min(ended, endedAt);
-  }
+  const oldestIn = (queue: EndedQueue): number | undefined => {
+    const [id] = state[queue];
+    return (id === undefined ? undefined : state.tasks.get(id)?.endedAt) ?? undefined;
+  };
+  // Runs outlast plain tasks, and the other way round, so the queue that reaches less far back decides.
+  const later = (a: EndedQueue, b: EndedQueue): number =>
+    Math.max(oldestIn(a) ?? oldestIn(b) ?? state.at, oldestIn(b) ?? -Infinity);
+  let ended = later('ended', 'runs');
+  const failed = later('failed', 'failedRuns');
   if (retention !== undefined && isFarFromFull(state, retention))
     ended = Math.min(ended, state.at - retention.endedTasksMs);
   // In format 2, failed tasks are dropped along with the others.
@@ -193,8 +197,13 @@ function completeFrom(state: FleetState, retention: TaskRetentionSettings | unde
 }
 
 /** If so, ended tasks were dropped only for their age. */
-function isFarFromFull({ ended, bytes }: FleetState, retention: TaskRetentionSettings): boolean {
-  return 4 * ended.size < retention.endedTasksMax && 4 * bytes.ended < retention.endedTasksBytesMax;
+function isFarFromFull(state: FleetState, retention: TaskRetentionSettings): boolean {
+  const bytes = state.valueStream === null ? state.bytes.ended : bytesIn(state, 'ended') + state.bytes.failed;
+  return (
+    4 * state.ended.size < retention.endedTasksMax &&
+    4 * state.runs.size < retention.endedRunsMax &&
+    4 * bytes < retention.endedTasksBytesMax
+  );
 }
 
 /**

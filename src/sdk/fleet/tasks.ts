@@ -1,7 +1,7 @@
 /** Calls on tasks that have been submitted. */
 import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { explainOlderRetry } from '../../compat/older-leader.ts';
+import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
@@ -110,6 +110,12 @@ export async function cancelTask(
   const { force } = options;
   const answer = await caller.call('cancel', { id, key: random.id(), ...(force === true && { force }) });
   return 'status' in answer ? answer.status : 'cancelling';
+}
+
+export async function deleteTask({ caller, random }: FleetSession, id: string): Promise<void> {
+  await caller.call('cancel', { id, key: random.id(), delete: true }).catch((error: unknown) => {
+    throw explainOlderDelete(error);
+  });
 }
 
 export async function retryTask(

@@ -39,6 +39,9 @@ export const CancelSchema = Closed({
   force: Type.Optional(
     Type.Boolean({ description: 'end it now, without waiting for its cleanup or for its handler to stop' }),
   ),
+  delete: Type.Optional(
+    Type.Boolean({ description: 'instead of cancelling an open task, delete an ended one' }),
+  ),
 });
 export const RetrySchema = Closed({
   id: Id,

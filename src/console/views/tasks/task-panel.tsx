@@ -13,7 +13,7 @@ import { ask } from '../../parts/question.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { clock, duration, count } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
-import { hrefOf } from '../../state/route.ts';
+import { go, hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { Attempts } from './attempts.tsx';
@@ -211,6 +211,15 @@ function Actions({ task }: { readonly task: Task }) {
       command: `conclave cancel ${task.task_id} --force`,
       act: () => change('DELETE', `${path}?force=true`),
     });
+  const remove = (): void =>
+    ask({
+      title: `Delete ${task.task_type} ${task.name ?? task.target ?? ''}?`,
+      detail: 'Its payload, result, steps, output and history are removed. This cannot be undone.',
+      yes: 'Delete the task',
+      no: 'Keep it',
+      command: `conclave delete ${task.task_id}`,
+      act: () => change('POST', `${path}/delete`).then(() => go({ id: null })),
+    });
   const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
   const advice = task.retry_advice;
   const retry = (): void => {
@@ -252,6 +261,11 @@ function Actions({ task }: { readonly task: Task }) {
         </ActButton>
       )}
       {(advice?.allows ?? 'any') === 'any' && button('retry', 'Retry', retry)}
+      {task.ended_at !== null && task.successor === undefined && (
+        <ActButton why={whyNot.value} isBusy={isBusy} onPress={remove}>
+          Delete
+        </ActButton>
+      )}
     </>
   );
 }

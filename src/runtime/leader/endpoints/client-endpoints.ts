@@ -4,7 +4,7 @@
  */
 import { lowerVersion } from './lower-version.ts';
 import { withFormat1ProposalKey } from '../../../compat/format-1/keys.ts';
-import { accepted, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { noAgent } from '../../../domain/members/decide-members.ts';
 import {
   decideBallot,
@@ -12,6 +12,7 @@ import {
   noProposal,
   type BallotRequest,
 } from '../../../domain/votes/decide-proposals.ts';
+import { decideDelete } from '../../../domain/retention/erasure-feature.ts';
 import { decideRetry } from '../../../domain/tasks/decide-retry.ts';
 import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts';
 import { ConclaveError, invalid, problem, problemOf } from '../../../domain/base/errors.ts';
@@ -55,7 +56,7 @@ import { changeLimit, listLimits } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
 import { runSchedule, setSchedule } from './schedule-requests.ts';
 import { send } from './send-endpoint.ts';
-import { latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
+import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
 import type { StoredOutputQuery } from '../../../wire/messages/output.ts';
 
@@ -214,7 +215,14 @@ function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, 
 }
 
 function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
-  if ('id' in body) {
+  if ('id' in body && body.delete === true) {
+    const decide = (context: DecisionContext): Verdict<object> => {
+      const task = keptOrLatest(context.state, latestIdOf(context.state, body.id as TaskId));
+      if (task === undefined) return refused('NOT_FOUND', noTask(body.id, context.state));
+      return decideDelete(context, task) ?? accepted({ isDeleted: true });
+    };
+    change(leader, message, body, { tasks: [], decide, again: () => ({ isDeleted: true }) });
+  } else if ('id' in body) {
     const id = body.id as TaskId;
     change(leader, message, body, {
       tasks: [id],

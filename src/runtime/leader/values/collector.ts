@@ -1,5 +1,6 @@
 /** Keeps the value stream small: drops ended tasks under pressure, compacts, and purges what was released before the grace. */
 import { decideDropForValues } from '../../../domain/retention/decide-drops.ts';
+import { valuesToErase } from '../../../domain/retention/erasure-feature.ts';
 import {
   decideMoves,
   decideRelease,
@@ -15,6 +16,8 @@ import type { Uploads } from './uploads.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 8;
+/** Erasure copies every live record. Between two purges, it fills the stream up to the first share, or at least by the second. */
+const ERASING = { share: 0.55, stepShare: 0.05 };
 
 export class Collector {
   readonly #leader: ValuesLeader;
@@ -22,6 +25,7 @@ export class Collector {
   readonly #uploads: Uploads;
   /** Null until the fleet has a value stream. */
   #timer: Timeout | null = null;
+  #erasingBytesMax = 0;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper, uploads: Uploads) {
     this.#leader = leader;
@@ -76,11 +80,15 @@ export class Collector {
     const [keeper, { state }] = [this.#keeper, this.#leader];
     const { facts } = keeper;
     if (facts === null) return false;
+    // Copies take room, so wait for what has been released already.
+    const isIdle = state.valueStream?.releases.length === 0;
+    if (isIdle) this.#erasingBytesMax = facts.bytes + ERASING.stepShare * facts.bytesMax;
+    const hasRoom = facts.bytes < Math.max(this.#erasingBytesMax, ERASING.share * facts.bytesMax);
     const plan = planCompaction(state, {
+      erase: hasRoom ? valuesToErase(state) : 0,
       last: Math.min(facts.last, this.#uploads.lowestSequence - 1),
       bytesMax: streamShares.compaction * facts.bytesMax - facts.bytes,
-      // Copies take room, so wait for what has been released already.
-      isUrgent: keeper.isFull && state.valueStream?.releases.length === 0,
+      isUrgent: keeper.isFull && isIdle,
     });
     if (plan === null) return false;
     yield* keeper.commit((context) => decideSeal(context, plan.upTo));

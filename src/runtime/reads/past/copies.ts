@@ -39,6 +39,8 @@ export function copyOf(state: FleetState): FleetState {
     openRuns: mapped(state.openRuns, (ids) => new Set(ids)),
     ended: new IdSet(state.ended),
     failed: new IdSet(state.failed),
+    runs: new IdSet(state.runs),
+    failedRuns: new IdSet(state.failedRuns),
     counts: structuredClone(state.counts),
     bytes: { ...state.bytes },
   };

@@ -1,0 +1,98 @@
+/**
+ * Deletes ended tasks, and erases their bytes. Snapshots, purges and compaction otherwise happen only when they pay, so after a
+ * deletion the leader records a round every six hours. Each round makes a snapshot and a purge of the ledger due, and the first ones
+ * also a compaction of the whole value stream.
+ *
+ * A deletion is erased within `ledgerKeptMs` and four rounds: the ledger is purged past it by the first round after `ledgerKeptMs`
+ * and two rounds, and the next round drops the snapshots that this made useless.
+ */
+import { present } from '../../lib/assert.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import type { Feature } from '../base/feature.ts';
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { requireFormat } from '../formats/format.ts';
+import { DROP_BATCH_MAX } from '../settings/retention.ts';
+import { dropTasks } from './decide-drops.ts';
+import { ERASURE_FORMAT } from './erasure-model.ts';
+
+const ROUND_MS = 21_600_000;
+
+/** Deletes the latest task of a chain with its kept predecessors. */
+export function decideDelete(context: DecisionContext, latest: Task): Refusal | null {
+  const { tasks } = context.state;
+  const { id } = latest.spec;
+  if (!isEnded(latest))
+    return refused(
+      'CONFLICT',
+      `task ${id} is ${latest.status}: only an ended task can be deleted, so cancel it first`,
+    );
+  const refusal = requireFormat(context, ERASURE_FORMAT, 'deleting a task');
+  if (refusal !== null) return refusal;
+  const ids: TaskId[] = [];
+  for (let task: Task | undefined = latest; task !== undefined;) {
+    ids.push(task.spec.id);
+    const predecessor: TaskId | undefined = task.durable?.predecessor;
+    task = predecessor === undefined ? undefined : tasks.get(predecessor);
+  }
+  // Oldest first, so that a retry finds what a lost entry has left.
+  ids.reverse();
+  for (let i = 0; i < ids.length; i += DROP_BATCH_MAX) dropTasks(context, ids.slice(i, i + DROP_BATCH_MAX));
+  context.emit({ type: 'erasure.requested', id, ...context.asked });
+  return null;
+}
+
+/** The ledger time up to which no entry may stay, or null. `before`: the time from which `ledgerKeptMs` retains entries. */
+export function erasedBefore({ erasure }: FleetState, before: number): number | null {
+  if (erasure === null) return null;
+  const at = Math.min(before - 2 * ROUND_MS, erasure.deletedAt);
+  return erasure.since <= at ? at : null;
+}
+
+/** The message up to which the value stream may hold bytes of deleted tasks, or 0. */
+export function valuesToErase({ erasure, valueStream }: FleetState): number {
+  return erasure !== null && erasure.stream === valueStream?.id ? erasure.valuesUpTo : 0;
+}
+
+export const erasureFeature: Feature<'erasure'> = {
+  apply: {
+    'erasure.requested': (state) => {
+      const { at, erasure } = state;
+      const earlier = erasure ?? { since: at, nextAt: null, sequence: 0, stream: null, valuesUpTo: 0 };
+      const start = earlier.nextAt === null && { since: at, nextAt: at + ROUND_MS };
+      state.erasure = { ...earlier, ...start, deletedAt: at, rounds: 0 };
+    },
+    'erasure.advanced': (state, { isLast }) => {
+      const { at, sequence, valueStream } = state;
+      const erasure = present(state.erasure, 'the erasure');
+      // The margin covers a copy that compaction began before the deletion, and wrote after the previous round.
+      const isRecent = erasure.deletedAt >= (erasure.nextAt ?? at) - 1.01 * ROUND_MS;
+      const values = isRecent &&
+        valueStream !== null && { stream: valueStream.id, valuesUpTo: valueStream.last };
+      const nextAt = isLast ? null : at + ROUND_MS;
+      state.erasure = { ...erasure, ...values, rounds: erasure.rounds + 1, nextAt, sequence };
+    },
+  },
+  timers: [
+    {
+      name: 'erasure.round',
+      ids: () => ['next'],
+      changedBy: { 'erasure.requested': 'all', 'erasure.advanced': 'all' },
+      dueAt: ({ erasure }) => erasure?.nextAt ?? null,
+      fire: (context) => {
+        const { state, settings, at } = context;
+        const { nextAt = null, deletedAt = 0, rounds = 0 } = state.erasure ?? {};
+        if (nextAt === null || nextAt > at) return;
+        // The previous round must have purged, which takes two snapshots, however long the fleet was stopped.
+        const isLast = rounds >= 2 && nextAt - ROUND_MS >= deletedAt + settings.ledgerKeptMs + 2 * ROUND_MS;
+        context.emit({ type: 'erasure.advanced', isLast });
+      },
+    },
+  ],
+  checkState: ({ erasure, at }, check) => {
+    check(
+      erasure === null || (erasure.since <= erasure.deletedAt && erasure.deletedAt <= at),
+      'the deletions are out of order',
+    );
+  },
+};

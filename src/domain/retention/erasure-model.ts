@@ -1,0 +1,64 @@
+/** What the ledger knows of deleted tasks, whose bytes must leave the ledger, its snapshots and the value stream. */
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf } from '../base/rows.ts';
+import type { Asked } from '../base/request-fields.ts';
+
+export const ERASURE_FORMAT = 4;
+
+/** Replaced, never changed in place. Times are ledger time. */
+export interface Erasure {
+  /** The first and the latest deletion since the previous erasure was over. */
+  readonly since: number;
+  readonly deletedAt: number;
+  /** Rounds since the latest deletion. */
+  readonly rounds: number;
+  /** When the next round is due, or null if the erasure is over. */
+  readonly nextAt: number | null;
+  /** The entry of the latest round, which a snapshot must cover, or 0. */
+  readonly sequence: number;
+  /** The value stream with this id must be compacted up to this message. */
+  readonly stream: string | null;
+  readonly valuesUpTo: number;
+}
+
+export interface ErasureEvents {
+  /** Follows the `tasks.dropped` of a deletion. */
+  'erasure.requested': Asked & { readonly id: string };
+  'erasure.advanced': { readonly isLast: boolean };
+}
+
+export interface ErasureState {
+  /** Null until the first deletion. */
+  erasure: Erasure | null;
+}
+
+const erasureRow = rowOf<Erasure>('the erasure', {
+  since: column.number,
+  deletedAt: column.number,
+  rounds: column.count,
+  nextAt: column.numberOrNull,
+  sequence: column.count,
+  stream: column.textOrNull(),
+  valuesUpTo: column.count,
+});
+
+export const erasureModel = defineModel<ErasureEvents, ErasureState>()({
+  format: ERASURE_FORMAT,
+  events: {
+    'erasure.requested': {
+      about: 'erasure',
+      kind: null,
+      describe: ({ id, by }) => ({
+        tone: 'plain',
+        text: `task ${id} was deleted${by === undefined ? '' : ` by ${by}`}`,
+        detail: null,
+      }),
+    },
+    'erasure.advanced': {
+      about: 'erasure',
+      kind: null,
+      describe: () => ({ tone: 'plain', text: 'deleted tasks are being erased', detail: null }),
+    },
+  },
+  state: { erasure: { ...column.rowOrNull(erasureRow), initial: () => null, copy: (erasure) => erasure } },
+});
