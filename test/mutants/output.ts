@@ -6,6 +6,44 @@ const rule = 'output';
 export const output: readonly Mutant[] = [
   {
     rule,
+    breaks: 'a step is saved without its output',
+    file: 'src/runtime/agent/attempt-journal.ts',
+    find: 'storeOutput(host, running);',
+    replace: '',
+    tests: of(
+      'simulation/output-stored',
+      'the output of saved steps survives the crash of a running attempt',
+    ),
+  },
+  {
+    rule,
+    breaks: 'stored pieces of a withdrawn try are repeated',
+    file: 'src/runtime/output/stored-pieces.ts',
+    find: 'withdrawn.includes(item.try ?? 0)',
+    replace: 'false',
+    tests: of(
+      'simulation/output-stored',
+      'a try that is withdrawn after a step beside it has stored its pieces',
+    ),
+  },
+  {
+    rule,
+    breaks: 'stored output returns after a fresh retry',
+    file: 'src/domain/fleet/apply-task.ts',
+    find: 'discarded: task.attempt',
+    replace: 'discarded: 0',
+    tests: of('simulation/output-stored', 'a fresh retry withdraws the stored output'),
+  },
+  {
+    rule,
+    breaks: 'a type that keeps no history stores its events',
+    file: 'src/domain/reports/decide-changes.ts',
+    find: ' || spec.options?.keepHistory === false',
+    replace: '',
+    tests: of('machines/history', 'keepHistory: false keeps none'),
+  },
+  {
+    rule,
     breaks: 'a cursor leads to the output of an unrelated task',
     file: 'src/runtime/output/family-reader.ts',
     find: 'await this.#checkChildren(root);',

@@ -22,7 +22,7 @@ export interface AttemptContext {
    * plain task only with `keepOutput`. Throws `TOO_LARGE`, or `INVALID` if the value cannot be sent.
    */
   readonly write: (value: unknown) => void;
-  /** Sends a log line to the same readers, and never throws. The last 4 KiB of the log are stored if the attempt fails. */
+  /** Sends a log line to the same readers, and never throws. It is stored like a value, and the last 4 KiB also with a failed attempt. */
   readonly log: (text: string, fields?: object) => void;
 }
 
