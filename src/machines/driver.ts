@@ -217,7 +217,8 @@ class Batch implements StepSite {
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
         movesSize += sizeOf(previous.moves ?? null);
-        if (this.#dropCount >= DROPS_KEPT || movesSize > BATCH_MOVES_MAX) return true;
+        if (movesSize > BATCH_MOVES_MAX) return true;
+        if (this.#dropCount >= DROPS_KEPT) return true;
       }
       this.suspect = (due ?? cancellation) === undefined ? message?.number : undefined;
       if (due !== undefined) {

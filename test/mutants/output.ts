@@ -12,7 +12,7 @@ export const output: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/output-stored',
-      'the output of saved steps survives the crash of a running attempt',
+      'the output of saved steps survives the crash of a running attempt, and the rest is withdrawn',
     ),
   },
   {
@@ -23,7 +23,7 @@ export const output: readonly Mutant[] = [
     replace: 'false',
     tests: of(
       'simulation/output-stored',
-      'a try that is withdrawn after a step beside it has stored its pieces',
+      'a try that is withdrawn after a step beside it has stored its pieces stays withdrawn',
     ),
   },
   {
@@ -32,7 +32,10 @@ export const output: readonly Mutant[] = [
     file: 'src/domain/fleet/apply-task.ts',
     find: 'discarded: task.attempt',
     replace: 'discarded: 0',
-    tests: of('simulation/output-stored', 'a fresh retry withdraws the stored output'),
+    tests: of(
+      'simulation/output-stored',
+      'a fresh retry withdraws the stored output, however many attempts follow it',
+    ),
   },
   {
     rule,
