@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { defineConfig, type Plugin } from 'rolldown';
 import { lean, modules } from './infra/lean.ts';
 
-export default defineConfig({
+const server = defineConfig({
   ...lean,
   input: {
     index: 'src/index.ts',
@@ -28,6 +28,23 @@ export default defineConfig({
     chunkFileNames: 'part-[name].cjs',
   },
 });
+
+/** One file without imports, which a page can also load as it is. */
+const browser = (['esm', 'cjs'] as const).map((format) =>
+  defineConfig({
+    input: 'src/browser/index.ts',
+    platform: 'browser',
+    output: {
+      format,
+      file: `dist/lib/browser.${format === 'esm' ? 'js' : 'cjs'}`,
+      minify: true,
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+    },
+  }),
+);
+
+export default [server, ...browser];
 
 /** The page at `/docs` reads its files from a folder beside its code. */
 function apiPage(): Plugin {

@@ -103,6 +103,7 @@ services:
 
   http:
     <<: *conclave
+    # For task tokens, add a secret signing-keys, and: --signing-keys /run/secrets/signing-keys --cors https://shop.example.org
     command: 'serve --host 0.0.0.0 --port 8200 --tokens /run/secrets/http-tokens'
     ports: ['127.0.0.1:8200:8200']
     secrets: [http-tokens]

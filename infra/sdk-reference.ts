@@ -37,6 +37,8 @@ const sources = [
   'src/sdk/archive/verify.ts',
   'src/http/start.ts',
   'src/http/options.ts',
+  'src/http/mint.ts',
+  ...['connection', 'message-sender', 'remote-actor', 'remote-task'].map((name) => `src/browser/${name}.ts`),
   'src/nats/server/private-server.ts',
   'src/nats/connection/credentials.ts',
   'src/nats/connection/connection.ts',
@@ -64,7 +66,13 @@ const shownWithExample = new Set([
 ]);
 
 /** These need a real NATS server, so they have no example: the examples run in the simulation. */
-const serverFunctions = ['startHttpServer', 'startPrivateServer', 'replayLedger', 'verifyLedger'];
+const serverFunctions = [
+  'startHttpServer',
+  'mintTaskToken',
+  'startPrivateServer',
+  'replayLedger',
+  'verifyLedger',
+];
 
 /** Of `conclave/machines`. Their examples are in the guide. */
 const machineFunctions = ['defineMachine', 'fromTask', 'fromVote', 'named'];
@@ -135,6 +143,18 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of lowerVersion', '', 'LowerVersionOptions'],
   ['Options of drain, pause, resume and remove', '', 'OrderOptions'],
   ['Options of startHttpServer', 'The options of `connectFleet`, and:', 'HttpOptions'],
+  ['Options of mintTaskToken', '', 'TaskTokenOptions'],
+  [
+    'Options of remoteActor',
+    'From [`conclave/browser`](../guides/browser.md). `remoteTask` takes `url` and `token`.',
+    'RemoteActorOptions',
+    'RemoteOptions',
+  ],
+  ['Remote actor', '', 'RemoteActor'],
+  ['Remote snapshot', '', 'RemoteSnapshot'],
+  ['Remote task', '', 'RemoteTask'],
+  ['Options of a remote send or request', '', 'RemoteSendOptions'],
+  ['Options of a remote output', '', 'RemoteOutputOptions'],
   ['Options of startPrivateServer', '', 'PrivateServerOptions'],
   ['Options of replayLedger', 'The options of `connectFleet`, and:', 'ReplayOptions'],
   ['Options of verifyLedger', 'The options of `connectFleet` except `settings`, and:', 'VerifyOptions'],

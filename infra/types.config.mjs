@@ -4,7 +4,7 @@ import { dts } from 'rollup-plugin-dts';
 
 const require = createRequire(import.meta.url);
 
-export default {
+const server = {
   input: {
     index: 'dist/types/src/index.d.ts',
     testing: 'dist/types/src/simulation/index.d.ts',
@@ -13,10 +13,21 @@ export default {
   },
   // A user's machine is assignable only to the types of their own XState, so `conclave/machines` imports those.
   external: (id, importer = '') =>
-    id.startsWith('node:') || (id === 'xstate' && /[/\\]src[/\\]machines[/\\]/.test(importer)),
+    id.startsWith('node:') ||
+    (id === 'xstate' && /[/\\]src[/\\](machines[/\\]|lib[/\\]state-paths)/.test(importer)),
   plugins: [dts({ respectExternal: true }), sameValues()],
   output: { dir: 'dist/lib', entryFileNames: '[name].d.cts', chunkFileNames: 'shared.d.cts' },
 };
+
+/** Apart from the others, so that a page's project needs no types of Node. */
+const browser = {
+  input: 'dist/types/src/browser/index.d.ts',
+  external: ['xstate'],
+  plugins: [dts()],
+  output: ['browser.d.ts', 'browser.d.cts'].map((name) => ({ file: `dist/lib/${name}` })),
+};
+
+export default [server, browser];
 
 /** `dts` exports a type-only class as a value. The bundle's real exports decide which names are values. */
 function sameValues() {

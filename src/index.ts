@@ -1,4 +1,4 @@
-/** The package's main entry point. The others are `conclave/machines`, `conclave/ai` and `conclave/testing`. */
+/** The package's main entry point. The others are `conclave/machines`, `conclave/ai`, `conclave/browser` and `conclave/testing`. */
 export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/base/errors.ts';
 export type { Decision, Entry, Profile, Weighting } from './domain/base/events.ts';
 export type { FsyncPolicy } from './domain/health/durability.ts';
@@ -107,7 +107,8 @@ export type { ConnectOptions, JoinOptions } from './sdk/options/options.ts';
 export type { OpenTelemetryApi } from './sdk/tasks/tracing.ts';
 export { VERSION } from './sdk/version.ts';
 export { startHttpServer } from './http/start.ts';
-export type { HttpOptions, HttpServer } from './http/options.ts';
+export { mintTaskToken, type MintedToken, type TaskTokenOptions } from './http/mint.ts';
+export type { HttpOptions, HttpServer, RunningHttpServer } from './http/options.ts';
 export type { Scope, TokenEntry } from './http/access/tokens.ts';
 export type { TaskChoice } from './domain/tasks/filters.ts';
 export type { TaskOptionValues } from './domain/tasks/options.ts';

@@ -37,6 +37,7 @@ describe('each rule notices a planted violation', () => {
     'src/simulation/index.ts': '',
     'src/machines/index.ts': '',
     'src/ai/index.ts': '',
+    'src/browser/index.ts': '',
     'src/cli/main.ts': '',
     'src/console/main.tsx': '',
     'src/sdk/fleet.ts': `import type { Bus } from '../ports.ts';`,

@@ -47,6 +47,8 @@ spec:
         - name: http
           image: conclave
           imagePullPolicy: IfNotPresent
+          # For task tokens, add the file signing-keys to the secret http-tokens, and these arguments:
+          # --signing-keys=/tokens/signing-keys, --cors=https://shop.example.org
           args: [serve, --host=0.0.0.0, --port=8200, --tokens=/tokens/http-tokens.json]
           envFrom:
             - configMapRef: { name: fleet }

@@ -6,6 +6,9 @@ import helmet from '@fastify/helmet';
 import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
 import type { Socket } from 'node:net';
 import { guardOrigin, guardScopes, type Access } from './access/auth.ts';
+import { guardTaskTokens } from './access/task-access.ts';
+import type { TaskTokens } from './access/task-tokens.ts';
+import { errorFor } from './access/task-views.ts';
 import type { Backend } from './backend.ts';
 import { serveConsole } from './console.ts';
 import { REQUEST_ID_HEADER, SEQUENCE_HEADER } from './requests/headers.ts';
@@ -33,6 +36,7 @@ import { addOutputRoute } from './routes/output.ts';
 import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
 import { addSnapshotRoutes } from './routes/snapshots.ts';
+import { addTaskTokenRoute } from './routes/task-tokens.ts';
 import type { Shutdown } from './shutdown.ts';
 import { addSocketRoutes, type SocketRoute } from './sockets/sockets.ts';
 import { refuseUnknownRoutes } from './requests/unknown-route.ts';
@@ -59,7 +63,9 @@ const bare = {
 
 export interface AppOptions extends Access, LiveSources {
   readonly backend: Backend;
+  readonly taskTokens: TaskTokens;
   readonly requestsPerSecond: number;
+  readonly taskRequestsPerSecond: number;
   readonly metrics: Metrics;
   readonly shutdown: Shutdown;
 }
@@ -93,7 +99,7 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
   app.setValidatorCompiler(compileCheck);
   app.setSerializerCompiler(() => (value) => JSON.stringify(value));
   app.setErrorHandler<FastifyError>((error, request, reply) => {
-    const sent = sendProblem(reply, request, error);
+    const sent = sendProblem(reply, request, errorFor(request, error));
     if (sent.statusCode === 500)
       log.error({ err: error, request: request.id }, 'unexpected error in a request');
     return sent;
@@ -128,17 +134,19 @@ async function guard(app: FastifyInstance, options: AppOptions): Promise<void> {
   // After helmet, so that refusals have the security headers too.
   guardOrigin(app, options, options.log);
   if (options.origins.length > 0) await allowOrigins(app, options.origins);
+  guardTaskTokens(app, options.taskTokens, options.backend);
   guardScopes(app, options);
-  await limitRate(app, options.requestsPerSecond);
+  await limitRate(app, options);
 }
 
-function addRoutes(app: FastifyInstance, { backend, tokens, shutdown }: AppOptions): void {
+function addRoutes(app: FastifyInstance, { backend, tokens, taskTokens, shutdown }: AppOptions): void {
   addMachineRoutes(app, backend);
   addOperationRoutes(app, backend);
   addOutputRoute(app, backend, shutdown);
   addSnapshotRoutes(app, backend, shutdown);
   addHistoryRoutes(app, backend);
   addSessionRoutes(app, tokens);
+  addTaskTokenRoute(app, taskTokens);
   addMcpRoute(app, backend);
 }
 
@@ -171,6 +179,9 @@ function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket
 const commonHeaders = ['Authorization', 'Content-Type', REQUEST_ID_HEADER, 'traceparent', 'tracestate'];
 const exposedHeaders = ['Location', 'Retry-After', 'WWW-Authenticate', SEQUENCE_HEADER, REQUEST_ID_HEADER];
 
+/** How long a browser may reuse a preflight, which would otherwise precede most messages of a page. */
+const PREFLIGHT_SECONDS = 600;
+
 /** Call before adding routes. */
 async function allowOrigins(app: FastifyInstance, origins: readonly string[]): Promise<void> {
   const methods = new Set<string>();
@@ -187,18 +198,21 @@ async function allowOrigins(app: FastifyInstance, origins: readonly string[]): P
         methods: [...methods],
         allowedHeaders: [...headers],
         exposedHeaders,
+        maxAge: PREFLIGHT_SECONDS,
       });
     },
   });
 }
 
-/** Limits requests per second for each client, identified by token name or else by IP address. Call before adding routes. */
-async function limitRate(app: FastifyInstance, perSecond: number): Promise<void> {
+/** Limits requests per second for each client, identified by its token's task or name, or else by IP address. Call before adding routes. */
+async function limitRate(app: FastifyInstance, options: AppOptions): Promise<void> {
+  const { requestsPerSecond: perSecond, taskRequestsPerSecond } = options;
   await app.register(rateLimit, {
-    max: perSecond,
+    max: ({ taskToken }) => (taskToken === null ? perSecond : taskRequestsPerSecond),
     timeWindow: 1_000,
     cache: RATED_CLIENTS_MAX,
-    keyGenerator: ({ identity, ip }) => (identity === null ? `at ${ip}` : `of ${identity.name}`),
+    keyGenerator: ({ taskToken, identity, ip }) =>
+      taskToken?.subject ?? (identity === null ? `at ${ip}` : `of ${identity.name}`),
     errorResponseBuilder: () =>
       new ConclaveError(
         'LIMIT_REACHED',

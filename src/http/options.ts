@@ -14,7 +14,7 @@ import type { NamesOf } from '../wire/validation/unknown-name.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { isLoopback, isOrigin } from './access/origin.ts';
 import { publicUrlOf } from './access/public-url.ts';
-import { checkTokens, type TokenEntry } from './access/tokens.ts';
+import { checkSigningKeys, checkTokens, type TokenEntry } from './access/tokens.ts';
 
 export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   /** How long a write is retried while no leader answers, before it fails with 503. Default 3 s. */
@@ -25,6 +25,11 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   readonly host?: string | undefined;
   /** Accepted tokens, as `conclave token` prints their entries. Default: no authentication. */
   readonly tokens?: readonly TokenEntry[] | undefined;
+  /**
+   * Secrets of at least 32 random characters for [task tokens](../guides/browser.md), the same on all servers. The first signs, and all
+   * are accepted. Default: none or, on a server without `tokens`, a random one.
+   */
+  readonly signingKeys?: readonly string[] | undefined;
   /** Origins of web pages that may call, such as `https://ops.example.org`. Default: only the server's own. */
   readonly origins?: readonly string[] | undefined;
   /** This server's public address behind a reverse proxy, such as `https://ops.example.org/conclave`. */
@@ -36,6 +41,8 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   readonly proxyAuthenticates?: boolean | undefined;
   /** Rate limit per client. Default 1,000. */
   readonly requestsPerSecond?: number | undefined;
+  /** Rate limit for all task tokens of one task. Default 20. */
+  readonly taskRequestsPerSecond?: number | undefined;
   /** Should match the settings of the fleet's agents: they determine how silent agents and limits are reported. */
   readonly settings?: GivenPublicSettings | undefined;
 }
@@ -56,30 +63,33 @@ export interface HttpServer {
   close(): Promise<void>;
 }
 
+/** What `startHttpServer` returns. */
+export interface RunningHttpServer extends HttpServer {
+  /** Replaces the signing keys, and closes the streams of task tokens whose key was removed. Throws `INVALID`. */
+  setSigningKeys(keys: readonly string[]): void;
+}
+
 const names: NamesOf<HttpOptions> = {
   ...connectNames,
   port: true,
   host: true,
   tokens: true,
+  signingKeys: true,
   origins: texts,
   publicUrl: true,
   proxyAuthenticates: flag,
   requestsPerSecond: true,
+  taskRequestsPerSecond: true,
 };
+
+const rates = ['requestsPerSecond', 'taskRequestsPerSecond'] as const;
 
 /** Throws `INVALID`. */
 export function checkHttp(options: HttpOptions): void {
   checkConnect(options, names);
   checkLedgerWay(options);
   settingsOf(options.settings);
-  const {
-    port = DEFAULT_HTTP_PORT,
-    host = DEFAULT_HTTP_HOST,
-    tokens,
-    origins = [],
-    publicUrl,
-    requestsPerSecond = 1,
-  } = options;
+  const { port = DEFAULT_HTTP_PORT, host = DEFAULT_HTTP_HOST, tokens, origins = [], publicUrl } = options;
   if (!Number.isInteger(port) || port < 0 || port > 65_535) throw invalidField('port', 'must be 0 to 65535');
   if (tokens === undefined && !isLoopback(host)) {
     throw invalidField(
@@ -88,9 +98,10 @@ export function checkHttp(options: HttpOptions): void {
     );
   }
   if (tokens !== undefined) checkTokens(tokens);
+  checkSigningKeys(options.signingKeys ?? []);
   const foreign = origins.find((origin) => !isOrigin(origin));
   if (foreign !== undefined)
     throw invalidField('origins', `must be like https://ops.example.org, not ${foreign}`);
   if (publicUrl !== undefined) publicUrlOf(publicUrl);
-  if (!(requestsPerSecond >= 1)) throw invalidField('requestsPerSecond', 'must be 1 or more');
+  for (const rate of rates) if (!((options[rate] ?? 1) >= 1)) throw invalidField(rate, 'must be 1 or more');
 }

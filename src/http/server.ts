@@ -1,4 +1,5 @@
 /** Starts and stops one HTTP server: its NATS connection, read replica, client for writes, and the Fastify application. */
+import { randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError, invalidField, problem } from '../domain/base/errors.ts';
 import type { Clock, Bus } from '../ports.ts';
@@ -20,15 +21,18 @@ import {
   CATCH_UP_POLL_MS,
   CATCH_UP_WAIT_MS,
   REQUESTS_PER_SECOND,
+  TASK_REQUESTS_PER_SECOND,
   WRITE_PATIENCE_MS,
   OUTPUT_HELD_BYTES_MAX,
 } from './requests/limits.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './access/known-tokens.ts';
+import { TaskTokens } from './access/task-tokens.ts';
+import { checkTokens, localCaller } from './access/tokens.ts';
 import { publicUrlRefusal, type ProxyOptions } from './access/local-only.ts';
 import { MachineViews } from './live/machines.ts';
 import { createMetrics } from './metrics/metrics.ts';
-import { checkHttp, type HttpOptions, type HttpServer } from './options.ts';
+import { checkHttp, type HttpOptions, type RunningHttpServer } from './options.ts';
 import { PastThread } from './past/thread.ts';
 import { publicUrlOf } from './access/public-url.ts';
 import { readsOf } from './requests/reads.ts';
@@ -37,12 +41,17 @@ import { writesOf } from './requests/writes.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import { LargeBodies } from './requests/large-bodies.ts';
 
-export async function serve(options: HttpOptions): Promise<HttpServer> {
+export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
   checkHttp(options);
   const log = options.log ?? defaultLog('http');
   const observer = await openObserver({ ...options, log }, 'http');
   const { close: closeParts, ...parts } = partsOn(observer, options, log);
-  const tokens = options.tokens === undefined ? null : new KnownTokens(options.tokens);
+  const tokens = options.tokens === undefined ? null : new KnownTokens(checkTokens(options.tokens));
+  const taskTokens = new TaskTokens(
+    parts.subjects.fleet,
+    signingKeysOf(options),
+    tokens?.entries ?? [localCaller],
+  );
   const proxy = proxyOptionsOf(options);
   const refusal = tokens === null ? publicUrlRefusal(proxy) : null;
   if (refusal !== null) log.error({ publicUrl: options.publicUrl }, refusal);
@@ -58,18 +67,25 @@ export async function serve(options: HttpOptions): Promise<HttpServer> {
     app = await buildApp({
       ...parts,
       tokens,
+      taskTokens,
       origins: options.origins ?? [],
       ...proxy,
       requestsPerSecond: options.requestsPerSecond ?? REQUESTS_PER_SECOND,
+      taskRequestsPerSecond: options.taskRequestsPerSecond ?? TASK_REQUESTS_PER_SECOND,
     });
     parts.readReplica.start();
     const url = await listen(app, options);
     await caughtUp(parts.readReplica, parts.clock);
-    return { url, port: Number(new URL(url).port), setTokens: setterOf(tokens), close };
+    return { url, port: Number(new URL(url).port), ...settersOf(tokens, taskTokens), close };
   } catch (error) {
     await close();
     throw error;
   }
+}
+
+/** A local server needs no configuration to mint task tokens. With tokens there may be several servers, which must share a key. */
+function signingKeysOf({ signingKeys, tokens }: HttpOptions): readonly string[] {
+  return signingKeys ?? (tokens === undefined ? [randomBytes(32).toString('base64')] : []);
 }
 
 function proxyOptionsOf({ publicUrl, proxyAuthenticates = false }: HttpOptions): ProxyOptions {
@@ -120,10 +136,18 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   return { bus, clock, log, subjects, readReplica, events, counts, metrics, backend, shutdown, close };
 }
 
-function setterOf(known: KnownTokens | null): HttpServer['setTokens'] {
-  return (tokens) => {
-    if (known === null) throw invalidField('tokens', 'cannot be set: this server was started without tokens');
-    known.replace(tokens);
+function settersOf(
+  known: KnownTokens | null,
+  taskTokens: TaskTokens,
+): Pick<RunningHttpServer, 'setTokens' | 'setSigningKeys'> {
+  return {
+    setSigningKeys: (keys) => taskTokens.setKeys(keys),
+    setTokens: (tokens) => {
+      if (known === null)
+        throw invalidField('tokens', 'cannot be set: this server was started without tokens');
+      known.replace(tokens);
+      taskTokens.setMinters(known.entries);
+    },
   };
 }
 

@@ -1,4 +1,5 @@
 /** The entry point `conclave/machines`: XState machines that run as tasks, and survive their agents. */
+export type { StateOf } from '../lib/state-paths.ts';
 export { ActorError, fromTask, fromVote, named, type FleetActor, type VoteOutput } from './actors.ts';
 export type { ActorOptions, Migrate, OldInstance } from './chart.ts';
 export { defineMachine, type MachineOptions, type MachineType } from './define.ts';
@@ -10,7 +11,6 @@ export type {
   MachineInstance,
   MachineInstanceSnapshot,
   RequestOptions,
-  StateOf,
 } from './instance.ts';
 export type { HistoryEntry, InstanceHistory } from '../wire/messages/instance-history.ts';
 export type { WaitForOptions } from './wait-limit.ts';

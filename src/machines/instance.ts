@@ -7,7 +7,6 @@ import {
   type ContextFrom,
   type EventFromLogic,
   type OutputFrom,
-  type SnapshotFrom,
   type StateValue,
   type TagsFrom,
 } from 'xstate';
@@ -15,6 +14,7 @@ import { errorText } from '../domain/base/error-text.ts';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
+import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
 import { sendByName, sendChecks } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { followSnapshots, readHistory, untilTaken, type Followed } from '../sdk/requests/instances.ts';
@@ -37,24 +37,10 @@ import { MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
 import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 
-type ValueOf<Machine extends AnyStateMachine> =
-  SnapshotFrom<Machine> extends { value: infer Value } ? Value : never;
-type PathsIn<Value> = Value extends string
-  ? Value
-  : { [Key in keyof Value & string]: Key | `${Key}.${PathsIn<NonNullable<Value[Key]>>}` }[keyof Value &
-      string];
-type PartsOf<Value> = Value extends string
-  ? Value
-  : (keyof Value & string) | { readonly [Key in keyof Value]?: PartsOf<NonNullable<Value[Key]>> };
-
-/** A state of the machine, as a dotted path like `open.urgent`, or as a state value like `{ open: 'urgent' }`. */
-export type StateOf<Machine extends AnyStateMachine> =
-  string extends ValueOf<Machine> ? StateValue : PathsIn<ValueOf<Machine>> | PartsOf<ValueOf<Machine>>;
-
 /** An instance as the ledger has it. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
   /** The state value, as in XState. */
-  readonly value: ValueOf<Machine>;
+  readonly value: StateValueOf<Machine>;
   /** The context, as plain data. */
   readonly context: ContextFrom<Machine>;
   /** Id of the instance's task. */

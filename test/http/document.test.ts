@@ -101,6 +101,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/election/trigger',
     'POST /coordination/schedules/{name}/run',
     'POST /coordination/session',
+    'POST /coordination/task-tokens',
     'POST /coordination/tasks',
     'POST /coordination/tasks/cancel',
     'POST /coordination/tasks/lower-version',

@@ -2,8 +2,9 @@
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { makeToken, type TokenEntry } from '../../src/http/access/tokens.ts';
+import { mintTaskToken } from '../../src/index.ts';
 import { startConclave } from '../support/command.ts';
 import { Listener } from '../support/event-server.ts';
 import { freePort } from '../support/free-port.ts';
@@ -102,4 +103,24 @@ test('`serve` reloads its token file when it changes', async () => {
   serve.signal('SIGINT');
   expect((await serve.ended).exitCode).toBe(0);
   await rm(folder, { recursive: true });
+});
+
+test('`serve` reloads its signing keys, and keeps them if the file is unusable', async () => {
+  const { servers, fleet } = await site({ agents: [{ id: 'ada' }] });
+  const folder = await mkdtemp(join(tmpdir(), 'conclave-keys-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const file = join(folder, 'signing-keys');
+  await writeFile(file, `# since May\r\n${'a'.repeat(32)}\r\n`);
+  const where = ['--servers', servers, '--fleet', fleet, '--port', String(await freePort())];
+  const serve = startConclave(['serve', '--json', ...where, '--signing-keys', file]);
+  const { url } = JSON.parse(await serve.line(/"kind":"serving"/)) as { readonly url: string };
+  const { token } = await mintTaskToken({ url, id: 'any' });
+
+  await writeFile(file, '');
+  await until(() => serve.said().includes('cannot reload the signing key file'));
+  expect(await statusFor(url, token)).toBe(403);
+  await writeFile(file, 'b'.repeat(32));
+  await until(async () => (await statusFor(url, token)) === 401);
+  serve.signal('SIGINT');
+  await serve.ended;
 });

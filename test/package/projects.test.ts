@@ -125,6 +125,7 @@ test.each(['index', 'machines', 'testing'])(
 /** A machine, typed by the project's own XState. Errors and classes must be the same through every entry point. */
 const machineProgram = `
 import { ConclaveError, defineTask } from 'conclave';
+import { remoteActor } from 'conclave/browser';
 import { defineMachine, fromTask } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 import { assign, setup } from 'xstate';
@@ -143,6 +144,13 @@ export const counter = defineMachine('counter', setup({
   },
   output: ({ context }) => context.n,
 }));
+
+export const remote = remoteActor<typeof counter.machine>({ url: '', token: () => '' });
+export const shown: number | undefined = remote.getSnapshot().context.n;
+// @ts-expect-error The machine has no such state.
+remote.getSnapshot().matches('gone');
+// @ts-expect-error The machine has no such event.
+export const stop = () => remote.send({ type: 'stop' });
 
 async function main() {
   const simulated = simulateFleet({ seed: 7 });

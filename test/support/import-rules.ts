@@ -94,6 +94,7 @@ const assembledTypes = ['state', 'events', 'decision', 'feature'].map((name) => 
 export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/lib/': [],
   'src/lib/chart-graph.ts': ['type:xstate'],
+  'src/lib/state-paths.ts': ['type:xstate'],
   'src/lib/parse/command-line.ts': ['npm:shlex'],
   ...inOrder('src/domain/', [], domainOrder),
   ...Object.fromEntries(assembledTypes.map((file) => [file, ['src/domain/base/', 'type:src/domain/']])),
@@ -149,6 +150,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
   'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
   'src/ai/': [...belowSdk, 'src/sdk/', 'src/machines/values.ts', 'src/machines/stored.ts', 'npm:ai'],
+  'src/browser/': ['type:xstate', 'type:src/runtime/output/'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],
   // The worker thread loads only what rebuilds historical state.
@@ -165,6 +167,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'src/simulation/index.ts',
     'src/machines/index.ts',
     'src/ai/index.ts',
+    'src/browser/index.ts',
     'npm:',
     'node:',
   ],
@@ -192,6 +195,7 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@fastify/swagger': ['src/http/'],
   '@fastify/swagger-ui': ['src/http/'],
   '@fastify/websocket': ['src/http/'],
+  jose: ['src/http/access/task-tokens.ts'],
   'prom-client': ['src/http/'],
   '@modelcontextprotocol/server': ['src/mcp/'],
   commander: ['src/cli/'],

@@ -18,6 +18,7 @@ const validators = [
   'src/simulation/index.ts',
   'src/machines/index.ts',
   'src/ai/index.ts',
+  'src/browser/index.ts',
   'src/cli/main.ts',
   'src/console/main.tsx',
 ];

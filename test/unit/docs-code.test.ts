@@ -8,9 +8,9 @@ import { blocksByHeading, documents, root, textOf } from '../support/docs.ts';
 const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => withoutIndent(textOf(`examples/${name}`)));
-/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages. */
+/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages, as test/e2e/order-page.test.ts runs the browser's guide. */
 const toCopy = documents.filter(
-  (path) => !/^(README|docs\/(start|reference)\/)/.test(path) || path.endsWith('/sdk.md'),
+  (path) => !/^(README|docs\/(start\/|reference\/|guides\/browser))/.test(path) || path.endsWith('/sdk.md'),
 );
 const program = programOf(false);
 

@@ -3,24 +3,24 @@ import type { Command } from 'commander';
 import { watchFile } from 'node:fs';
 import { given } from '../../domain/base/fields.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
-import type { HttpServer } from '../../http/options.ts';
-import { tokensFrom, type TokenEntry } from '../../http/access/tokens.ts';
+import { checkSigningKeys, tokensFrom, type TokenEntry } from '../../http/access/tokens.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
 import { readJson } from '../input/json-input.ts';
-import { fileBytesMax } from '../../files/read-file.ts';
+import { fileBytesMax, readText } from '../../files/read-file.ts';
 import { located } from '../config/source.ts';
 import { printItem } from '../output/terminal.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
 
-/** Polling interval for the token file. Polling also works where file system events do not, such as on network drives. */
+/** Polling interval for the files of tokens and keys. Polling also works where file system events do not, such as on network drives. */
 const TOKENS_POLL_MS = 1_000;
 
 const help = `
 Without --tokens, local callers have full access, and requests from other machines, proxies and web
 origins are refused. With --tokens each caller has the scopes of its token: see \`conclave token --help\`.
 The file is reloaded when it changes, so removing a token revokes it.
+With --signing-keys, which is reloaded too, a backend can mint tokens with which a page follows one task.
 The server keeps a copy of the fleet's ledger and answers reads from it; any number of servers may run.`;
 
 export function addServe(program: Command): void {
@@ -32,10 +32,16 @@ export function addServe(program: Command): void {
     ['http.port', '--http <n>', 'alias of --port'],
     ['http.host', '--host <address>', 'address to listen on (default: 127.0.0.1); others need --tokens'],
     ['http.tokens', '--tokens <file>', 'file of accepted tokens, from `conclave token`'],
+    ['http.signingKeys', '--signing-keys <file>', 'file of keys for task tokens, one on each line'],
     ['http.origins', '--cors <origin>', 'allow requests from this web origin; may be repeated'],
     ['http.publicUrl', '--public-url <url>', 'URL of the server behind a proxy'],
     ['http.proxyAuthenticates', '--proxy-authenticates', 'without --tokens: the proxy checks every caller'],
     ['http.requestsPerSecond', '--rate-limit <n>', 'requests per second per client (default: 1000)'],
+    [
+      'http.taskRequestsPerSecond',
+      '--task-rate-limit <n>',
+      'the same for the tokens of one task (default: 20)',
+    ],
   ])
     .addHelpText('after', help)
     .action(serve);
@@ -45,11 +51,13 @@ async function serve(_options: object, command: Command): Promise<void> {
   const shared = sharedOptionsOf(command);
   const configuration = configurationFor(command);
   const tokensPath = configuration.given('http.tokens');
+  const keysPath = configuration.given('http.signingKeys');
   const httpOptions = {
     port: configuration.value('http.port'),
     host: configuration.value('http.host'),
     origins: configuration.value('http.origins'),
     requestsPerSecond: configuration.value('http.requestsPerSecond'),
+    taskRequestsPerSecond: configuration.value('http.taskRequestsPerSecond'),
     proxyAuthenticates: configuration.value('http.proxyAuthenticates'),
     timeoutMs: configuration.value('http.timeoutMs'),
     ...given({ publicUrl: configuration.given('http.publicUrl') }),
@@ -57,8 +65,15 @@ async function serve(_options: object, command: Command): Promise<void> {
   const { startHttpServer } = await import('../../http/start.ts');
   const connectOptions = await connectOptionsOf(shared, 'http');
   const tokens = tokensPath === undefined ? undefined : tokensOf(tokensPath);
-  const starting = startHttpServer({ ...connectOptions, ...httpOptions, tokens });
-  if (tokensPath !== undefined) followTokens(tokensPath, starting, connectOptions.log);
+  const signingKeys = keysPath === undefined ? undefined : signingKeysOf(keysPath);
+  const starting = startHttpServer({ ...connectOptions, ...httpOptions, tokens, signingKeys });
+  const { log } = connectOptions;
+  if (tokensPath !== undefined)
+    follow(tokensPath, 'token', log, async () => (await starting).setTokens(tokensOf(tokensPath)));
+  if (keysPath !== undefined)
+    follow(keysPath, 'signing key', log, async () =>
+      (await starting).setSigningKeys(signingKeysOf(keysPath)),
+    );
   const server = await starting;
   const { fleet, servers } = shared;
   printItem(shared.isJson, { kind: 'serving', url: server.url, fleet, servers, pid: process.pid }, () => {
@@ -68,15 +83,14 @@ async function serve(_options: object, command: Command): Promise<void> {
   await server.close();
 }
 
-/** Reloads the token file when it changes. An unusable file is logged, and the previous tokens stay in effect. */
-function followTokens(path: string, starting: Promise<HttpServer>, log: Log): void {
+/** Reloads a file when it changes. An unusable file is logged, and its previous content stays in effect. */
+function follow(path: string, what: string, log: Log, load: () => Promise<void>): void {
   const readAgain = async (): Promise<void> => {
-    const server = await starting;
     try {
-      server.setTokens(tokensOf(path));
-      log.info({ path }, 'reloaded the token file');
+      await load();
+      log.info({ path }, `reloaded the ${what} file`);
     } catch (error) {
-      log.error({ err: error, path }, 'cannot reload the token file; the previous tokens remain valid');
+      log.error({ err: error, path }, `cannot reload the ${what} file; the previous ${what}s remain valid`);
     }
   };
   watchFile(path, { interval: TOKENS_POLL_MS, persistent: false }, () => void readAgain());
@@ -85,4 +99,14 @@ function followTokens(path: string, starting: Promise<HttpServer>, log: Log): vo
 function tokensOf(path: string): readonly TokenEntry[] {
   const content = readJson({ field: 'tokens', path, bytesMax: fileBytesMax.credentials });
   return located(path, () => tokensFrom(content));
+}
+
+/** A file without a key is refused, since it is more likely being rewritten than meant to revoke every task token. */
+function signingKeysOf(path: string): readonly string[] {
+  const text = readText({ field: 'signingKeys', path, bytesMax: fileBytesMax.credentials });
+  const keys = text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !line.startsWith('#'));
+  return located(path, () => checkSigningKeys(keys.length === 0 ? [''] : keys));
 }

@@ -31,6 +31,7 @@ export function addUp(program: Command): void {
     ['up.port', '--port <n>', 'port of the nats-server (default: 4222, or a free one)'],
     ['up.dir', '--dir <folder>', 'keep the data in this folder, so that the fleet survives a restart'],
     ['http.port', '--http <n>', `port of the HTTP API (default: ${DEFAULT_HTTP_PORT}, or a free one)`],
+    ['http.origins', '--cors <origin>', 'allow requests from this web origin; may be repeated'],
     [
       'http.proxyAuthenticates',
       '--proxy-authenticates',

@@ -10,7 +10,11 @@ import { LEDGER_BYTES_MIN } from '../../domain/capacity/ledger-size.ts';
 import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings/settings.ts';
 import { settingNotes } from '../../domain/settings/setting-notes.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
-import { REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from '../../http/requests/limits.ts';
+import {
+  REQUESTS_PER_SECOND,
+  TASK_REQUESTS_PER_SECOND,
+  WRITE_PATIENCE_MS,
+} from '../../http/requests/limits.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
 import type { Parser } from '../input/values.ts';
@@ -226,6 +230,10 @@ const http = {
     path,
     'File of accepted tokens, from `conclave token`. Default: no authentication.',
   ),
+  'http.signingKeys': optional(
+    path,
+    'File of the keys for task tokens, one on each line. The first signs. Default: none or, without tokens, a random key.',
+  ),
   'http.origins': set(many(origin, 'origins'), [], 'Allowed CORS origins.'),
   'http.publicUrl': optional(publicUrl, 'External URL of a server behind a proxy. It may include a path.'),
   'http.proxyAuthenticates': set(
@@ -237,6 +245,12 @@ const http = {
     whole({ min: 1, max: 1_000_000 }),
     REQUESTS_PER_SECOND,
     'Rate limit per client. Further requests get 429.',
+    { unit: 'requests/s' },
+  ),
+  'http.taskRequestsPerSecond': set(
+    whole({ min: 1, max: 1_000_000 }),
+    TASK_REQUESTS_PER_SECOND,
+    'Rate limit for all task tokens of one task.',
     { unit: 'requests/s' },
   ),
   'http.timeoutMs': set(

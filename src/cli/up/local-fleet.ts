@@ -129,12 +129,15 @@ async function refuseTaken(httpPort: number | undefined): Promise<void> {
 
 async function startHttp(configuration: Configuration, shared: SharedOptions): Promise<HttpServer> {
   const { timeoutMs: _, ...where } = await connectOptionsOf(shared, 'http');
-  const requestsPerSecond = configuration.value('http.requestsPerSecond');
+  const access = {
+    origins: configuration.value('http.origins'),
+    requestsPerSecond: configuration.value('http.requestsPerSecond'),
+    taskRequestsPerSecond: configuration.value('http.taskRequestsPerSecond'),
+  };
   const proxy = configuration.value('http.proxyAuthenticates')
     ? { proxyAuthenticates: true, publicUrl: configuration.given('http.publicUrl') }
     : {};
-  const start = (port = 0): Promise<HttpServer> =>
-    startHttpServer({ ...where, ...proxy, requestsPerSecond, port });
+  const start = (port = 0): Promise<HttpServer> => startHttpServer({ ...where, ...proxy, ...access, port });
   const port = configuration.given('http.port');
   return port === undefined ? onUsualPort(DEFAULT_HTTP_PORT, start) : start(port);
 }

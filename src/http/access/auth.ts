@@ -2,7 +2,7 @@
  * Authentication and authorization, applied before a request's body is read. Without tokens, local callers may do everything
  * and all others nothing. With tokens, each token has scopes. Public routes declare the scope `open`.
  */
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Socket } from 'node:net';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import type { KnownTokens } from './known-tokens.ts';
@@ -12,7 +12,7 @@ import { isAllowedOrigin } from './origin.ts';
 import { HttpError } from '../requests/problem.ts';
 import { sessionOf } from './session-cookie.ts';
 import type { Session } from './session.ts';
-import { identify, type Identity, type Scope, type TokenEntry } from './tokens.ts';
+import { identify, type Scope, type TokenEntry } from './tokens.ts';
 import { normalizePerson } from '../../lib/parse/name.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 
@@ -27,7 +27,7 @@ declare module 'fastify' {
   }
   interface FastifyRequest {
     /** The caller, or null if the server has no tokens or the request has no valid one. */
-    identity: Identity | null;
+    identity: TokenEntry | null;
   }
 }
 
@@ -93,16 +93,16 @@ export function guardScopes(app: FastifyInstance, { tokens, publicUrl }: Access)
       if (token !== null) caller = identify(tokens.entries, token);
     }
     if (caller !== null && isSocket) tokens.endWith(caller, raw.socket);
-    request.identity = caller;
+    request.identity ??= caller;
     done();
   });
   app.addHook('preParsing', (request, reply, _body, done) => {
     const scope = scopeOf(request);
     const { identity } = request;
-    if (scope === 'open') done();
+    // A task token has no scopes, and its own checks.
+    if (scope === 'open' || request.taskToken !== null) done();
     else if (identity === null) {
-      void reply.header('WWW-Authenticate', 'Bearer realm="conclave"');
-      done(new HttpError('UNAUTHENTICATED', 'log in, or send a valid token as Authorization: Bearer'));
+      done(unauthenticated(reply, 'log in, or send a valid token as Authorization: Bearer'));
     } else if (!identity.scopes.includes(scope)) {
       done(new ConclaveError('FORBIDDEN', `the token of ${identity.name} lacks the scope ${scope}`));
     } else if (request.routeOptions.config.showsState === true && !identity.scopes.includes('read')) {
@@ -141,7 +141,13 @@ export function isOwnWord({ identity }: FastifyRequest, name: string): boolean {
   return caller === name;
 }
 
-function scopeOf(request: FastifyRequest): Scope | 'open' {
+/** Sets the header that a 401 must have, and returns the error. */
+export function unauthenticated(reply: FastifyReply, message: string): HttpError {
+  void reply.header('WWW-Authenticate', 'Bearer realm="conclave"');
+  return new HttpError('UNAUTHENTICATED', message);
+}
+
+export function scopeOf(request: FastifyRequest): Scope | 'open' {
   const { url, config } = request.routeOptions;
   if (config.scope !== undefined) return config.scope;
   if (url !== undefined && openPaths.test(url)) return 'open';
@@ -156,6 +162,6 @@ function endWith({ endsAt }: Session, socket: Socket): void {
   socket.once('close', () => clearTimeout(timer));
 }
 
-function bearerOf(request: FastifyRequest): string | null {
+export function bearerOf(request: FastifyRequest): string | null {
   return /^Bearer +([\x21-\x7e]+) *$/i.exec(request.headers.authorization ?? '')?.[1] ?? null;
 }

@@ -24,7 +24,11 @@ export interface TokenEntry {
 /** An authenticated caller. */
 export type Identity = Pick<TokenEntry, 'name' | 'scopes'>;
 
+/** Mints the task tokens of a server without tokens. */
+export const localCaller: TokenEntry = { name: 'http', sha256: '', scopes };
+
 const TOKEN_BYTES = 32;
+const SIGNING_KEY_LENGTH_MIN = 32;
 const tokenFields = ['name', 'sha256', 'scopes'] as const;
 
 /** Creates a token, to be shown once, and its entry for the token file. */
@@ -54,6 +58,18 @@ export function checkTokens(list: unknown): TokenEntry[] {
   const problems = list.flatMap((entry: unknown, i) => problemsOf(entry, `tokens.${i}`));
   if (problems.length > 0) throw invalidFields(problems);
   return (list as TokenEntry[]).map((entry) => ({ ...entry, name: normalizePerson(entry.name) }));
+}
+
+/** Throws `INVALID`, without showing a key. An empty list is valid and admits no task token. */
+export function checkSigningKeys(keys: unknown): string[] {
+  if (!Array.isArray(keys)) throw invalidField('signingKeys', 'must be a list of keys');
+  const bad = keys.findIndex((key) => typeof key !== 'string' || key.length < SIGNING_KEY_LENGTH_MIN);
+  if (bad < 0) return [...(keys as string[])];
+  const advice = 'as `openssl rand -base64 32` prints them';
+  throw invalidField(
+    `signingKeys.${bad}`,
+    `must have at least ${SIGNING_KEY_LENGTH_MIN} random characters, ${advice}`,
+  );
 }
 
 /** Finds the token's entry, or null. Runs in constant time, whether or not the token is known. */

@@ -5,6 +5,7 @@
 import type { FastifyRequest } from 'fastify';
 import { searchesIn, type TaskChoice } from '../../domain/tasks/filters.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { taskTokenView } from './task-views.ts';
 
 declare module 'fastify' {
   interface FastifyContextConfig {
@@ -21,8 +22,11 @@ const idsAndStatuses: ReadonlySet<string> = new Set([
 
 /** The fields of `body` that the caller may see. */
 export function visibleTo(request: FastifyRequest, body: object): object {
+  const { taskToken, routeOptions } = request;
+  if (taskToken !== null)
+    return taskTokenView(body, routeOptions.config.taskToken?.shows ?? [], taskToken.grants);
   if (mayRead(request)) return body;
-  const sent = [...Object.keys(request.params ?? {}), ...(request.routeOptions.config.echoes ?? [])];
+  const sent = [...Object.keys(request.params ?? {}), ...(routeOptions.config.echoes ?? [])];
   return Object.fromEntries(
     Object.entries(body).filter(([field]) => idsAndStatuses.has(field) || sent.includes(field)),
   );

@@ -48,6 +48,15 @@ export const OUTPUT_HELD_BYTES_MAX = 4_194_304;
 /** Interval of the comments that keep proxies from closing an idle stream. */
 export const STREAM_KEEP_ALIVE_MS = 15_000;
 
+/** Longest task token, which must fit into the header line that proxies allow. */
+export const TASK_TOKEN_LENGTH_MAX = 6_144;
+/** Default rate limit for all tokens of one task. */
+export const TASK_REQUESTS_PER_SECOND = 20;
+/** Concurrent requests and streams with the tokens of one task. */
+export const TASK_OPEN_REQUESTS_MAX = 32;
+/** What the body of a task token's request may have besides its message. */
+export const ENVELOPE_BYTES_MAX = 4_096;
+
 /** How long a browser stays logged in. */
 export const SESSION_MS = 43_200_000;
 

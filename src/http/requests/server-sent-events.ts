@@ -1,8 +1,9 @@
 /** Responses that stream server-sent events. */
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import type { FastifyReply } from 'fastify';
-import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { problemFor } from '../access/task-views.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { STREAM_KEEP_ALIVE_MS } from './limits.ts';
 import type { Exchange } from './writes.ts';
@@ -38,12 +39,17 @@ export function streamerOf(shutdown: Shutdown, max: number, what: string): Strea
       stop.abort();
     });
     const body = new PassThrough();
-    void send(body, events, stop.signal);
+    void send(request, body, events, stop.signal);
     return reply.send(body);
   };
 }
 
-async function send(body: PassThrough, events: AsyncIterable<string>, signal: AbortSignal): Promise<void> {
+async function send(
+  request: FastifyRequest,
+  body: PassThrough,
+  events: AsyncIterable<string>,
+  signal: AbortSignal,
+): Promise<void> {
   // A comment, which also makes the headers leave before the first event.
   const keepAlive = (): void => void body.write(':\n\n');
   const timer = setInterval(keepAlive, STREAM_KEEP_ALIVE_MS);
@@ -51,7 +57,7 @@ async function send(body: PassThrough, events: AsyncIterable<string>, signal: Ab
   try {
     for await (const text of events) if (!body.write(text)) await once(body, 'drain', { signal });
   } catch (error) {
-    if (!signal.aborted) body.write(eventOf('problem', { kind: 'problem', ...problemOf(error) }));
+    if (!signal.aborted) body.write(eventOf('problem', { kind: 'problem', ...problemFor(request, error) }));
   }
   clearInterval(timer);
   body.end();

@@ -96,9 +96,15 @@ export function keysOf(
 }
 
 /** Scopes an idempotency key to the token's name, so that callers cannot receive each other's results. */
-export function ownKey({ identity }: FastifyRequest, given: string): string {
+export function ownKey({ identity, taskToken }: FastifyRequest, given: string): string {
   if (identity === null) return given;
+  // The pages of one backend must not share keys with it, or with each other.
+  if (taskToken !== null) return `${identity.name}:${digestOf(taskToken.subject + given)}`;
   const own = `${identity.name}:${given}`;
   if (own.length <= KEY_LENGTH_MAX) return own;
-  return `${identity.name}:${createHash('sha256').update(given).digest('base64url')}`;
+  return `${identity.name}:${digestOf(given)}`;
+}
+
+function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('base64url');
 }

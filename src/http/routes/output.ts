@@ -7,6 +7,8 @@ import {
   type OutputOptions,
   type OutputPiece,
 } from '../../runtime/reads/index.ts';
+import { checkGrant } from '../access/task-access.ts';
+import { pieceFor } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
@@ -73,10 +75,15 @@ export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown:
   };
   app.get<OutputRequest>(
     '/coordination/tasks/:task_id/output',
-    { config: { isStream: true }, schema, preHandler },
+    {
+      config: { isStream: true, taskToken: { query: ['after', 'follow', 'chain', 'descendants'] } },
+      schema,
+      preHandler,
+    },
     (request, reply) => {
       const { task_id: id } = request.params;
       const { after, follow, chain = false, descendants } = request.query;
+      if (descendants === true) checkGrant(request, 'descendants');
       const resumed = request.headers['last-event-id'];
       const stop = new AbortController();
       let pieces: AsyncIterable<OutputPiece>;
@@ -95,15 +102,19 @@ export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown:
       if (chain ? found === undefined : found !== id)
         throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
       const statusOf = (): string | null => queries.task(id, 0, { latest: chain })?.status ?? null;
-      return stream({ request, reply }, eventsOf(pieces, statusOf), stop);
+      return stream({ request, reply }, eventsOf(request, pieces, statusOf), stop);
     },
   );
 }
 
 async function* eventsOf(
+  request: FastifyRequest,
   pieces: AsyncIterable<OutputPiece>,
   statusOf: () => string | null,
 ): AsyncGenerator<string> {
-  for await (const piece of pieces) yield eventOf(piece.kind, piece, piece.cursor);
+  for await (const each of pieces) {
+    const piece = pieceFor(request, each);
+    if (piece !== null) yield eventOf(piece.kind, piece, piece.cursor);
+  }
   yield eventOf('end', { kind: 'end', status: statusOf() });
 }

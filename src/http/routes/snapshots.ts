@@ -6,6 +6,8 @@ import type { InstanceAddress } from '../../runtime/reads/index.ts';
 import { decoded } from '../../sdk/client.ts';
 import { InstancePollSchema, instanceView, isLast } from '../../wire/messages/instances.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
+import { snapshotFields } from '../access/task-views.ts';
+import { visibleTo } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
@@ -46,14 +48,14 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdo
   const stream = streamerOf(shutdown, SNAPSHOT_STREAMS_MAX, 'streams of snapshots');
   const follow = (request: FastifyRequest, reply: FastifyReply, address: InstanceAddress): FastifyReply => {
     const stop = new AbortController();
-    return stream({ request, reply }, snapshotEvents(backend, address, stop.signal), stop);
+    return stream({ request, reply }, snapshotEvents(backend, request, address, stop.signal), stop);
   };
   const prepare = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
     const seen = request.headers['last-event-id'] ?? '0';
     if (!/^\d{1,15}$/.test(seen)) throw invalidField('Last-Event-ID', 'must be the id of a snapshot');
     await reads.prepare(request, Number(seen));
   };
-  const config = { isStream: true } as const;
+  const config = { isStream: true, taskToken: { shows: snapshotFields } } as const;
   const ofId = {
     ...common,
     operationId: 'getSnapshots',
@@ -102,6 +104,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdo
 /** Takes one snapshot at a time from the shared log, so a slow client holds no memory. */
 async function* snapshotEvents(
   { instances }: Backend,
+  request: FastifyRequest,
   address: InstanceAddress,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
@@ -118,7 +121,8 @@ async function* snapshotEvents(
         continue;
       }
       const view = instanceView(decoded(snapshot));
-      if (view !== null) yield eventOf('snapshot', shapes.instance.outward(view), view.sequence);
+      if (view !== null)
+        yield eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence);
       if (!isLast(snapshot)) continue;
       yield eventOf('end', { kind: 'end', status: snapshot.status });
       return;

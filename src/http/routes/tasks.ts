@@ -7,6 +7,7 @@ import { CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
 import { given } from '../../domain/base/fields.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
 import type { TasksPage, TaskView } from '../../wire/views/views.ts';
+import { taskFields } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
 import { answers, problems, ref, writing, written } from '../schemas/openapi.ts';
@@ -135,19 +136,23 @@ export function addTask(app: FastifyInstance, { reads, queries: fleet, values, l
     operationId: 'getTask',
     tags: ['tasks'],
     summary: 'Get a task with its attempts',
+    description: `A task token gets only these fields: ${taskFields.join(', ')}.`,
     params: byId('task_id'),
     querystring: queries.task,
     gives: answers('the task or, if it was continued, its latest successor', ref('Task')),
   };
   app.get<ById & { Querystring: { readonly exact?: boolean; readonly previews?: boolean } }>(
     `${path}/:task_id`,
-    reading(reads, schema),
+    { ...reading(reads, schema), config: { taskToken: { query: ['exact'], shows: taskFields } } },
     (request, reply) => {
       const { task_id: id } = request.params;
       // The value stream has no past.
       const isWhole = request.query.previews !== true && whenOf(request.query) === null;
-      const bodyOf = (task: TaskView | null): object | Promise<object> => {
-        if (task === null) throw new ConclaveError('NOT_FOUND', fleet.missingTask(id));
+      const bodyOf = (found: TaskView | null): object | Promise<object> => {
+        if (found === null) throw new ConclaveError('NOT_FOUND', fleet.missingTask(id));
+        const { payloadPreview: _, ...withoutPayload } = found;
+        // A task token does not see the payload, so a large one is not fetched.
+        const task: TaskView = request.taskToken === null ? found : withoutPayload;
         const bytes = (task.payloadPreview?.bytes ?? 0) + (task.resultPreview?.bytes ?? 0);
         if (!isWhole || bytes === 0) return shapes.task.outward(task);
         largeBodies.take(reply, bytes);

@@ -13,7 +13,8 @@ import {
 import { inTraceOf } from '../../wire/trace-context.ts';
 import { untilTaken } from '../../sdk/client.ts';
 import { instanceView } from '../../wire/messages/instances.ts';
-import type { Sendable } from '../../wire/operations.ts';
+import { permittedMessage, type MessageRequest } from '../access/task-access.ts';
+import { receiptFields, snapshotFields } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER, SEQUENCE_HEADER } from '../requests/headers.ts';
 import { SNAPSHOT_WAIT_MS, SNAPSHOT_WAIT_MS_MAX } from '../requests/limits.ts';
@@ -41,9 +42,6 @@ interface Waiting {
   readonly Querystring: { readonly timeout_ms?: number };
 }
 
-/** A message to one task, without its keys. */
-type Outgoing = Sendable<Omit<SendMessage, 'key' | 'idempotencyKey'>>;
-
 const idBody = {
   ...exactly({
     message: { description: 'any JSON; a statechart takes an object with a `type` as its event' },
@@ -62,6 +60,7 @@ const nameBody = {
 };
 const repeats = `With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing.`;
 const sending = {
+  taskToken: { shows: receiptFields },
   tags,
   description: `Responds once the message is stored. ${repeats}`,
   headers: inputHeaders,
@@ -69,6 +68,7 @@ const sending = {
 };
 const requesting = {
   showsState: true as const,
+  taskToken: { query: ['timeout_ms'], shows: [...receiptFields, ...snapshotFields] },
   tags,
   description: `Responds with the first stored snapshot that includes the event. The token also needs the scope \`read\`. ${repeats}`,
   headers: inputHeaders,
@@ -132,11 +132,11 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
   );
 }
 
-function toId({ params: { task_id: id }, body }: FastifyRequest<ToId>): Outgoing {
+function toId({ params: { task_id: id }, body }: FastifyRequest<ToId>): MessageRequest {
   return { id, message: body.message, minVersion: body.min_version };
 }
 
-function toName({ body, headers }: FastifyRequest): Outgoing {
+function toName({ body, headers }: FastifyRequest): MessageRequest {
   const message = shapes.namedMessage.inward(body) as SendMessage;
   return { ...message, ...(message.orStart && { orStart: inTraceOf(headers, message.orStart) }) };
 }
@@ -144,9 +144,12 @@ function toName({ body, headers }: FastifyRequest): Outgoing {
 async function store(
   { writes, freshKey }: Backend,
   exchange: Exchange,
-  outgoing: Outgoing,
+  outgoing: MessageRequest,
 ): Promise<ReceiptView> {
-  const body = { ...outgoing, ...keysOf(exchange.request, freshKey, writes) };
+  const body = {
+    ...permittedMessage(exchange.request, outgoing),
+    ...keysOf(exchange.request, freshKey, writes),
+  };
   try {
     return (await writes.write(exchange, 'send', body, (field) =>
       fieldPath(shapes.namedMessage, field),
@@ -164,7 +167,7 @@ function stored({ reads }: Backend, reply: FastifyReply, answer: ReceiptView): o
 async function requestSnapshot(
   backend: Backend,
   { request, reply }: Exchange,
-  outgoing: Outgoing,
+  outgoing: MessageRequest,
   timeoutMs = SNAPSHOT_WAIT_MS,
 ): Promise<object> {
   const { polling, shutdown, reads } = backend;

@@ -120,11 +120,13 @@ export function writing(
   {
     echoes,
     showsState,
+    taskToken,
     response,
     ...schema
-  }: FastifySchema & Pick<FastifyContextConfig, 'echoes' | 'showsState'> & { readonly response: Responses },
+  }: FastifySchema &
+    Pick<FastifyContextConfig, 'echoes' | 'showsState' | 'taskToken'> & { readonly response: Responses },
 ) {
-  const config = { scope, ...given({ echoes, showsState }) };
+  const config = { scope, ...given({ echoes, showsState, taskToken }) };
   return { config, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }
 
@@ -196,6 +198,8 @@ export async function describeApi(
   },
 ): Promise<void> {
   for (const [$id, schema] of Object.entries(components)) app.addSchema({ $id, ...schema });
+  // The empty requirement makes the token optional.
+  const security = of.hasTokens ? [{ token: [] }] : [{}, { token: [] }];
   await app.register(swagger, {
     openapi: {
       openapi: '3.1.0',
@@ -215,7 +219,7 @@ export async function describeApi(
         { name: 'limits', description: 'concurrency and rate limits' },
         { name: 'status', description: 'fleet health and summary' },
         { name: 'history', description: 'historical state and ledger entries' },
-        { name: 'session', description: 'caller identity and browser login' },
+        { name: 'session', description: 'caller identity, browser login and task tokens' },
         { name: 'events', description: 'streams of committed events' },
         { name: 'probes', description: 'liveness, readiness and metrics' },
       ],
@@ -227,12 +231,24 @@ export async function describeApi(
             description:
               'A token from `conclave token`, with the scope read, operate or admin. Not needed on a server without tokens.',
           },
+          taskToken: {
+            type: 'http',
+            scheme: 'bearer',
+            description:
+              'A token for one task, from `POST /coordination/task-tokens`. It gets only some fields of a response, and never logs or the text of an error of the task.',
+          },
         },
       },
       servers: [{ url: of.path === '' ? '/' : of.path }],
-      // The empty requirement makes the token optional.
-      security: of.hasTokens ? [{ token: [] }] : [{}, { token: [] }],
+      security,
     },
+    transform: ({ schema, url, route }) => ({
+      url,
+      schema:
+        route.config?.taskToken === undefined
+          ? schema
+          : { ...schema, security: [...security, { taskToken: [] }] },
+    }),
     transformObject: (document) =>
       'openapiObject' in document ? withOptionalBodies(document.openapiObject) : {},
     refResolver: {

@@ -21,6 +21,7 @@ import { MachineSchema } from '../../wire/views/protocol-charts.ts';
 import { StatechartViewSchema } from '../../wire/views/statecharts.ts';
 import { InstanceViewSchema } from '../../wire/messages/instances.ts';
 import { ReceiptSchema, SendSchema, WorkflowViewSchema } from '../../wire/messages/send.ts';
+import { TaskTokenSchema } from '../../wire/messages/task-tokens.ts';
 import { OverviewSchema } from '../../wire/views/overview.ts';
 import {
   AgentViewSchema,
@@ -170,6 +171,25 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     },
   ],
   [SendSchema.properties.orStart, { payload: says('input for the handler: any JSON') }],
+  [
+    TaskTokenSchema,
+    {
+      id: {
+        name: 'task_id',
+        description: 'the task, with those that continue it; or give a type and a name',
+      },
+      type: { name: 'task_type', description: 'type of the task' },
+      name: says('the token is for every task of that type that has this name, now or later'),
+      ttlMs: says('lifetime of the token; default 15 minutes'),
+      send: says('types of messages that it may send; `approval:*` matches by prefix; default none'),
+      messageBytes: says('largest message as JSON; default 16 KiB'),
+      context: says("whether snapshots show a statechart's context, or which of its fields; default false"),
+      descendants: says("whether it may read the output of the task's descendants; default false"),
+      start: says('a message to the name starts the task with this payload and these options'),
+      once: says('false: `start` also applies after a task of the name has ended; default true'),
+    },
+  ],
+  [TaskTokenSchema.properties.start, { payload: says('input for the handler: any JSON') }],
   [InstanceViewSchema, { id: { name: 'task_id' }, error: says('why it failed; only of a failed instance') }],
   [ReceiptSchema, { id: { name: 'task_id' } }],
   [ExplanationViewSchema, { id: { name: 'task_id' } }],
@@ -214,6 +234,7 @@ export const shapes = {
   ballotInput: shape(VoteSchema),
   bulkInput: shape(BulkSchema),
   lowering: shape(LowerSchema),
+  taskToken: shape(TaskTokenSchema),
 };
 
 /** An object that has all of these fields, and no others. */

@@ -1,0 +1,236 @@
+/** Requests and event streams with a task token. They are repeated through outages, and the token is renewed. */
+import { TASK_TOKEN_PREFIX } from '../lib/task-token-prefix.ts';
+
+export interface RemoteOptions {
+  /** The address of the fleet's HTTP server, such as `https://api.example.org`, or a path on the page's own origin. */
+  readonly url: string;
+  /** Gets a new task token from your backend. It is called on first use, after half a token's lifetime, and when a token is refused. */
+  readonly token: () => string | PromiseLike<string>;
+}
+
+/** `code` is the server's, or `UNREACHABLE` if there was no answer from it, or no token. */
+export class RemoteError extends Error {
+  override readonly name = 'RemoteError';
+  readonly code: string;
+  /** Whether the same request may succeed later. */
+  readonly isRetryable: boolean;
+
+  constructor(code: string, message: string, isRetryable = false, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+    this.isRetryable = isRetryable;
+  }
+}
+
+interface Token {
+  readonly text: string;
+  readonly claims: { readonly id?: string; readonly type?: string; readonly name?: string };
+  /** By this page's clock, which may differ from the server's. */
+  readonly renewAt: number;
+}
+
+export interface Call {
+  /** The last segment of the route. */
+  readonly route: 'messages' | 'requests' | 'snapshots' | 'output';
+  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: object;
+  readonly signal: AbortSignal;
+}
+
+export interface ServerEvent {
+  readonly event: string;
+  readonly data: unknown;
+}
+
+/** Gets null when a stream has opened, and the error when it could not. */
+type OnAttempt = (error: RemoteError | null) => void;
+
+const FIRST_DELAY_MS = 250;
+const DELAY_MS_MAX = 8_000;
+/** The server sends a comment every 15 s, so a stream that is silent for this long is dead. */
+const SILENCE_MS = 40_000;
+/** A stream that lasted this long is opened again without a delay. */
+const STABLE_MS = 1_000;
+const TOKEN_WAIT_MS = 15_000;
+
+export class Connection {
+  readonly #options: RemoteOptions;
+  #token: Token | null = null;
+  #renewal: Promise<Token> | null = null;
+
+  constructor(options: RemoteOptions) {
+    if (typeof options.url !== 'string') throw new RemoteError('INVALID', 'url must be a string');
+    if (typeof options.token !== 'function')
+      throw new RemoteError('INVALID', 'token must be a function that gets a new task token');
+    this.#options = options;
+  }
+
+  /** Repeats the call until the server accepts it or refuses it for good. Throws `RemoteError`, or the signal's reason. */
+  async post(call: Call): Promise<{ readonly status: number; readonly body: unknown }> {
+    for (let failures = 0; ; failures += 1) {
+      try {
+        const response = await this.#fetch(call);
+        return { status: response.status, body: await response.json() };
+      } catch (error) {
+        retryable(error, call.signal);
+      }
+      await backOff(failures, call.signal);
+    }
+  }
+
+  /** The events up to and including `end`, each once, over as many connections as that takes. Throws like `post`. */
+  async *events(call: Call, onAttempt?: OnAttempt): AsyncGenerator<ServerEvent> {
+    let { headers = {} } = call;
+    for (let failures = 0; ;) {
+      let openedAt = Infinity;
+      const onOpen = (): void => {
+        openedAt = Date.now();
+        onAttempt?.(null);
+      };
+      try {
+        for await (const { id, ...event } of this.#stream({ ...call, headers }, onOpen)) {
+          if (id !== undefined) headers = { 'Last-Event-ID': id };
+          yield event;
+          if (event.event === 'end') return;
+        }
+      } catch (error) {
+        const failure = retryable(error, call.signal);
+        onAttempt?.(failure);
+      }
+      if (Date.now() - openedAt >= STABLE_MS) failures = 0;
+      else await backOff(failures++, call.signal);
+    }
+  }
+
+  /** One connection. It ends by itself when the token is due, because the server would cut it at the expiry. */
+  async *#stream(call: Call, onOpen: () => void): AsyncGenerator<ServerEvent & { readonly id?: string }> {
+    const stop = new AbortController();
+    const abort = (): void => stop.abort();
+    call.signal.throwIfAborted();
+    call.signal.addEventListener('abort', abort);
+    const watched = async <T>(waiting: Promise<T>): Promise<T> => {
+      const timer = setTimeout(abort, SILENCE_MS);
+      return waiting.finally(() => clearTimeout(timer));
+    };
+    let renewal: ReturnType<typeof setTimeout> | undefined;
+    try {
+      const { body, headers } = await watched(this.#fetch({ ...call, signal: stop.signal }));
+      if (body === null || headers.get('Content-Type')?.startsWith('text/event-stream') !== true)
+        throw new Error('url is not the address of a Conclave server');
+      onOpen();
+      const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+      const dueMs = Math.max(STABLE_MS, (this.#token?.renewAt ?? 0) - Date.now());
+      renewal = setTimeout(() => void reader.cancel().catch(() => undefined), dueMs);
+      for (let rest = ''; ;) {
+        const { done, value } = await watched(reader.read());
+        if (done) return;
+        const blocks = (rest + value).split('\n\n');
+        rest = blocks.pop() ?? '';
+        for (const block of blocks) if (!block.startsWith(':')) yield eventIn(block);
+      }
+    } finally {
+      clearTimeout(renewal);
+      call.signal.removeEventListener('abort', abort);
+      abort();
+    }
+  }
+
+  async #fetch(call: Call, isRepeat = false): Promise<Response> {
+    const { route, query = {}, headers, body, signal } = call;
+    const token = await abortable(this.#currentToken(), signal);
+    const { id, type, name } = token.claims;
+    const address = id === undefined ? { task_type: type, name } : {};
+    const parameters = Object.entries(body === undefined ? { ...query, ...address } : query).flatMap(
+      ([key, value]) => (value === undefined ? [] : `${key}=${encodeURIComponent(value)}`),
+    );
+    const base = `${this.#options.url.replace(/\/$/, '')}/coordination/tasks`;
+    const response = await fetch(
+      `${base}${id === undefined ? '' : `/${id}`}/${route}?${parameters.join('&')}`,
+      {
+        signal,
+        headers: { ...headers, Authorization: `Bearer ${token.text}` },
+        ...(body !== undefined && { method: 'POST', body: JSON.stringify({ ...body, ...address }) }),
+      },
+    );
+    const { ok, status } = response;
+    if (ok) return response;
+    // A proxy's answer may be anything.
+    const problem = (await response.json().catch(() => ({}))) as { code?: string; detail?: string };
+    if (status === 401 && this.#token === token) this.#token = null;
+    if (status === 401 && !isRepeat) return this.#fetch(call, true);
+    const { code = 'UNREACHABLE', detail = `the server answered with status ${status}` } = problem;
+    throw new RemoteError(code, detail, status >= 500 || [401, 408, 429].includes(status));
+  }
+
+  /** Concurrent requests share one renewal. If it fails, the old token serves until the server refuses it. */
+  async #currentToken(): Promise<Token> {
+    if (this.#token !== null && Date.now() < this.#token.renewAt) return this.#token;
+    this.#renewal ??= this.#renew().finally(() => {
+      this.#renewal = null;
+    });
+    return this.#renewal;
+  }
+
+  async #renew(): Promise<Token> {
+    try {
+      const text = await abortable(
+        Promise.resolve(this.#options.token()),
+        AbortSignal.timeout(TOKEN_WAIT_MS),
+      );
+      this.#token = parseToken(text);
+    } catch (error) {
+      if (this.#token === null) throw error;
+      this.#token = { ...this.#token, renewAt: Date.now() + DELAY_MS_MAX };
+    }
+    return this.#token;
+  }
+}
+
+function parseToken(given: unknown): Token {
+  const text = typeof given === 'string' ? given.trim() : '';
+  if (!text.startsWith(TASK_TOKEN_PREFIX))
+    throw new Error('token must resolve with the text of a task token');
+  const binary = atob((text.split('.')[2] ?? '').replaceAll('-', '+').replaceAll('_', '/'));
+  const json = new TextDecoder().decode(Uint8Array.from(binary, (each) => each.charCodeAt(0)));
+  const claims = JSON.parse(json) as Token['claims'] & { readonly iat: number; readonly exp: number };
+  return { text, claims, renewAt: Date.now() + ((claims.exp - claims.iat) * 1_000) / 2 };
+}
+
+/** Parses an event as Conclave's server writes it, with one line for each field. Throws for a `problem`. */
+function eventIn(block: string): ServerEvent & { readonly id?: string } {
+  const lines = block.split('\n').map((line) => line.split(/: (.*)/s, 2));
+  const fields = Object.fromEntries(lines) as { event: string; data: string; id?: string };
+  const data: unknown = JSON.parse(fields.data);
+  if (fields.event !== 'problem') return { ...fields, data };
+  const { code, message } = data as { readonly code: string; readonly message: string };
+  throw new RemoteError(code, message, !['NOT_FOUND', 'INVALID', 'FORBIDDEN'].includes(code));
+}
+
+/** Returns the error if the call should be repeated. Otherwise throws it, or the signal's reason. */
+function retryable(cause: unknown, signal: AbortSignal): RemoteError {
+  signal.throwIfAborted();
+  if (!(cause instanceof RemoteError)) return new RemoteError('UNREACHABLE', String(cause), true, { cause });
+  if (!cause.isRetryable) throw cause;
+  return cause;
+}
+
+/** With jitter, so that the pages of a restarted server do not all return at once. */
+async function backOff(failures: number, signal: AbortSignal): Promise<void> {
+  const delayMs = Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** failures) * (0.5 + Math.random() / 2);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const delay = new Promise((resolve) => {
+    timer = setTimeout(resolve, delayMs);
+  });
+  await abortable(delay, signal).finally(() => clearTimeout(timer));
+}
+
+/** Rejects with the signal's reason. */
+export function abortable<T>(waiting: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason as Error);
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort);
+    void waiting.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}

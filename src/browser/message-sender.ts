@@ -1,0 +1,69 @@
+/** Sends a page's messages in order. Each has an idempotency key, so that repeating it stores it once. */
+import { abortable, RemoteError, type Call, type Connection } from './connection.ts';
+
+export interface RemoteSendOptions {
+  /** A message with the same key is stored once, also after a reload. Default: a random key for this call. */
+  readonly idempotencyKey?: string | undefined;
+  /** How long the call may take, with its retries. Default 60 s. After `TIMEOUT`, the message may have been stored. */
+  readonly timeoutMs?: number | undefined;
+  /** Stops waiting, but does not withdraw a message that was stored. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const TIMEOUT_MS = 60_000;
+/** How long a request that waits for its snapshot holds up later messages. */
+const FIRST_WAIT_MS = 1_000;
+
+export class MessageSender {
+  readonly #connection: Connection;
+  /** Settles when every message so far is stored or given up. */
+  #tail: Promise<unknown> = Promise.resolve();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Resolves with the receipt or, for `requests`, the snapshot. */
+  async send(
+    route: 'messages' | 'requests',
+    message: unknown,
+    options: RemoteSendOptions = {},
+  ): Promise<unknown> {
+    const { idempotencyKey = crypto.getRandomValues(new Uint32Array(4)).join('-'), timeoutMs = TIMEOUT_MS } =
+      options;
+    if (!/^[ -~]+$/.test(idempotencyKey))
+      throw new RemoteError('INVALID', 'idempotencyKey must be printable ASCII');
+    options.signal?.throwIfAborted();
+    const stop = new AbortController();
+    const call: Call = {
+      route,
+      // A copy, because the caller may change the message while it waits.
+      body: JSON.parse(JSON.stringify({ message })) as object,
+      headers: { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey },
+      signal: stop.signal,
+    };
+    const abort = (): void => stop.abort(options.signal?.reason);
+    options.signal?.addEventListener('abort', abort);
+    const timer = setTimeout(() => {
+      stop.abort(
+        new RemoteError(
+          'TIMEOUT',
+          `no answer within ${timeoutMs} ms; the message may have been stored`,
+          true,
+        ),
+      );
+    }, timeoutMs);
+    const query = route === 'requests' ? { timeout_ms: FIRST_WAIT_MS } : {};
+    const stored = this.#tail.then(() => this.#connection.post({ ...call, query }));
+    // The caller gets the error.
+    this.#tail = stored.catch(() => undefined);
+    try {
+      let answer = await abortable(stored, stop.signal);
+      while (answer.status === 202) answer = await this.#connection.post(call);
+      return answer.body;
+    } finally {
+      clearTimeout(timer);
+      options.signal?.removeEventListener('abort', abort);
+    }
+  }
+}

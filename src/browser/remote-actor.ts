@@ -1,0 +1,216 @@
+/** An instance of a statechart as an XState actor reference. */
+import type {
+  AnyStateMachine,
+  ContextFrom,
+  EventFromLogic,
+  Observer,
+  OutputFrom,
+  Subscription,
+  TagsFrom,
+} from 'xstate';
+import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
+import { Connection, RemoteError, type RemoteOptions } from './connection.ts';
+import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
+
+export interface RemoteActorOptions extends RemoteOptions {
+  /** Gets the error of a `send` that was refused or has timed out. Default: `console.error`. */
+  readonly onError?: ((error: RemoteError) => void) | undefined;
+}
+
+export interface RemoteSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
+  /** The state value. Undefined until the first snapshot arrives. */
+  readonly value: StateValueOf<Machine> | undefined;
+  /** The fields of the context that the token grants, as JSON. Empty until the first snapshot arrives. */
+  readonly context: Partial<ContextFrom<Machine>>;
+  /** As in XState: `done` in a final state, `stopped` if it was cancelled, and `error` while it is failed, when `useSelector` throws. */
+  readonly status: 'active' | 'done' | 'error' | 'stopped';
+  /** The machine's output, if the status is `done`. */
+  readonly output: OutputFrom<Machine> | undefined;
+  /** Set while the instance is failed, or while the connection cannot be made. */
+  readonly error: RemoteError | undefined;
+  /** The tags of the active states. */
+  readonly tags: ReadonlySet<string>;
+  /** `closed`: the instance has ended, or the server has refused the subscription for good. */
+  readonly connection: 'connecting' | 'open' | 'closed';
+  /** Whether it is in this state, or inside it. */
+  matches(state: StateOf<Machine>): boolean;
+  /** Whether an active state has this tag. */
+  hasTag(tag: TagsFrom<Machine>): boolean;
+}
+
+/** Its functions need no `this`. */
+export interface RemoteActor<Machine extends AnyStateMachine = AnyStateMachine> {
+  /** Sends an event. Events are stored once and in order, and retried for 60 s. */
+  readonly send: (event: EventFromLogic<Machine>) => void;
+  /** Like `send`, but resolves with a snapshot that includes the event, or rejects with a `RemoteError`. */
+  readonly request: (
+    event: EventFromLogic<Machine>,
+    options?: RemoteSendOptions,
+  ) => Promise<RemoteSnapshot<Machine>>;
+  /** The latest known snapshot. It is the same object until something changes. */
+  readonly getSnapshot: () => RemoteSnapshot<Machine>;
+  /** Reports each change. The actor is connected while it has a subscriber. */
+  readonly subscribe: (
+    observer: Observer<RemoteSnapshot<Machine>> | ((snapshot: RemoteSnapshot<Machine>) => void) | undefined,
+    error?: (error: unknown) => void,
+    complete?: () => void,
+  ) => Subscription;
+}
+
+/** What the server has told of the instance. */
+interface Stored {
+  readonly status?: string;
+  readonly value?: unknown;
+  readonly context?: object | null;
+  readonly tags?: readonly string[];
+  readonly output?: unknown;
+  readonly sequence?: number;
+}
+
+type Link = Pick<RemoteSnapshot, 'connection' | 'error'>;
+
+const statuses: Readonly<Record<string, RemoteSnapshot['status']>> = {
+  completed: 'done',
+  cancelled: 'stopped',
+  failed: 'error',
+};
+
+/** The instance that the token names. Create it once, outside of rendering: `remoteActor<typeof machine>({ url, token })`. */
+export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
+  options: RemoteActorOptions,
+): RemoteActor<Machine> {
+  const connection = new Connection(options);
+  const sender = new MessageSender(connection);
+  const instance = new Instance(connection);
+  // oxlint-disable-next-line no-console -- a page has no other log
+  const { onError = console.error } = options;
+  const actor: RemoteActor = {
+    send: (event) => void sender.send('messages', event).then(() => instance.resume(), onError),
+    request: async (event, sending) => {
+      const stored = (await sender.send('requests', event, sending)) as Stored;
+      instance.update(stored);
+      if (stored.status !== 'completed') instance.resume();
+      return snapshotOf(stored, { connection: instance.snapshot.connection, error: undefined });
+    },
+    getSnapshot: () => instance.snapshot,
+    subscribe: (next, error, complete) =>
+      instance.subscribe(
+        typeof next === 'object' ? next : ({ next, error, complete } as Observer<RemoteSnapshot>),
+      ),
+  };
+  return actor as unknown as RemoteActor<Machine>;
+}
+
+class Instance {
+  readonly #connection: Connection;
+  readonly #observers = new Set<Observer<RemoteSnapshot>>();
+  #stored: Stored = {};
+  #link: Link = { connection: 'connecting', error: undefined };
+  /** Stops the stream, if there is one. */
+  #following: AbortController | null = null;
+  snapshot = snapshotOf(this.#stored, this.#link);
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  subscribe(observer: Observer<RemoteSnapshot>): Subscription {
+    this.#observers.add(observer);
+    this.resume();
+    return {
+      unsubscribe: () => {
+        if (!this.#observers.delete(observer) || this.#observers.size > 0 || this.#following === null) return;
+        this.#following.abort();
+        this.#following = null;
+        this.update({}, { connection: 'connecting', error: undefined });
+      },
+    };
+  }
+
+  /** Opens the stream if it is wanted. After the end that is useful too, since an event may have started the name again. */
+  resume(): void {
+    if (this.#following !== null || this.#observers.size === 0) return;
+    this.#following = new AbortController();
+    void this.#follow(this.#following.signal);
+  }
+
+  /** Ignores a snapshot that is older than the known one, since replies and the stream race. */
+  update(stored: Stored, link = this.#link): void {
+    const { sequence = 0 } = this.#stored;
+    if ((stored.sequence ?? sequence) >= sequence) this.#stored = { ...this.#stored, ...stored };
+    this.#link = link;
+    const [last, next] = [this.snapshot, snapshotOf(this.#stored, link)];
+    const textOf = (each: RemoteSnapshot): string =>
+      JSON.stringify([each, [...each.tags], each.error?.message]);
+    if (textOf(next) === textOf(last)) return;
+    // An unchanged part keeps its identity, so that its selector renders nothing.
+    for (const part of ['value', 'context', 'output'] as const)
+      if (JSON.stringify(next[part]) === JSON.stringify(last[part]))
+        Object.assign(next, { [part]: last[part] });
+    this.snapshot = next;
+    this.#tell((observer) => observer.next?.(next));
+    if (next.status === 'error' && last.status !== 'error')
+      this.#tell((observer) => observer.error?.(next.error));
+  }
+
+  async #follow(signal: AbortSignal): Promise<void> {
+    const headers = { 'Last-Event-ID': String(this.#stored.sequence ?? 0) };
+    const events = this.#connection.events({ route: 'snapshots', headers, signal }, (error) => {
+      this.update({}, { connection: error === null ? 'open' : 'connecting', error: error ?? undefined });
+    });
+    let error: RemoteError | undefined;
+    try {
+      // The event `end` has only a status.
+      for await (const { data } of events) if (!signal.aborted) this.update(data as Stored);
+    } catch (refusal) {
+      error = refusal as RemoteError;
+    }
+    if (signal.aborted) return;
+    this.#following = null;
+    this.update({}, { connection: 'closed', error });
+    this.#tell((observer) => (error === undefined ? observer.complete?.() : observer.error?.(error)));
+  }
+
+  #tell(call: (observer: Observer<RemoteSnapshot>) => void): void {
+    for (const observer of [...this.#observers]) {
+      try {
+        if (this.#observers.has(observer)) call(observer);
+      } catch (error) {
+        // As in XState: it is reported as uncaught, and the other observers go on.
+        setTimeout(() => {
+          throw error;
+        });
+      }
+    }
+  }
+}
+
+function snapshotOf(
+  { status: stored = '', value, context, tags = [], output }: Stored,
+  link: Link,
+): RemoteSnapshot {
+  const status = statuses[stored] ?? 'active';
+  const error = status === 'error' ? new RemoteError('ALREADY_ENDED', 'the instance has failed') : link.error;
+  return {
+    ...link,
+    value,
+    context: context ?? {},
+    status,
+    output: status === 'done' ? output : undefined,
+    error,
+    tags: new Set(tags),
+    matches: (state) => isWithin(value, state),
+    hasTag: (tag: string) => tags.includes(tag),
+  } as RemoteSnapshot;
+}
+
+/** XState's `matchesState`, which would make every page load XState. */
+function isWithin(value: unknown, state: unknown): boolean {
+  const active = (typeof value === 'string' ? { [value]: {} } : (value ?? {})) as Record<string, unknown>;
+  const has = (key: string, below: unknown): boolean =>
+    Object.hasOwn(active, key) && isWithin(active[key], below);
+  if (typeof state !== 'string') return Object.entries(state ?? {}).every(([key, below]) => has(key, below));
+  // A backslash escapes a dot in a state's name.
+  const [, key = '', below] = /^((?:\\.|[^.])*)(?:\.(.*))?$/s.exec(state) ?? [];
+  return has(key.replaceAll(/\\(.)/g, '$1'), below);
+}

@@ -1,0 +1,49 @@
+/** Any task as a page sees it: messages to it, and its output. */
+import type { LogPiece, OutputPiece } from '../runtime/output/pieces.ts';
+import { Connection, type RemoteOptions } from './connection.ts';
+import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
+
+/** A page never gets log lines. */
+export type RemotePiece = Exclude<OutputPiece, LogPiece>;
+
+export interface RemoteOutputOptions {
+  /** The `cursor` of the last piece that was already read. Default: from the start. */
+  readonly after?: string | undefined;
+  /** False: end after the output so far, instead of when the task ends. Default true. */
+  readonly follow?: boolean | undefined;
+  /** Also the output of the tasks that it continues, and that continue it. */
+  readonly chain?: boolean | undefined;
+  /** Also the output of its descendants, if the token grants that. */
+  readonly descendants?: boolean | undefined;
+  /** Stops reading. The iterator then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface RemoteTask {
+  /** Resolves when the message is stored. Messages are stored in the order of the calls. */
+  send(
+    message: unknown,
+    options?: RemoteSendOptions,
+  ): Promise<{ readonly id: string; readonly number: number }>;
+  /** Each piece once, across reconnects. Throws `NOT_FOUND` if there is no such task. */
+  output(options?: RemoteOutputOptions): AsyncGenerator<RemotePiece>;
+}
+
+/** A client for the task that the token names. It connects on first use. */
+export function remoteTask(options: RemoteOptions): RemoteTask {
+  const connection = new Connection(options);
+  const sender = new MessageSender(connection);
+  return {
+    async send(message, sending) {
+      const receipt = (await sender.send('messages', message, sending)) as {
+        task_id: string;
+        number: number;
+      };
+      return { id: receipt.task_id, number: receipt.number };
+    },
+    async *output({ signal = new AbortController().signal, ...query } = {}) {
+      for await (const { event, data } of connection.events({ route: 'output', query, signal }))
+        if (event !== 'end') yield data as RemotePiece;
+    },
+  };
+}

@@ -1,0 +1,202 @@
+/**
+ * What a task token may do. Everything is denied by default: a route must declare that it accepts such a token, and list the query
+ * parameters that it may use. `task-views.ts` has what it may see.
+ */
+import { Transform, type Readable } from 'node:stream';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { given, isRecord } from '../../domain/base/fields.ts';
+import { TASK_TOKEN_PREFIX } from '../../lib/task-token-prefix.ts';
+import type { SendMessage } from '../../wire/messages/send.ts';
+import { TASK_MESSAGE_BYTES } from '../../wire/messages/task-tokens.ts';
+import type { Sendable } from '../../wire/operations.ts';
+import type { Backend } from '../backend.ts';
+import { ENVELOPE_BYTES_MAX, NEW_TASK_WAIT_MS, TASK_OPEN_REQUESTS_MAX } from '../requests/limits.ts';
+import { bearerOf, scopeOf, unauthenticated } from './auth.ts';
+import type { TaskGrants, TaskToken, TaskTokens } from './task-tokens.ts';
+import { isReference } from './task-views.ts';
+
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    /** The route accepts a token for the task that it addresses: by the parameter `task_id`, or by `task_type` and `name`. */
+    readonly taskToken?: {
+      /** The query parameters that such a caller may use, besides the address and `consistent`. */
+      readonly query?: readonly string[];
+      /** The fields of the response that it sees. */
+      readonly shows?: readonly string[];
+    };
+  }
+  interface FastifyRequest {
+    /** Null for every other kind of caller. */
+    taskToken: TaskToken | null;
+  }
+}
+
+/** A message to one task, without its keys. */
+export type MessageRequest = Sendable<Omit<SendMessage, 'key' | 'idempotencyKey'>>;
+
+const commonQuery = ['task_type', 'name', 'consistent'];
+
+/** A server without tokens applies these checks too, so that a page behaves in development as in production. */
+export function guardTaskTokens(app: FastifyInstance, tokens: TaskTokens, backend: Backend): void {
+  const countOpen = openCounter();
+  /** Why a request's token was not accepted. It is reported after the rate limit, which thus applies to guessing too. */
+  const failures = new WeakMap<FastifyRequest, Error>();
+  app.decorateRequest('taskToken', null);
+  const identify = async (request: FastifyRequest, reply: FastifyReply, text: string): Promise<void> => {
+    const token = await tokens.verify(text);
+    request.taskToken = token;
+    // It acts under its minter's name, with none of its scopes.
+    request.identity = { ...token.minter, scopes: [] };
+    if (request.routeOptions.config.isStream !== true) return;
+    void reply.header('Connection', 'close');
+    tokens.endWith(token, request.raw.socket);
+  };
+  app.addHook('onRequest', (request, reply, done) => {
+    const text = bearerOf(request);
+    if (text?.startsWith(TASK_TOKEN_PREFIX) !== true || scopeOf(request) === 'open') done();
+    else
+      void identify(request, reply, text)
+        .catch((error: unknown) => failures.set(request, error as Error))
+        .then(() => done());
+  });
+  app.addHook('preParsing', (request, reply, body, done) => {
+    const failure = failures.get(request);
+    if (failure !== undefined) throw unauthenticated(reply, failure.message);
+    const token = request.taskToken;
+    if (token !== null) {
+      checkRoute(request);
+      countOpen(token, reply);
+    }
+    done(null, token === null ? body : bounded(request, body, token.grants));
+  });
+  app.addHook('preHandler', (request, _reply, done) => {
+    if (request.taskToken === null) done();
+    else checkAddress(backend, request, request.taskToken.grants).then(() => done(), done);
+  });
+}
+
+function checkRoute({ routeOptions, query }: FastifyRequest): void {
+  const declared = routeOptions.config.taskToken;
+  if (declared === undefined) throw forbidden('use this route');
+  const allowed = [...commonQuery, ...(declared.query ?? [])];
+  const other = Object.keys(query ?? {}).find((name) => !allowed.includes(name));
+  if (other !== undefined) throw forbidden(`use the parameter ${other}`);
+}
+
+/** Keeps the holders of one task's tokens from using up the server's streams. The counter throws `LIMIT_REACHED`. */
+function openCounter(): (token: TaskToken, reply: FastifyReply) => void {
+  const open = new Map<string, number>();
+  return ({ subject }, { raw }) => {
+    const count = open.get(subject) ?? 0;
+    if (count >= TASK_OPEN_REQUESTS_MAX) throw new ConclaveError('LIMIT_REACHED', 'too many open requests');
+    if (raw.destroyed) return;
+    open.set(subject, count + 1);
+    raw.once('close', () => {
+      const left = (open.get(subject) ?? 1) - 1;
+      if (left === 0) open.delete(subject);
+      else open.set(subject, left);
+    });
+  };
+}
+
+/** Refuses a body that is too large for the token's messages, before it is held in memory. */
+function bounded({ headers }: FastifyRequest, body: Readable, grants: TaskGrants): Readable {
+  const bytesMax = messageBytesOf(grants) + ENVELOPE_BYTES_MAX;
+  if (Number(headers['content-length']) > bytesMax) throw tooLarge(grants);
+  if (headers['transfer-encoding'] === undefined) return body;
+  let received = 0;
+  const counter = new Transform({
+    transform: (chunk: Buffer, _encoding, done) => {
+      received += chunk.length;
+      done(received > bytesMax ? tooLarge(grants) : null, chunk);
+    },
+  });
+  // Not `pipeline`, which would destroy the socket before the refusal is sent.
+  body.once('error', (error) => counter.destroy(error));
+  // The request may be refused before anything reads its body, and an error without a listener ends the process.
+  return body.pipe(counter.on('error', () => body.resume()));
+}
+
+/** Another task gets the same refusal after the same time, whether or not it exists. */
+async function checkAddress(backend: Backend, request: FastifyRequest, grants: TaskGrants): Promise<void> {
+  const parts = [request.params, request.query, request.body].filter(isRecord);
+  const names = parts.filter((part) => 'task_type' in part || 'name' in part);
+  const isOwnName = ({ task_type: type, name }: Readonly<Record<string, unknown>>): boolean =>
+    grants.name !== undefined && type === grants.type && name === grants.name;
+  const { task_id: id } = request.params as { readonly task_id?: string };
+  const isOwn =
+    names.every(isOwnName) &&
+    (id === undefined ? names.length > 0 : await isOwnId(backend, request, grants, id));
+  if (!isOwn) throw new ConclaveError('FORBIDDEN', 'this token is for another task');
+}
+
+async function isOwnId(
+  backend: Backend,
+  request: FastifyRequest,
+  grants: TaskGrants,
+  id: string,
+): Promise<boolean> {
+  if (id === grants.id) return true;
+  const latest = (of: string) => backend.queries.task(of, 0, { latest: true });
+  const look = (): true | undefined => {
+    const task = latest(id) ?? backend.queries.task(id, 0);
+    if (task === null) return undefined;
+    if (grants.id !== undefined) return task.id === latest(grants.id)?.id || undefined;
+    return (task.type === grants.type && task.name === grants.name) || undefined;
+  };
+  if (look() === true) return true;
+  // This replica may not have the task yet.
+  await backend.reads.prepare(request);
+  return (await backend.until(request, NEW_TASK_WAIT_MS, look)) === true;
+}
+
+/** Throws `FORBIDDEN` for a task token without the grant. */
+export function checkGrant({ taskToken }: FastifyRequest, grant: 'descendants'): void {
+  if (taskToken !== null && taskToken.grants[grant] !== true) throw forbidden(`read the output of ${grant}`);
+}
+
+/** The message as it may be sent: with a task token, checked against its grants and with its `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */
+export function permittedMessage({ taskToken }: FastifyRequest, outgoing: MessageRequest): MessageRequest {
+  if (taskToken === null) return outgoing;
+  const { grants } = taskToken;
+  const { id, type: _type, name: _name, isFollowed: _isFollowed, message, ...others } = outgoing;
+  if (Object.keys(given(others)).length > 0) throw forbidden('send anything but an address and a message');
+  const { send = [], start, once = true } = grants;
+  const type = isRecord(message) ? message['type'] : undefined;
+  if (typeof type !== 'string' || !send.some((pattern) => matches(pattern, type)))
+    throw forbidden(
+      send.length === 0 ? 'send messages' : `send a message whose type is not ${send.join(' or ')}`,
+    );
+  if (Buffer.byteLength(JSON.stringify(message)) > messageBytesOf(grants)) throw tooLarge(grants);
+  // A machine would send its reply to whatever the reference names.
+  if (hasReference(message)) throw forbidden('send a reference to a task or actor');
+  if (start === undefined || id !== undefined) return outgoing;
+  return { ...outgoing, orStart: start, ...(once && { once }) };
+}
+
+function matches(pattern: string, type: string): boolean {
+  // XState's routes skip a machine's transitions, so no wildcard covers them.
+  if (pattern.endsWith('*')) return type.startsWith(pattern.slice(0, -1)) && !type.startsWith('xstate.');
+  return type === pattern;
+}
+
+function hasReference(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return isReference(value) || Object.values(value).some(hasReference);
+}
+
+function messageBytesOf({ messageBytes = TASK_MESSAGE_BYTES }: TaskGrants): number {
+  return messageBytes;
+}
+
+function tooLarge(grants: TaskGrants): ConclaveError {
+  return new ConclaveError(
+    'TOO_LARGE',
+    `this token allows messages of at most ${messageBytesOf(grants)} bytes`,
+  );
+}
+
+function forbidden(action: string): ConclaveError {
+  return new ConclaveError('FORBIDDEN', `this task token may not ${action}`);
+}

@@ -1,0 +1,18 @@
+/** Types that name the states of a user's machine. */
+import type { AnyStateMachine, SnapshotFrom, StateValue } from 'xstate';
+
+export type StateValueOf<Machine extends AnyStateMachine> =
+  SnapshotFrom<Machine> extends { value: infer Value } ? Value : never;
+type PathsIn<Value> = Value extends string
+  ? Value
+  : { [Key in keyof Value & string]: Key | `${Key}.${PathsIn<NonNullable<Value[Key]>>}` }[keyof Value &
+      string];
+type PartsOf<Value> = Value extends string
+  ? Value
+  : (keyof Value & string) | { readonly [Key in keyof Value]?: PartsOf<NonNullable<Value[Key]>> };
+
+/** A state of the machine, as a dotted path like `open.urgent`, or as a state value like `{ open: 'urgent' }`. */
+export type StateOf<Machine extends AnyStateMachine> =
+  string extends StateValueOf<Machine>
+    ? StateValue
+    : PathsIn<StateValueOf<Machine>> | PartsOf<StateValueOf<Machine>>;

@@ -1,0 +1,99 @@
+/** The program of docs/guides/browser.md, as printed but for its ports, with the built package and in a real browser. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { execa } from 'execa';
+import { chromium } from 'playwright-core';
+import { rolldown } from 'rolldown';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { browserPath } from '../support/browser.ts';
+import { withUp } from '../support/command.ts';
+import { root, textOf } from '../support/docs.ts';
+import { freePort } from '../support/free-port.ts';
+import { stepsOf } from '../support/tutorial.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+import { hasNoBrowser } from './console-session.ts';
+
+const port = await freePort();
+const origin = `http://127.0.0.1:${port}`;
+
+function project(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-order-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(root, join(folder, 'node_modules/conclave'));
+  for (const name of ['xstate', '@xstate', 'react', 'react-dom', 'tsx'])
+    symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
+  return folder;
+}
+
+async function bundle(input: string): Promise<string> {
+  const bundler = await rolldown({ input, platform: 'browser', transform: { jsx: 'react-jsx' } });
+  const { output } = await bundler.generate({ format: 'iife', minify: true });
+  await bundler.close();
+  return output[0].code;
+}
+
+test('the client is a few kilobytes, and imports nothing', async () => {
+  expect(readFileSync(join(root, 'dist/lib/browser.js'), 'utf8')).not.toMatch(/\bimport\b|\brequire\(/);
+  const entry = join(project(), 'entry.js');
+  writeFileSync(
+    entry,
+    "import { remoteActor } from 'conclave/browser'; globalThis.remoteActor = remoteActor;",
+  );
+  expect(gzipSync(await bundle(entry)).length).toBeLessThan(4_096);
+});
+
+describe.skipIf(hasNoBrowser)('the page of the guide', () => {
+  const up = withUp(['--agents', '1', '--cors', origin]);
+
+  test('moves an order through useSelector, across a reload and an outage', async () => {
+    const { http, servers } = up().document;
+    const folder = project();
+    for (const step of stepsOf(textOf('docs/guides/browser.md'))) {
+      if (step.kind !== 'save') continue;
+      const text = step.text
+        .replace('nats://127.0.0.1:4222', servers)
+        .replace('listen(3000', `listen(${port}`)
+        .replace('http://127.0.0.1:8200', http);
+      writeFileSync(join(folder, step.file), text);
+    }
+    writeFileSync(join(folder, 'page.js'), await bundle(join(folder, 'page.tsx')));
+    const backend = execa(process.execPath, ['--import', 'tsx', 'backend.ts'], {
+      cwd: folder,
+      reject: false,
+    });
+    onTestFinished(async () => {
+      backend.kill('SIGKILL');
+      await backend;
+    });
+    await expect.poll(async () => (await fetch(origin)).ok).toBe(true);
+
+    const browser = await chromium.launch({ executablePath: browserPath() ?? '', args: ['--disable-gpu'] });
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    page.setDefaultTimeout(PATIENCE_MS);
+    const errors: string[] = [];
+    page.on('pageerror', ({ message }) => errors.push(message));
+    const shows = (text: string) => page.getByText(text, { exact: true }).waitFor();
+    const button = (name: string) => page.getByRole('button', { name });
+
+    await page.goto(origin);
+    await shows('new, items: 0');
+    expect(await button('Pay').isDisabled()).toBe(true);
+    await button('Add').dblclick();
+    await shows('cart, items: 2');
+    await page.reload();
+    await shows('cart, items: 2');
+
+    await page.context().setOffline(true);
+    await Promise.all([page.waitForEvent('requestfailed'), button('Add').click()]);
+    await page.context().setOffline(false);
+    await button('Pay').click();
+    await shows('shipped, items: 3');
+    expect(await button('Pay').isDisabled()).toBe(true);
+    expect(errors).toEqual([]);
+  });
+});
