@@ -15,7 +15,7 @@ export const fileBytesMax = {
   credentials: 4 * 1_024 ** 2,
   /** One JSON value or message: the largest `max_payload` that NATS recommends. */
   value: 8 * 1_024 ** 2,
-  /** The payload of a task. */
+  /** The payload of a task, or a message to one. */
   payload: VALUE_BYTES_MAX + 1_024 ** 2,
 } as const;
 

@@ -1,5 +1,4 @@
 /** An instance's list of timers. The functions never change the list that they are given. */
-import { SAVED_VALUE_BYTES_MAX } from '../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { ROOT, type StoredTimer } from './stored.ts';
 
@@ -7,8 +6,8 @@ type Timers = readonly StoredTimer[];
 
 /** The last time that a `Date` can hold. An infinite delay ends here. */
 const TIME_MAX = 8.64e15;
-/** A stored timer takes at least 40 bytes, so more would never fit into the stored state. */
-const TIMERS_MAX = Math.floor(SAVED_VALUE_BYTES_MAX / 40);
+/** Every event copies and stores all of them. */
+const TIMERS_MAX = 6_553;
 
 /** Like `setTimeout`, a timer waits at least a millisecond, so it comes after every message that was stored before it was set. */
 export function dueAt(now: number, delay: number): number {
@@ -23,7 +22,7 @@ export function withTimer(timers: Timers, timer: StoredTimer): Timers {
   if (timers.length >= TIMERS_MAX)
     throw new ConclaveError(
       'TOO_LARGE',
-      `the instance has more timers than fit into its stored state of ${SAVED_VALUE_BYTES_MAX} bytes; keep the times in context, and set one timer for the earliest`,
+      `an instance has at most ${TIMERS_MAX} timers; keep the times in context, and set one timer for the earliest`,
     );
   return [...replaced(timers, timer), timer];
 }

@@ -10,7 +10,8 @@ import { partOf, partAt } from './parts.ts';
 import { toolOf, type Ask } from './tool.ts';
 import { isUntrusted, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
 import { latestTask } from './workflows.ts';
-import { addressIn } from '../sdk/client.ts';
+import { addressIn, valueAddressOf, type ValueAddress } from '../sdk/client.ts';
+import { given } from '../domain/base/fields.ts';
 
 const owners = ['task', 'proposal', 'agent', 'status', 'step'] as const;
 
@@ -48,21 +49,26 @@ export const readValue = toolOf({
   gives: part,
   run: async ({ ask, readValue: read }, { of = 'task', id, field = 'result', offset = 0 }) => {
     const place = { field: 'offset', offset } as const;
-    if (of === 'step') return partOf(await savedValue(ask, id, field), place);
+    const largePart = async (large: ValueAddress) =>
+      partAt(await read(large, { start: offset, length: UNTRUSTED_BYTES_MAX }), large.bytes, place);
+    if (of === 'step') {
+      const { task, step } = await savedValue(ask, id, field, 0);
+      const large = valueAddressOf(task, 'workflow', step.preview);
+      return large === null ? partOf((await savedValue(ask, id, field)).step.value, place) : largePart(large);
+    }
     const owner = await ownerOf(ask, { of, id, field });
     const isValue = of === 'task' && (field === 'payload' || field === 'result');
     const large = isValue ? addressIn(owner as TaskView, field) : null;
-    if (large === null) return partOf(fieldValue(owner, field), place);
-    const rest = await read(large, { start: offset, length: UNTRUSTED_BYTES_MAX });
-    return partAt(rest, large.bytes, place);
+    return large === null ? partOf(fieldValue(owner, field), place) : largePart(large);
   },
 });
 
-async function savedValue(ask: Ask, id: string | undefined, name: string): Promise<unknown> {
+async function savedValue(ask: Ask, id: string | undefined, name: string, preview?: number) {
   if (id === undefined) throw invalidField('id', 'is required to read a step of a task');
-  const [step] = (await ask('workflow', { id, value: name })).saved;
+  const { id: task, saved } = await ask('workflow', { id, value: name, ...given({ preview }) });
+  const [step] = saved;
   if (step === undefined) throw invalidField('field', 'must be the name of a step that explain_task lists');
-  return step.value;
+  return { task, step };
 }
 
 interface FieldAddress {

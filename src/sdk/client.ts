@@ -23,7 +23,16 @@ export { decoded, untilTaken, type Polling } from './requests/instances.ts';
 export { answered } from '../runtime/messaging/answered.ts';
 export { inSteps, type BulkOptions, type TaskSelection } from './fleet/bulk.ts';
 export type { Answer, Caller } from './requests/caller.ts';
-export { addressIn, withLargeValues, type ValueReader } from './requests/large-values.ts';
+export {
+  addressIn,
+  addressOf as valueAddressOf,
+  largeBytesIn,
+  withLargeItems,
+  withLargeState,
+  withLargeValues,
+  type ValueAddress,
+  type ValueReader,
+} from './requests/large-values.ts';
 export { defaultLog } from './options/log.ts';
 export { flag, texts } from './options/option-values.ts';
 export {

@@ -46,14 +46,14 @@ import { LimitSchema, LimitsViewSchema } from './messages/limits.ts';
 import {
   RunScheduleSchema,
   ScheduleAnswerSchema,
-  ScheduleSchema,
+  SetScheduleSchema,
   SchedulesPageSchema,
   SchedulesSchema,
 } from './messages/schedules.ts';
 import {
   ReceiptSchema,
   SendManySchema,
-  SendSchema,
+  SendOneSchema,
   WorkflowSchema,
   WorkflowViewSchema,
 } from './messages/send.ts';
@@ -138,7 +138,7 @@ export const operations = {
     hasLargeReply: true,
   },
   send: {
-    asks: SendSchema,
+    asks: SendOneSchema,
     bulkRequest: SendManySchema,
     bulkField: 'messages',
     answers: Type.Union([
@@ -179,7 +179,7 @@ export const operations = {
   },
   limit: { asks: LimitSchema, answers: Type.Object({ name: Type.String() }), isNew: true },
   limits: { asks: NothingSchema, answers: LimitsViewSchema, isRead: true, hasLargeReply: true, isNew: true },
-  schedule: { asks: ScheduleSchema, answers: ScheduleAnswerSchema, isNew: true },
+  schedule: { asks: SetScheduleSchema, answers: ScheduleAnswerSchema, isNew: true },
   schedules: {
     asks: SchedulesSchema,
     answers: SchedulesPageSchema,

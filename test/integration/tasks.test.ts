@@ -51,7 +51,7 @@ test('a result that is too large fails its task with its size and the limit, and
     attempt: 1,
     error: {
       message: expect.stringMatching(
-        /^the result has 2621\d\d bytes; the limit is 262144; .*object store/,
+        /^the result has 2621\d\d bytes; the limit is 262144; .*large-values/,
       ) as string,
     },
   });

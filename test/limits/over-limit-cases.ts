@@ -176,7 +176,7 @@ const ofFleets: readonly Excess[] = [
     limit: 'message',
     ...large,
     names: /bytes/,
-    exceed: async (scene) => scene.fleet.send(await sleeper(scene), text(scene.times * 256 * KIB)),
+    exceed: async (scene) => scene.fleet.send(await sleeper(scene), text(scene.times * 32 * KIB * KIB)),
   },
 ];
 
@@ -185,30 +185,30 @@ const ofWorkflows: readonly Excess[] = [
     limit: 'saved value',
     ...large,
     names: /step big|value big/,
-    exceed: handler(({ step }, times) => step('big', () => text(times * 256 * KIB))),
+    exceed: handler(({ step }, times) => step('big', () => text(times * 32 * KIB * KIB))),
   },
   {
     limit: 'saved values',
     by: 'of steps at once',
     ...large,
-    names: /1000/,
+    names: /10000/,
     exceed: handler(({ step }, times) =>
-      Promise.all(words(times * 1_000).map((name) => step(name, () => 1))),
+      Promise.all(words(times * 10_000).map((name) => step(name, () => 1))),
     ),
   },
   {
     limit: 'saved values',
     by: 'of saves at once',
     ...large,
-    names: /1000/,
-    exceed: handler(({ save }, times) => Promise.all(words(times * 1_000).map((name) => save(name, 1)))),
+    names: /10000/,
+    exceed: handler(({ save }, times) => Promise.all(words(times * 10_000).map((name) => save(name, 1)))),
   },
   {
     limit: 'saved values',
     by: 'of sleeps at once',
     ...large,
-    names: /1000/,
-    exceed: handler(({ sleep }, times) => Promise.all(words(times * 1_000).map((name) => sleep(name, 1)))),
+    names: /10000/,
+    exceed: handler(({ sleep }, times) => Promise.all(words(times * 10_000).map((name) => sleep(name, 1)))),
   },
   {
     limit: 'tasks in one `call`',
@@ -234,15 +234,6 @@ const ofWorkflows: readonly Excess[] = [
     ...invalid,
     names: /cleanupMs/,
     exceed: primitive((attempt, times) => attempt.commit({ cleanupMs: times * YEAR_MS })),
-  },
-  {
-    limit: 'saved values',
-    by: 'in bytes',
-    ...large,
-    names: /2097152/,
-    exceed: handler(({ step }, times) =>
-      Promise.all(words(times * 10).map((name) => step(name, () => text(205 * KIB)))),
-    ),
   },
   {
     limit: 'open children and votes',
@@ -308,7 +299,7 @@ const ofWorkflows: readonly Excess[] = [
     by: 'in context',
     ...large,
     names: /bytes/,
-    exceed: machine((enqueue, times) => enqueue.assign({ text: text(times * 256 * KIB) })),
+    exceed: machine((enqueue, times) => enqueue.assign({ text: text(times * 32 * KIB * KIB) })),
   },
   {
     limit: 'stored state',

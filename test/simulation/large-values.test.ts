@@ -164,20 +164,6 @@ describe('limits', () => {
     const outcome = await (await fleet.submit({ type: 'make', payload: 100_000 })).outcome();
     expect(outcome.error).toMatchObject({ code: 'TOO_LARGE' });
   });
-
-  test("a task that needs approval, and a child's result, keep the inline limit", async () => {
-    const { fleet } = await valueFleet({
-      tasks: { parent: (_, { call }) => call('child', { type: 'make', payload: 20_000 }) },
-    });
-    await expect(fleet.submit({ type: 'echo', payload: textOf(20_000), approval: {} })).rejects.toMatchObject(
-      {
-        code: 'TOO_LARGE',
-      },
-    );
-    const outcome = await (await fleet.submit({ type: 'parent', maxRetries: 0 })).outcome();
-    expect(outcome.error?.message).toContain('the limit is 8000');
-    expect((await fleet.tasks({ type: 'make' })).tasks).toMatchObject([{ status: 'failed' }]);
-  });
 });
 
 describe('the protocol', () => {

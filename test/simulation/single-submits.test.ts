@@ -64,7 +64,7 @@ test('an invalid task fails only its own submit', async () => {
     { type: 'echo', payload: 2, idempotencyKey: 'a' },
     { type: 'echo', payload: circular },
     { type: 'no name' },
-    { type: 'echo', payload: 'x'.repeat(300_000), approval: {} },
+    { type: 'echo', payload: 'x'.repeat(34_000_000) },
     { type: 'echo', payload: 1, idempotencyKey: 'a' },
     { type: 'echo', priority: 2 },
   ];

@@ -120,20 +120,23 @@ test('a list of thousands is submitted once each, under crashes', async () => {
   expect(report().problems).toEqual([]);
 });
 
-test('large payloads and results are split across entries and values, and fail beyond the limit', async () => {
+test('large payloads and results are split across entries and values, and fail beyond the limit of format 3', async () => {
   const large = 'x'.repeat(262_142);
-  const { outcome } = await stage({
-    child: ({ payload }) => payload,
-    parent: async ({ payload }, { call, sleep }) => {
-      const outcomes = await call(
-        'all',
-        list(Number(payload), () => large),
-        { settled: true },
-      );
-      if (payload === 3) await sleep('then', 1);
-      return outcomes.map(({ result, error }) => error?.code ?? result === large).sort();
+  const { outcome } = await stage(
+    {
+      child: ({ payload }) => payload,
+      parent: async ({ payload }, { call, sleep }) => {
+        const outcomes = await call(
+          'all',
+          list(Number(payload), () => large),
+          { settled: true },
+        );
+        if (payload === 3) await sleep('then', 1);
+        return outcomes.map(({ result, error }) => error?.code ?? result === large).sort();
+      },
     },
-  });
+    { settings: { formatMax: 3 } },
+  );
   expect((await outcome('parent', { payload: 3 })).result).toEqual([true, true, true]);
   const full = await outcome('parent', { payload: 10 });
   expect(full.result).toEqual([...Array<string>(3).fill('TOO_LARGE'), ...Array<boolean>(7).fill(true)]);
@@ -191,7 +194,7 @@ test('a child or vote that no NATS message can carry fails its task, and holds u
       asks: (_, { ask }) => ask('a', { type: 'huge', data: huge }),
       child: () => 1,
     },
-    { patienceMs: 60_000 },
+    { patienceMs: 60_000, settings: { payloadBytesMax: 262_144 } },
   );
   const outcomes = await Promise.all(
     ['calls', 'asks', 'child'].map((type) => outcome(type, { maxRetries: 0 })),

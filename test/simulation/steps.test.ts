@@ -23,23 +23,33 @@ describe('save', () => {
     expect(seen.slice(0, 5)).toEqual([{}, { attempt: 1 }, {}, { attempt: 3 }, { attempt: 4 }]);
   });
 
-  test('refuses what is past a limit, and loses nothing else', async () => {
+  test('refuses what is past a limit of format 3, and loses nothing else', async () => {
     const large = 'x'.repeat(250_000);
     const codeOf = (saving: Promise<void>) => saving.catch((error: unknown) => (error as ConclaveError).code);
-    const { outcome } = await stage({
-      work: async (_, { save, saved, sleep }) => {
-        const one = await codeOf(save('huge', 'x'.repeat(262_144)));
-        const many = await Promise.all(Array.from({ length: 9 }, (_, i) => codeOf(save(`v${i}`, large))));
-        // These two share a report, of which only one part is too much.
-        const [, small, medium] = await Promise.all([
-          save('a', 1),
-          codeOf(save('b', 1)),
-          codeOf(save('c', large.slice(130_000))),
-        ]);
-        await sleep('pause', 1);
-        return { one, many, small, medium, names: Object.keys(saved).length, isWhole: saved['v7'] === large };
+    const { outcome } = await stage(
+      {
+        work: async (_, { save, saved, sleep }) => {
+          const one = await codeOf(save('huge', 'x'.repeat(262_144)));
+          const many = await Promise.all(Array.from({ length: 9 }, (_, i) => codeOf(save(`v${i}`, large))));
+          // These two share a report, of which only one part is too much.
+          const [, small, medium] = await Promise.all([
+            save('a', 1),
+            codeOf(save('b', 1)),
+            codeOf(save('c', large.slice(130_000))),
+          ]);
+          await sleep('pause', 1);
+          return {
+            one,
+            many,
+            small,
+            medium,
+            names: Object.keys(saved).length,
+            isWhole: saved['v7'] === large,
+          };
+        },
       },
-    });
+      { settings: { formatMax: 3 } },
+    );
     expect((await outcome('work')).result).toEqual({
       one: 'TOO_LARGE',
       many: [...Array<null>(8).fill(null), 'TOO_LARGE'],
@@ -115,14 +125,17 @@ describe('step', () => {
     expect(await outcome('work')).toMatchObject({ result: 2, attempt: 1 });
   });
 
-  test('does not run beyond the limit of saved values', async () => {
+  test('does not run beyond the limit of saved values of format 3', async () => {
     let ran = 0;
-    const { outcome } = await stage({
-      work: async (_, { step }) => {
-        await Promise.all(Array.from({ length: 1_000 }, (_, i) => step(`s${i}`, () => (ran += 1))));
-        await step('one more', () => (ran += 1));
+    const { outcome } = await stage(
+      {
+        work: async (_, { step }) => {
+          await Promise.all(Array.from({ length: 1_000 }, (_, i) => step(`s${i}`, () => (ran += 1))));
+          await step('one more', () => (ran += 1));
+        },
       },
-    });
+      { settings: { formatMax: 3 } },
+    );
     expect((await outcome('work')).error?.code).toBe('TOO_LARGE');
     expect(ran).toBe(1_000);
   });

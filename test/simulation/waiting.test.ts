@@ -111,10 +111,10 @@ describe('saving', () => {
     const { fleet } = await waitingFleet({
       job: async (attempt) => {
         await attempt.commit({ values: [{ name: 'first', value: 1 }] });
-        const big = { type: 'job', payload: 'x'.repeat(100_000) };
+        const big = { type: 'job', payload: 'x'.repeat(1_000) };
         const refused = [
-          { values: [{ name: 'big', value: 'x'.repeat(262_144) }] },
-          { children: Array.from({ length: 5 }, (_, i) => ({ key: `${i}`, task: big })) },
+          { values: [{ name: 'big', value: 'x'.repeat(34_000_000) }] },
+          { children: Array.from({ length: 900 }, (_, i) => ({ key: `${i}`, task: big })) },
           { children: [{ key: 'k', task: { type: 'job', replaces: true } }] },
           { sends: [{ to: { type: 'job', name: 'nobody' }, message: 1 }] },
         ];
@@ -410,7 +410,7 @@ describe('messages and names', () => {
       'task.name',
     );
     expect(() => fleet.named('collect', '')).toThrow(/^name must/);
-    await expect(named.send('x'.repeat(262_144), { orStart: { n: 1 } })).rejects.toMatchObject({
+    await expect(named.send('x'.repeat(34_000_000), { orStart: { n: 1 } })).rejects.toMatchObject({
       code: 'TOO_LARGE',
     });
   });

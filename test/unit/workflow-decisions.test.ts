@@ -55,13 +55,30 @@ describe('saving', () => {
     expect(fleet.events('task.submitted')).toHaveLength(2);
   });
 
-  test('a task keeps 1,000 values and 2 MiB, and may always replace a value by a smaller one', () => {
-    const { fleet, id } = waitingTask();
+  test('a task keeps 1,000 values and 2 MiB in format 3, and may always replace a value by a smaller one', () => {
+    const { fleet, id } = waitingTask({}, { formatMax: 3 });
     expect(fleet.save(id, { values: many(1_000, value) })).toBe('recorded');
     expect(fleet.save(id, { values: [value('more')] })).toBe('TOO_LARGE');
     expect(fleet.save(id, { values: many(8, (name) => value(name, 255 * KIB)) })).toBe('recorded');
     expect(fleet.save(id, { values: [value('8', 10 * KIB)] })).toBe('TOO_LARGE');
     expect(fleet.save(id, { values: [value('0'), value('8', 10 * KIB)] })).toBe('recorded');
+  });
+
+  test('a task keeps 256 MiB in format 4, of which 16 MiB without a value stream', () => {
+    const { fleet, id } = waitingTask();
+    fleet.emit({ type: 'format.raised', format: 4 });
+    expect(fleet.save(id, { values: many(2, (name) => value(name, 7 * KIB * KIB)) })).toBe('recorded');
+    expect(fleet.save(id, { values: [value('2', 3 * KIB * KIB)] })).toBe('TOO_LARGE');
+    fleet.emit({ type: 'values.opened', stream: 'one' });
+    const bytes = 30 * KIB * KIB;
+    const large = (name: string) => {
+      const records = [{ sequence: 1 + Number(name), offset: 0, length: bytes, hash: 'h' }];
+      return { name: `large ${name}`, value: { hash: name, bytes, preview: '', stream: 'one', records } };
+    };
+    expect(fleet.save(id, { values: many(8, large) })).toBe('recorded');
+    expect(fleet.save(id, { values: [value('2', 3 * KIB * KIB)] })).toBe('TOO_LARGE');
+    expect(fleet.save(id, { values: [value('large 0'), large('8')] })).toBe('recorded');
+    expect([...fleet.state.values.keys()]).toEqual(many(9, String).slice(1));
   });
 
   test('requires format 3, and a format 2 snapshot does not count its status', () => {
@@ -298,11 +315,11 @@ describe('messages', () => {
     fleet.send(id);
     fleet.followUp();
     fleet.assign(id, 'ada');
-    expect(fleet.save(id, { read: [1], values: many(1_001, value) })).toBe('TOO_LARGE');
+    expect(fleet.save(id, { read: [1], values: many(10_001, value) })).toBe('TOO_LARGE');
     expect(fleet.mailOf(id)).toHaveLength(1);
     fleet.wait(1);
     decideDeath(fleet, fleet.member('ada'), 'fell silent');
-    expect(fleet.finish(id, { read: [1], values: many(1_001, value) })).toBe('recorded');
+    expect(fleet.finish(id, { read: [1], values: many(10_001, value) })).toBe('recorded');
     expect([fleet.statusOf(id), fleet.mailOf(id)]).toEqual(['completed', []]);
   });
 });

@@ -400,9 +400,9 @@ describe('input past a limit', () => {
     });
     expect(await outcome('work')).toMatchObject({
       attempt: 1,
-      error: { code: 'TOO_LARGE', message: expect.stringContaining('s1000') as string },
+      error: { code: 'TOO_LARGE', message: expect.stringContaining('s10000') as string },
     });
-    expect({ ran, problems: report().problems }).toEqual({ ran: 1_000, problems: [] });
+    expect({ ran, problems: report().problems }).toEqual({ ran: 10_000, problems: [] });
   });
 
   test('of 35,000 children is refused before any runs', async () => {

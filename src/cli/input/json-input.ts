@@ -10,6 +10,9 @@ export interface JsonOption {
   readonly value: unknown;
 }
 
+/** The options whose value may go to the value stream. */
+const largeFields: ReadonlySet<string> = new Set(['payload', 'message', 'or-start']);
+
 /** Like `json`, as the parser of an option. */
 export function jsonOption(field: string): (text: string) => JsonOption {
   return (given) => ({ value: json(field)(given) });
@@ -20,7 +23,11 @@ export function json(field: string): (text: string) => unknown {
   return (given) => {
     if (given !== '-' && !given.startsWith('@')) return fromArgument(field, given);
     const path = given === '-' || given === '@-' ? STANDARD_INPUT : expanded(given.slice(1));
-    const text = readText({ field, path, bytesMax: fileBytesMax[field === 'payload' ? 'payload' : 'value'] });
+    const text = readText({
+      field,
+      path,
+      bytesMax: fileBytesMax[largeFields.has(field) ? 'payload' : 'value'],
+    });
     const parsed = parseJson(text);
     if (parsed.ok) return parsed.value;
     const isJsonLines =

@@ -33,4 +33,4 @@ function textBytes(text: string): number {
 
 /** Appended to every `TOO_LARGE` message that is about the size of a payload, a result or a proposal's data. */
 export const LARGE_VALUE_HINT =
-  "put large values in NATS's object store and send their names (docs/guides/large-values.md)";
+  'split the data, or keep it elsewhere and send its name (docs/guides/large-values.md)';

@@ -1,11 +1,34 @@
 /** The fixed limits of tasks that wait. docs/reference/limits.md lists them. */
 
-/** One saved value, as stored. */
+/** A larger saved value goes to the value stream. */
 export const SAVED_VALUE_BYTES_MAX = 262_144;
-export const SAVED_VALUES_MAX = 1_000;
-export const TOO_MANY_VALUES = `a task keeps at most ${SAVED_VALUES_MAX} saved values; move some of its work into child tasks`;
+export const SAVED_VALUES_MAX = 10_000;
 /** A task's saved values together with the unread results of its children. */
-export const SAVED_BYTES_MAX = 2_097_152;
+const SAVED_BYTES_MAX = 268_435_456;
+
+/** The most that a task keeps in memory of its children's unread results, and of its saved values if the fleet has no value stream. */
+export const IN_MEMORY_BYTES_MAX = 16_777_216;
+/** Once a task has this many bytes of unread results in memory, further ones go to the value stream, unless they are small. */
+export const INLINE_RESULTS_BYTES_MAX = 2_097_152;
+/** A value of at most this size is never uploaded to save room, since its reference would be nearly as large. */
+export const SMALL_VALUE_BYTES_MAX = 1_024;
+
+export interface WorkflowBounds {
+  readonly values: number;
+  readonly bytes: number;
+}
+
+const bounds: WorkflowBounds = { values: SAVED_VALUES_MAX, bytes: SAVED_BYTES_MAX };
+const format3Bounds: WorkflowBounds = { values: 1_000, bytes: 2_097_152 };
+
+/** What one task may save in this ledger format. */
+export function workflowBoundsIn(format: number): WorkflowBounds {
+  return format >= 4 ? bounds : format3Bounds;
+}
+
+export function tooManyValuesText({ values }: WorkflowBounds): string {
+  return `a task keeps at most ${values} saved values; use continueAsNew, or move some of its work into child tasks`;
+}
 
 /** Unread messages that were sent to one task. The ends of its children and votes do not count. */
 export const UNREAD_MAX = 1_000;

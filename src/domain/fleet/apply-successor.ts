@@ -28,15 +28,15 @@ export function takeOver(state: FleetState, task: Task, predecessor: TaskId): vo
 function takeMailbox(state: FleetState, task: Task, previous: Task): void {
   const { mailbox, numbered, cleanupMs } = present(previous.durable, 'state of task ', previous.spec.id);
   const unread = [...mailbox.values()].filter(({ kind }) => kind === 'sent');
-  changeWorkflow(state, previous, (durable) => {
-    for (const message of unread) removeMessage(durable, message);
-  });
   changeWorkflow(state, task, (durable) => {
     for (const message of unread) addMessage(durable, message);
     durable.numbered = numbered;
     durable.predecessor = previous.spec.id;
     // The payload may stand for something to release, so the successor cleans up even if it has not run yet.
     if (cleanupMs !== undefined) durable.cleanupMs = cleanupMs;
+  });
+  changeWorkflow(state, previous, (durable) => {
+    for (const message of unread) removeMessage(durable, message);
   });
 }
 

@@ -32,6 +32,7 @@ import { hasRelations, relateEnded, relateNew, restartedSpec } from '../workflow
 import { emptyWorkflow } from '../workflows/workflow-state.ts';
 import { takeOver } from './apply-successor.ts';
 import { holdValue } from '../values/apply-values.ts';
+import { settleHoldings } from '../values/holders.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -225,6 +226,7 @@ function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): v
   // `beside` losses are not excused: the task may still be what crashes its agents.
   for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
   if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
+  settleHoldings(state, task);
   if (task.status === 'failed') delete task.durable?.cleanup;
   task.error = null;
   task.endedAt = null;

@@ -22,7 +22,7 @@ import { applyOutput } from '../output/record-output.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
 import type { TaskId } from '../base/ids.ts';
 import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
-import { releaseValue } from '../values/apply-values.ts';
+import { releaseHoldings } from '../values/holders.ts';
 import { releaseSegments } from '../values/segments.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
@@ -195,8 +195,7 @@ function dropTask(state: FleetState, id: TaskId): void {
   bytes.kept -= taskBytes(task);
   removeEnded(state, task);
   keepScopesOf(state, task);
-  releaseValue(state, task.spec.payload, id);
-  releaseValue(state, task.result, id);
+  releaseHoldings(state, task);
   if (task.segments !== undefined) releaseSegments(state, task);
   tasks.delete(id);
   if (task.status === 'failed') state.keysByWork.delete(id);

@@ -14,7 +14,7 @@ const descriptions = {
   durable: 'tasks with saved values, messages or children',
   journal: 'workflows that record failures and the order of their steps',
   output: 'requests for output that a reader has missed',
-  largeValues: 'payloads that are fetched in parts',
+  largeValues: 'values that are fetched in parts',
   cache: 'assignments without the saved values that it has kept',
 } as const;
 

@@ -28,6 +28,8 @@ import {
   type DropCause,
 } from './messages-model.ts';
 import { backlogKeyOf, routeOf, type Route } from './routes.ts';
+import { storeMessage, valuesOfMessage } from '../values/decide-values.ts';
+import { isLargeValue } from '../values/references.ts';
 
 /** The messages of one report. */
 export interface Sending {
@@ -113,7 +115,8 @@ export function releaseFirst(context: DecisionContext, key: string): void {
     return;
   }
   const delivery = started(context, first, route);
-  context.emit(release);
+  const hasLarge = valuesOfMessage(first).some(isLargeValue);
+  context.emit(hasLarge ? { ...release, recipient: delivery.recipient } : release);
   store(context, delivery);
 }
 
@@ -158,7 +161,7 @@ function store(context: DecisionContext, { recipient, message }: Delivery): void
 }
 
 function delay(context: DecisionContext, { at: _, ...content }: DelayedMessage, cause: DelayCause): void {
-  context.emit({ type: 'task.messageDelayed', ...content, cause });
+  context.emit({ type: 'task.messageDelayed', ...storeMessage(context, content), cause });
 }
 
 function drop(context: DecisionContext, { id, to, messageType }: DelayedMessage, cause: DropCause): void {

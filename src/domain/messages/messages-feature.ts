@@ -7,8 +7,12 @@ import type { Feature, InvariantCheck, TimerSource } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import { isEnded, type FleetState } from '../base/state.ts';
 import { releaseFirst } from './decide-messages.ts';
-import { addressText, delayedBytes, type Backlog } from './messages-model.ts';
+import { addressText, delayedBytes, type Backlog, type DelayedMessage } from './messages-model.ts';
 import { backlogKeyOf, routeOf, takesMessages } from './routes.ts';
+import { holdValue, releaseValue } from '../values/apply-values.ts';
+import { valuesOfMessage } from '../values/decide-values.ts';
+import { backlogHolder } from '../values/holders.ts';
+import { isLargeValue } from '../values/references.ts';
 
 /** The drop of a failed task does not tell its name, so its backlog is looked at this often. */
 const FAILED_RECHECK_MS = 60_000;
@@ -40,11 +44,14 @@ export const messagesFeature: Feature<'messages'> = {
       const backlog = getOrMake(state.backlogs, key, (): Backlog => ({ key, messages: [], bytes: 0 }));
       const message = { ...content, at: state.at };
       backlog.messages.push(message);
+      for (const value of valuesOfMessage(message)) holdValue(state, value, backlogHolder(key));
       grow(state, backlog, delayedBytes(message));
     },
-    'message.released': (state, { backlog: key }) => {
+    'message.released': (state, { backlog: key, recipient }) => {
       const backlog = present(state.backlogs.get(key), 'backlog ', key);
-      grow(state, backlog, -delayedBytes(present(backlog.messages.shift(), 'message in backlog ', key)));
+      const message = present(backlog.messages.shift(), 'message in backlog ', key);
+      grow(state, backlog, -delayedBytes(message));
+      handOver(state, backlog, message, recipient);
       if (backlog.messages.length === 0) state.backlogs.delete(key);
     },
     'task.messageDropped': () => undefined,
@@ -73,6 +80,22 @@ export const messagesFeature: Feature<'messages'> = {
     },
   },
 };
+
+/** The large values of a message that has left its backlog go to its recipient, which the next event gives the message. */
+function handOver(state: FleetState, backlog: Backlog, message: DelayedMessage, recipient?: string): void {
+  const large = valuesOfMessage(message).filter(isLargeValue);
+  if (large.length === 0) return;
+  const delivered = message.once === true ? [message.data] : large;
+  if (recipient !== undefined) for (const value of delivered) holdValue(state, value, recipient);
+  const left = new Set(
+    backlog.messages
+      .flatMap(valuesOfMessage)
+      .filter(isLargeValue)
+      .map(({ hash }) => hash),
+  );
+  for (const value of large)
+    if (!left.has(value.hash)) releaseValue(state, value, backlogHolder(backlog.key));
+}
 
 function grow(state: FleetState, backlog: Backlog, bytes: number): void {
   backlog.bytes += bytes;

@@ -45,7 +45,11 @@ export interface MessagesEvents {
   /** The message joins the backlog of its recipient. */
   'task.messageDelayed': Content & { readonly cause: DelayCause };
   /** The first message leaves its backlog. The next event stores or drops it. */
-  'message.released': { readonly backlog: string };
+  'message.released': {
+    readonly backlog: string;
+    /** The task that takes over its large values, if it has any and is stored. */
+    readonly recipient?: TaskId;
+  };
   /** Changes nothing. */
   'task.messageDropped': DroppedMessage;
 }

@@ -11,7 +11,7 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { isLargeValue } from '../values/references.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs'> & Versioned['durable'];
+type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large'> & Versioned['durable'];
 
 /** The feature that an agent needs to continue from this state, if any. */
 function workflowFeatureOf({ spec, durable }: Changing): 'durable' | 'journal' | null {
@@ -60,6 +60,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   const features = featuresFor(spec.type, spec.payload);
   const feature = workflowFeatureOf(task);
   if (feature !== null) features.push(feature);
+  if (task.durable?.large !== undefined && !features.includes('largeValues')) features.push('largeValues');
   const requirement = {
     type: spec.type,
     capabilities: spec.requiredCapabilities,
@@ -78,7 +79,7 @@ export function variantOf(task: Changing): string {
   const { spec, durable, versions } = task;
   if ((durable ?? versions ?? spec.options ?? spec.parent) === undefined) return '';
   const [feature, version, decliners] = [workflowFeatureOf(task), neededVersion(task), declinersOf(task)];
-  const featured = feature === null ? '' : `>${feature}`;
+  const featured = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;

@@ -156,6 +156,7 @@ export class Placement {
     if (keepsStatus(event)) return;
     const task = taskOf(event);
     if (task !== null) this.#look(this.#state.tasks.get(task), endsWait(event));
+    if (task !== null && this.#state.values.size > 0) this.#checkParent(task);
     const member = memberOf(event);
     if (member === null) return;
     if (!this.#state.members.has(member)) this.#turns.delete(member);
@@ -288,6 +289,13 @@ export class Placement {
     if (task.status === 'pending') this.#add(task);
     const agent = currentAttempt(task)?.agent;
     if (agent !== undefined) this.touch(agent);
+  }
+
+  /** A child's large result changes what its parent requires, without an event of the parent. */
+  #checkParent(id: TaskId): void {
+    const child = this.#state.tasks.get(id);
+    const parent = child?.spec.parent && this.#state.tasks.get(child.spec.parent.id);
+    if (parent?.status === 'pending' && parent.durable?.large !== undefined) this.#look(parent, true);
   }
 
   /** A rejoining agent's losses may have been excused, in which case their tasks no longer need to run alone. */
@@ -448,6 +456,7 @@ function isAhead(a: Head, b: Head): boolean {
 function changesRequirement(task: Task, { number, version, messageType }: EventOf<'task.messaged'>): boolean {
   return (
     number === 1 ||
+    task.durable?.large !== undefined ||
     isXStateType(messageType) ||
     (version !== undefined && version > neededVersion(task, number))
   );

@@ -1,7 +1,7 @@
 /** The changes that an attempt reports, and the checks that they must pass before any of them is applied. */
 import { isXStateType, type ActorRole } from '../base/actor-tasks.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
-import { requireFormat } from '../formats/format.ts';
+import { requireFormat, reachableFormat } from '../formats/format.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -11,11 +11,11 @@ import type { ReportedChart } from '../statecharts/statecharts-model.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
 import { refusalOf, type ProposalRequest } from '../votes/decide-proposals.ts';
 import {
+  IN_MEMORY_BYTES_MAX,
   LEVELS_MAX,
   OPEN_CHILDREN_MAX,
-  SAVED_BYTES_MAX,
-  SAVED_VALUES_MAX,
-  TOO_MANY_VALUES,
+  tooManyValuesText,
+  workflowBoundsIn,
   UNREAD_STARTS_MAX,
 } from '../base/workflow-bounds.ts';
 import { requireFormatOfOptions } from '../tasks/decide-tasks.ts';
@@ -33,6 +33,7 @@ import {
   emptyWorkflow,
   isEnd,
   isStopping,
+  taskBytesOf,
   type Child,
   type WorkflowState,
   type StoredMessage,
@@ -44,6 +45,8 @@ import type { Address } from '../base/request-fields.ts';
 import { refusalOfEdits, type ValueEdits } from './edits.ts';
 import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
+import { refusalOfUploads, valuesOfMessage, VALUE_UPLOAD_FIELD } from '../values/decide-values.ts';
+import { fullBytes } from '../values/references.ts';
 
 export interface ChildRequest {
   readonly key: string;
@@ -123,13 +126,23 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
   const removals = removalsOf(task, changes);
   return (
     refusalOfEdits(context.state, task, changes.edits) ??
-    refusalOfValues(task, changes, removals) ??
+    refusalOfUploads(context.state, valuesOf(changes)) ??
+    refusalOfValues(context, task, changes, removals) ??
     refusalOfChildren(context, task, changes, removals) ??
     refusalOfStarts(context, task, changes, true) ??
     refusalOfSends(context, task, changes, true) ??
     refusalOfGrowth(context, task, changes, removals) ??
     requireFormatOf(context, changes)
   );
+}
+
+/** Every value that may be an upload. */
+function valuesOf({ values, children, starts = [], sends, successor }: TaskChanges): unknown[] {
+  const all = values.map(({ value }) => value);
+  for (const { task } of [...children, ...starts]) all.push(task.payload);
+  for (const send of sends) all.push(...valuesOfMessage(send));
+  if (successor !== undefined) all.push(successor.payload);
+  return all;
 }
 
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
@@ -153,8 +166,8 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
 }
 
 /** The part of the changes that goes with a result. No limit refuses a result, so values that do not fit are left out. */
-export function finalChangesOf(task: Task, changes: TaskChanges): TaskChanges {
-  const fits = refusalOfValues(task, changes, removalsOf(task, changes)) === null;
+export function finalChangesOf(context: DecisionContext, task: Task, changes: TaskChanges): TaskChanges {
+  const fits = refusalOfValues(context, task, changes, removalsOf(task, changes)) === null;
   const children = changes.children.filter(({ key }) => changes.stop?.includes(key) === true);
   return { ...changes, values: fits ? changes.values : [], children, votes: [] };
 }
@@ -162,6 +175,7 @@ export function finalChangesOf(task: Task, changes: TaskChanges): TaskChanges {
 /** Like `refusalOfChanges`, for what `finalChangesOf` returned. */
 export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   return (
+    refusalOfUploads(context.state, valuesOf(changes)) ??
     refusalOfChildren(context, task, changes, removalsOf(task, changes)) ??
     refusalOfStarts(context, task, changes, false) ??
     refusalOfSends(context, task, changes, false) ??
@@ -169,30 +183,51 @@ export function refusalOfFinal(context: DecisionContext, task: Task, changes: Ta
   );
 }
 
-/** By how much the changes grow `WorkflowState.savedBytes`. */
+/** By how much the changes grow the saved values and unread results, as `bytesOf` measures each. */
 function savedGrowthOf(
   { durable = empty }: Task,
   { values }: TaskChanges,
   { read, cancelled }: Removals,
+  bytesOf: (stored: unknown) => number,
 ): number {
   let bytes = 0;
-  for (const { name, value } of values)
-    bytes += valueBytes(value) - valueBytes(durable.saved.get(name)?.value);
+  for (const { name, value } of values) bytes += bytesOf(value) - bytesOf(durable.saved.get(name)?.value);
   const dropped = cancelled.flatMap(({ message }) => durable.mailbox.get(message ?? 0) ?? []);
-  for (const message of [...read, ...dropped]) if (message.kind !== 'sent') bytes -= contentBytes(message);
+  for (const message of [...read, ...dropped]) {
+    if (message.kind === 'child') bytes -= bytesOf(message.result) + valueBytes(message.error);
+    else if (message.kind !== 'sent') bytes -= contentBytes(message);
+  }
   return bytes;
 }
 
-function refusalOfValues(task: Task, changes: TaskChanges, removals: Removals): Refusal | null {
-  const { saved, savedBytes } = task.durable ?? empty;
-  const count = saved.size + changes.values.filter(({ name }) => !saved.has(name)).length;
-  if (count > SAVED_VALUES_MAX) return refused('TOO_LARGE', TOO_MANY_VALUES);
-  const growth = savedGrowthOf(task, changes, removals);
-  if (growth <= 0 || savedBytes + growth <= SAVED_BYTES_MAX) return null;
-  return refused(
-    'TOO_LARGE',
-    `the task's saved values and unread results would have ${savedBytes + growth} bytes; the limit is ${SAVED_BYTES_MAX}; ${LARGE_VALUE_HINT}`,
-  );
+/** A task that outgrows the bounds of format 3 raises the format, if the fleet allows it. */
+function refusalOfValues(
+  context: DecisionContext,
+  task: Task,
+  changes: TaskChanges,
+  removals: Removals,
+): Refusal | null {
+  const durable = task.durable ?? empty;
+  const count = durable.saved.size + changes.values.filter(({ name }) => !durable.saved.has(name)).length;
+  const growth = savedGrowthOf(task, changes, removals, fullBytes);
+  const bytes = growth <= 0 ? 0 : taskBytesOf(durable) + growth;
+  const refusalIn = (format: number): Refusal | null => {
+    const bounds = workflowBoundsIn(format);
+    if (count > bounds.values) return refused('TOO_LARGE', tooManyValuesText(bounds));
+    if (bytes <= bounds.bytes) return null;
+    return refused(
+      'TOO_LARGE',
+      `the task's saved values and unread results would have ${bytes} bytes; the limit is ${bounds.bytes}; ${LARGE_VALUE_HINT}`,
+    );
+  };
+  if (context.state.valueStream === null && bytes > IN_MEMORY_BYTES_MAX && context.state.format >= 4)
+    return refused(
+      'TOO_LARGE',
+      `the task's saved values and unread results would have ${bytes} bytes; the limit is ${IN_MEMORY_BYTES_MAX} while the fleet has no value stream; \`conclave doctor\` says why it has none`,
+      [{ field: VALUE_UPLOAD_FIELD, message: 'would create the stream' }],
+    );
+  if (refusalIn(context.state.format) === null) return null;
+  return refusalIn(reachableFormat(context)) ?? requireFormat(context, 4, 'a long workflow');
 }
 
 function refusalOfChildren(
@@ -375,7 +410,7 @@ function refusalOfGrowth(
 ): Refusal | null {
   const { children, votes, sends, starts = [] } = changes;
   const tasks = children.length + starts.length + sends.filter(({ start }) => start !== null).length;
-  let growth = savedGrowthOf(task, changes, removals);
+  let growth = savedGrowthOf(task, changes, removals, valueBytes);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
   const lack = shortfallOf(context, tasks > 0);

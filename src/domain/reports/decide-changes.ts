@@ -7,6 +7,7 @@ import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
+import type { NamedValue } from '../workflows/workflows-model.ts';
 import { openProposal } from '../votes/decide-proposals.ts';
 import {
   isOfInstance,
@@ -24,6 +25,8 @@ import { store } from '../tasks/decide-send.ts';
 import { sendFromInstance } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
 import { requireFormat } from '../formats/format.ts';
+import { storeValue } from '../values/decide-values.ts';
+import { isUploaded } from '../values/references.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -41,7 +44,12 @@ export function emitChanges(
   }));
   const fields: Omit<EventOf<'task.saved'>, 'type' | 'id' | 'attempt'> = given({
     commit,
-    values: unlessEmpty(loggedValues(changes.values, changes.edits)),
+    values: unlessEmpty(
+      loggedValues(
+        changes.values.map((each) => storeSaved(context, each)),
+        changes.edits,
+      ),
+    ),
     read: unlessEmpty(read.map(({ number }) => number)),
     cancel: unlessEmpty(cancelled.map(({ key }) => key)),
     votes: unlessEmpty(votes),
@@ -73,6 +81,10 @@ export function emitChanges(
 function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChanges): TaskChanges['moves'] {
   if (moves === undefined || spec.options?.keepHistory === false) return undefined;
   return requireFormat(context, 4, 'a history') === null ? moves : undefined;
+}
+
+function storeSaved(context: DecisionContext, saved: NamedValue): NamedValue {
+  return isUploaded(saved.value) ? { ...saved, value: storeValue(context, saved.value) } : saved;
 }
 
 /** Undefined unless the attempt has fetched further messages. */

@@ -17,11 +17,17 @@ import { endCancelled, endCompleted } from '../tasks/end-task.ts';
 import { endCleanup } from '../tasks/cleanup.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 import { successorSpec } from '../versions/task-versions.ts';
-import { refusalOfUpload } from '../values/decide-values.ts';
+import { refusalOfUpload, storeValue, uploadWanted } from '../values/decide-values.ts';
+import { INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
-  | { readonly kind: 'completed'; readonly result: unknown; readonly changes?: TaskChanges }
+  | {
+      readonly kind: 'completed';
+      readonly result: unknown;
+      readonly changes?: TaskChanges;
+      readonly mayUpload?: true;
+    }
   | { readonly kind: 'saved'; readonly commit: number; readonly changes: TaskChanges }
   | { readonly kind: 'suspended'; readonly wake: WakeCondition; readonly changes?: TaskChanges }
   | {
@@ -153,9 +159,10 @@ function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspend
 }
 
 function complete(context: DecisionContext, task: Task, report: ReportOf<'completed'>): Refusal | null {
-  const changes = report.changes === undefined ? null : finalChangesOf(task, report.changes);
+  const changes = report.changes === undefined ? null : finalChangesOf(context, task, report.changes);
   const refusal =
     refusalOfUpload(context.state, report.result) ??
+    (report.mayUpload === true ? refusalOfInlineResult(context, task, report.result) : null) ??
     (changes === null ? null : refusalOfFinal(context, task, changes));
   if (refusal !== null) return refusal;
   resumeIfLate(context, task);
@@ -165,6 +172,13 @@ function complete(context: DecisionContext, task: Task, report: ReportOf<'comple
   else if (changes?.successor === undefined) endCompleted(context, task, report.result);
   else endContinued(context, task, report.result, changes.successor.payload);
   return null;
+}
+
+/** No limit refuses a result, so only the value stream keeps a wide fan-out from filling the fleet's memory. */
+function refusalOfInlineResult({ state }: DecisionContext, { spec }: Task, result: unknown): Refusal | null {
+  if (spec.parent === undefined || typeof result !== 'string') return null;
+  const { endBytes = 0 } = state.tasks.get(spec.parent.id)?.durable ?? {};
+  return endBytes + result.length > INLINE_RESULTS_BYTES_MAX ? uploadWanted : null;
 }
 
 function resumeIfLate(context: DecisionContext, { spec, status, attempt }: Task): void {
@@ -219,8 +233,9 @@ function isRepeat({ end }: Attempt, { kind }: Report): boolean {
 // Ends a task and starts its successor in one entry.
 
 /** The successor replaces an open task, so no limit refuses it. It waits for no delay and no approval. */
-function endContinued(context: DecisionContext, task: Task, result: unknown, payload: unknown): void {
+function endContinued(context: DecisionContext, task: Task, result: unknown, reported: unknown): void {
   const { spec, attempt } = task;
+  const payload = storeValue(context, reported);
   const id = successorId(spec.id, context.at);
   context.emit({ type: 'task.completed', id: spec.id, attempt, result, successor: id });
   context.emit({

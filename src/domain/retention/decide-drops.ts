@@ -10,7 +10,7 @@ import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesIn, type EndedQueue } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
-import { isLargeValue } from '../values/references.ts';
+import { largeValuesOf } from '../values/holders.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
@@ -71,7 +71,7 @@ export function decideDropForValues(context: DecisionContext, bytesMax: number):
   if (state.liveValueBytes <= bytesMax) return;
   const holders = new Set([...state.values.values()].flatMap((value) => [...value.holders] as TaskId[]));
   const ended = [...holders]
-    .map((id) => present(state.tasks.get(id), 'task ', id))
+    .flatMap((id) => state.tasks.get(id) ?? [])
     .filter(({ spec, endedAt }) => (endedAt ?? at) + JUST_ENDED_MS <= at && isAwaited?.(spec.id) !== true)
     .sort(
       (a, b) =>
@@ -79,11 +79,11 @@ export function decideDropForValues(context: DecisionContext, bytesMax: number):
     );
   let excessBytes = state.liveValueBytes - bytesMax;
   const ids: TaskId[] = [];
-  for (const { spec, result } of ended) {
+  for (const task of ended) {
     if (excessBytes <= 0 || ids.length === DROP_BATCH_MAX) break;
-    for (const { hash, bytes } of [spec.payload, result].filter(isLargeValue))
+    for (const { hash, bytes } of largeValuesOf(task))
       excessBytes -= bytes / (state.values.get(hash)?.holders.size ?? 1);
-    ids.push(spec.id);
+    ids.push(task.spec.id);
   }
   dropTasks(context, ids);
 }

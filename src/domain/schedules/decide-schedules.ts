@@ -22,6 +22,7 @@ import { decideClock } from './decide-clock.ts';
 import { calendarOf, settleTicks, submitFor, taskOf } from './decide-ticks.ts';
 import { isCron, timeFor, type Timing } from '../base/schedule-time.ts';
 import { SCHEDULE_PREFIX, SCHEDULES_MAX, type Schedule, type ScheduleDefinition } from './schedule.ts';
+import { refusalOfUpload, storePayload } from '../values/decide-values.ts';
 
 /** The tasks of all schedules together may take this fraction of `keptBytesMax`, in addition to it. */
 const BYTES_SHARE = 1 / 16;
@@ -57,6 +58,7 @@ export function decideSchedule(
   const timings = before === undefined ? [timing] : [timing, before.timing];
   const refusal =
     invalidTiming(context, timing, before?.timing) ??
+    refusalOfUpload(state, definition.task.payload) ??
     limitOf(context, name, definition) ??
     refusalOf(context, []) ??
     unreadClock(context, timings) ??
@@ -75,7 +77,8 @@ export function decideSchedule(
   const nextAt = keepsTiming ? known.nextAt : tickAfter(calendarOf(context), timing, from, from);
   // The ticks settled above may have filled the entry.
   context.mayBreak?.(definition.bytes);
-  context.emit({ type: 'schedule.set', id: name, definition, nextAt, ...context.asked });
+  const stored = { ...definition, task: storePayload(context, definition.task) };
+  context.emit({ type: 'schedule.set', id: name, definition: stored, nextAt, ...context.asked });
   return accepted(null);
 }
 

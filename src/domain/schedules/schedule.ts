@@ -25,7 +25,7 @@ export interface ScheduleDefinition {
   readonly overlap: boolean;
   readonly lateMs: number | null;
   /** A `TaskRequest`. Only decisions read its other fields. */
-  readonly task: { readonly type: string; readonly options?: StoredOptions };
+  readonly task: { readonly type: string; readonly payload?: unknown; readonly options?: StoredOptions };
   /** Size of `task`. */
   readonly bytes: number;
   /** Equal for equal definitions. */

@@ -35,6 +35,8 @@ import {
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { hasChildTasks } from '../capacity/reserve.ts';
+import { refusalOfUploads, storeMessage, valuesOfMessage } from '../values/decide-values.ts';
+import { heldForm } from '../values/references.ts';
 
 /** A validated message. */
 export interface OutgoingMessage extends VersionFields {
@@ -63,6 +65,8 @@ export function decideSend(
     if (repeat.receipts !== undefined) return accepted(repeat.receipts);
     return refused('CONFLICT', `key ${request.key} was already used for a request that is not a message`);
   }
+  const gone = refusalOfUploads(context.state, messages.flatMap(valuesOfMessage));
+  if (gone !== null) return gone;
   const found = deliveriesOf(context.state, messages);
   if (found.kind === 'refused') return found;
   const full = mailboxLimitOf(found.value.filter((delivery) => !mayDrainSoon(context, delivery)));
@@ -123,7 +127,9 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
       bytes: 0,
     }));
     delivery.count += 1;
-    delivery.bytes += valueBytes(outgoing.data) + valueBytes(outgoing.start);
+    delivery.bytes +=
+      valueBytes(heldForm(outgoing.data)) +
+      valueBytes(outgoing.start && { ...outgoing.start, payload: heldForm(outgoing.start.payload) });
   }
   return accepted([...deliveries.values()]);
 }
@@ -221,7 +227,7 @@ export function emitMessage(
   fields: Omit<EventOf<'task.messaged'>, 'type' | 'id' | 'number'>,
 ): number {
   const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
-  context.emit({ type: 'task.messaged', id, number, ...fields });
+  context.emit({ type: 'task.messaged', id, number, ...storeMessage(context, fields) });
   return number;
 }
 

@@ -55,7 +55,10 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   const approvals = created.map((task) => task.approval).filter((approval) => approval !== null);
   const refusal =
     refusalOf(context, approvals) ??
-    refusalOfUploads(context.state, created) ??
+    refusalOfUploads(
+      context.state,
+      created.map(({ payload }) => payload),
+    ) ??
     requireFormatOfOptions(context, created) ??
     refusalOfVersions(
       context,

@@ -7,12 +7,12 @@ export function lengthOf(records: readonly Reference[]): number {
   return records.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** Call when a task gets a payload or result. Does nothing unless that is large. */
+/** Does nothing unless the value is large. A value that changes hands must get its new holder before it loses the old one. */
 export function holdValue({ values }: ValueState, stored: unknown, holder: string): void {
   if (isLargeValue(stored)) present(values.get(stored.hash), 'value ', stored.hash).holders.add(holder);
 }
 
-/** Call for the payload and the result of a task that is dropped. */
+/** Call when the holder has no further use of the value. */
 export function releaseValue(state: ValueState, stored: unknown, holder: string): void {
   // A task's payload and result may be the same value.
   const value = isLargeValue(stored) ? state.values.get(stored.hash) : undefined;

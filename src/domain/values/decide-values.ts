@@ -1,7 +1,7 @@
 /** Decisions about the value stream. Its rules are in docs/internals/design.md. */
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
 import { lowestLive } from './apply-values.ts';
-import { isUploaded, type UploadedValue } from './references.ts';
+import { isUploaded, type UploadedValue, heldForm } from './references.ts';
 import { mismatchOf, type StreamFacts } from './stream-room.ts';
 import type { Move, ValueState } from './values-model.ts';
 import { bytesInEntry } from '../base/sizes.ts';
@@ -15,6 +15,17 @@ export const uploadGone: Refusal = refused(
   [{ field: UPLOAD_FIELD, message: 'must be repeated' }],
 );
 
+/** The fields that a refusal names if an agent should upload its saved values, or its result. */
+export const VALUE_UPLOAD_FIELD = 'valueUpload';
+export const RESULT_UPLOAD_FIELD = 'resultUpload';
+
+/** For a report with `mayUpload`. */
+export const uploadWanted: Refusal = refused(
+  'TOO_LARGE',
+  'the parent has too many unread results: upload this one',
+  [{ field: RESULT_UPLOAD_FIELD, message: 'is required' }],
+);
+
 /** Call before `storeValue`. An upload that the seal has overtaken may be purged, so it must be repeated. */
 export function refusalOfUpload({ valueStream }: ValueState, stored: unknown): Refusal | null {
   if (!isUploaded(stored)) return null;
@@ -24,16 +35,48 @@ export function refusalOfUpload({ valueStream }: ValueState, stored: unknown): R
   return isUsable ? null : uploadGone;
 }
 
-export function refusalOfUploads(state: ValueState, tasks: readonly { payload: unknown }[]): Refusal | null {
-  return tasks.some(({ payload }) => refusalOfUpload(state, payload) !== null) ? uploadGone : null;
+export function refusalOfUploads(state: ValueState, values: readonly unknown[]): Refusal | null {
+  return values.some((each) => refusalOfUpload(state, each) !== null) ? uploadGone : null;
+}
+
+/** The fields of a message that may be uploads. */
+interface MessageValues {
+  readonly data: unknown;
+  readonly start?: { readonly payload: unknown } | null;
+}
+
+export function valuesOfMessage({ data, start }: MessageValues): unknown[] {
+  return [data, start?.payload];
+}
+
+/** Like `storeValue`, for the values of a message. */
+export function storeMessage<Message extends MessageValues>(
+  context: DecisionContext,
+  message: Message,
+): Message {
+  const { data, start } = message;
+  if (!isUploaded(data) && !isUploaded(start?.payload)) return message;
+  return {
+    ...message,
+    data: storeValue(context, data),
+    ...(start && { start: storePayload(context, start) }),
+  };
+}
+
+/** Like `storeValue`, for the payload of a task. */
+export function storePayload<Task extends { readonly payload?: unknown }>(
+  context: DecisionContext,
+  task: Task,
+): Task {
+  return isUploaded(task.payload) ? { ...task, payload: storeValue(context, task.payload) } : task;
 }
 
 /** Returns the form in which a task holds this value. The caller must emit the event that holds it next. */
 export function storeValue(context: DecisionContext, stored: unknown): unknown {
   if (!isUploaded(stored)) return stored;
-  const { hash, bytes, preview, records } = stored;
+  const { hash, bytes, records } = stored;
   if (!isCurrent(context.state, stored)) context.emit({ type: 'value.stored', hash, bytes, records });
-  return { hash, bytes, preview };
+  return heldForm(stored);
 }
 
 function isCurrent({ values }: ValueState, { hash, records }: UploadedValue): boolean {

@@ -4,6 +4,7 @@
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { bytesInEntry } from '../base/sizes.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 
 /** The largest value, whatever the settings. */
 export const VALUE_BYTES_MAX = 33_554_432;
@@ -47,6 +48,16 @@ export function largePreview({ preview, bytes, hash }: LargeValue, length = PREV
 
 export function isUploaded(stored: unknown): stored is UploadedValue {
   return isLargeValue(stored) && 'records' in stored;
+}
+
+/** An upload as its holder will have it. Any other value is returned as it is. */
+export function heldForm(stored: unknown): unknown {
+  return isUploaded(stored) ? { hash: stored.hash, bytes: stored.bytes, preview: stored.preview } : stored;
+}
+
+/** The size of a stored value, wherever it lies. Estimated unless it is large. */
+export function fullBytes(stored: unknown): number {
+  return isLargeValue(stored) ? stored.bytes : valueBytes(stored);
 }
 
 /** Upper bound of the space that an upload takes in an entry. */

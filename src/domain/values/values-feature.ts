@@ -12,7 +12,7 @@ import {
   lowestLive,
   streamOf,
 } from './apply-values.ts';
-import { isLargeValue, type LargeValue } from './references.ts';
+import { largeValuesOf, otherHoldings } from './holders.ts';
 
 export const valuesFeature: Feature<'values'> = {
   apply: {
@@ -49,17 +49,18 @@ export const valuesFeature: Feature<'values'> = {
   },
 };
 
-function largeValuesOf(task: Task | undefined): LargeValue[] {
-  return [task?.spec.payload, task?.result].filter(isLargeValue);
-}
-
 function checkHeld({ values }: FleetState, task: Task | undefined, check: InvariantCheck): void {
   const id = task?.spec.id ?? '';
   for (const { hash } of largeValuesOf(task))
     check(values.get(hash)?.holders.has(id) === true, `task ${id} is no holder of its value ${hash}`);
 }
 
-function checkTable({ values, valueStream, liveValueBytes, tasks }: FleetState, check: InvariantCheck): void {
+function checkTable(state: FleetState, check: InvariantCheck): void {
+  const { values, valueStream, liveValueBytes, tasks } = state;
+  const others = otherHoldings(state);
+  for (const [holder, held] of others)
+    for (const { hash } of held)
+      check(values.get(hash)?.holders.has(holder) === true, `${holder} is no holder of its value ${hash}`);
   const { released = 0, sealed = 0, last = 0 } = valueStream ?? {};
   check(released <= sealed && sealed <= last, 'the value stream is released or sealed too far');
   let live = 0;
@@ -73,7 +74,7 @@ function checkTable({ values, valueStream, liveValueBytes, tasks }: FleetState, 
     check(holders.size > 0, `nothing holds value ${hash}`);
     for (const id of holders)
       check(
-        largeValuesOf(tasks.get(id as TaskId)).some((each) => each.hash === hash),
+        (others.get(id) ?? largeValuesOf(tasks.get(id as TaskId))).some((each) => each.hash === hash),
         `task ${id} does not have value ${hash}`,
       );
   }

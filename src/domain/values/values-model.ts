@@ -11,7 +11,7 @@ export interface HeldValue {
   readonly bytes: number;
   /** Its records, in order. Empty once it is lost. Replaced, never changed in place. */
   records: readonly Reference[];
-  /** The ids of the tasks that hold it. It leaves the state with the last of them. */
+  /** The ids of the tasks that hold it, and the names of other holders (`holders.ts`). It leaves the state with the last of them. */
   readonly holders: Set<string>;
 }
 

@@ -11,12 +11,13 @@ import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { abandonChildren, addChild, changeWorkflow, deliver } from './apply-workflow.ts';
 import { ballotsWithin } from './ask-ballots.ts';
-import { SAVED_BYTES_MAX } from '../base/workflow-bounds.ts';
+import { workflowBoundsIn, IN_MEMORY_BYTES_MAX } from '../base/workflow-bounds.ts';
 import {
   addMessage,
   messagesToPassOn,
   removeMessage,
   setChild,
+  taskBytesOf,
   type ChildMessage,
   type WorkflowState,
   type VoteMessage,
@@ -24,6 +25,7 @@ import {
 import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
 import { given } from '../base/fields.ts';
 import { dropChain } from './chains.ts';
+import { fullBytes, isLargeValue } from '../values/references.ts';
 
 /** Length of a child's error message if its parent has no room for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
@@ -89,7 +91,7 @@ export function relateEnded(state: FleetState, task: Task): void {
 export function tellParent(state: FleetState, task: Task): void {
   const { id, parent } = task.spec;
   if (parent !== undefined)
-    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable));
+    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable, state.format));
 }
 
 /** Call before the task is dropped. */
@@ -105,11 +107,14 @@ export function relateDecided(state: FleetState, { id, outcome }: EventOf<'propo
   if (owner === undefined) return;
   state.voteOwners.delete(id);
   state.orphans.delete(id);
-  tellOwner(state, owner.task, owner.key, id, ({ savedBytes }) => {
+  tellOwner(state, owner.task, owner.key, id, (durable) => {
     const end = { kind: 'vote', id, status: outcome } as const;
     if (state.format < 4) return end;
     const proposal = present(state.proposals.get(id), 'proposal ', id);
-    return { ...end, ballots: ballotsWithin(proposal, SAVED_BYTES_MAX - savedBytes) };
+    return {
+      ...end,
+      ballots: ballotsWithin(proposal, workflowBoundsIn(state.format).bytes - taskBytesOf(durable)),
+    };
   });
 }
 
@@ -135,20 +140,29 @@ function tellOwner(
 
 function endOfChild(
   { spec, status, result, error, durable }: Task,
-  { savedBytes }: WorkflowState,
+  parent: WorkflowState,
+  format: number,
 ): End<ChildMessage> {
   const { id } = spec;
   const end = { kind: 'child', id, status: status as EndStatus } as const;
+  const { bytes } = workflowBoundsIn(format);
   // A task that is full can still learn of results as small as `null`.
-  const room = Math.max(SHORT_ERROR_LENGTH, SAVED_BYTES_MAX - savedBytes);
+  const totalRoom = Math.max(SHORT_ERROR_LENGTH, bytes - taskBytesOf(parent));
+  const room = Math.min(totalRoom, Math.max(SHORT_ERROR_LENGTH, IN_MEMORY_BYTES_MAX - parent.endBytes));
+  const hasRoomFor = (value: unknown, moreBytes = 0): boolean =>
+    isLargeValue(value) ? value.bytes + moreBytes <= totalRoom : valueBytes(value) + moreBytes <= room;
   if (error !== null) {
     const thrown = runningRoleOf(spec) === undefined ? undefined : durable?.saved.get(ACTOR_ERROR)?.value;
-    const fits = thrown !== undefined && valueBytes(thrown) + valueBytes(error) <= room;
+    const fits = thrown !== undefined && hasRoomFor(thrown, valueBytes(error));
     return { ...end, error: errorWithin(error, room), ...(fits && { result: thrown }) };
   }
   if (status !== 'completed') return end;
-  if (valueBytes(result) <= room) return { ...end, result };
-  const message = `the result of task ${id} would take its parent past ${SAVED_BYTES_MAX} bytes; ${LARGE_VALUE_HINT}`;
+  if (hasRoomFor(result)) return { ...end, result };
+  const limit =
+    fullBytes(result) > totalRoom
+      ? `${bytes} bytes`
+      : `${IN_MEMORY_BYTES_MAX} bytes outside the value stream`;
+  const message = `the result of task ${id} would take its parent past ${limit}; ${LARGE_VALUE_HINT}`;
   return { ...end, status: 'failed', error: { message, code: 'TOO_LARGE' } };
 }
 
@@ -163,15 +177,15 @@ function succeed(state: FleetState, previous: Task, next: Task, isRestart: boole
   abandonChildren(state, previous);
   const messages = messagesToPassOn(previous.durable);
   if (messages.length === 0) return;
-  changeWorkflow(state, previous, (durable) => {
-    for (const message of messages) removeMessage(durable, message);
-    durable.passedOn += messages.length;
-  });
   changeWorkflow(state, next, (durable) => {
     messages.forEach((message, i) => {
       // A message starts at most one task. Otherwise a handler that reads nothing would be started for ever.
       const { start: _, ...starter } = message;
       addMessage(durable, { ...(isRestart && i === 0 ? starter : message), number: durable.numbered + 1 });
     });
+  });
+  changeWorkflow(state, previous, (durable) => {
+    for (const message of messages) removeMessage(durable, message);
+    durable.passedOn += messages.length;
   });
 }

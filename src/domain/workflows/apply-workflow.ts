@@ -24,6 +24,7 @@ import { edited } from '../../lib/text-edit.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { workflowBytes } from '../base/bytes.ts';
 import { appendMoves, noteVisits } from './history.ts';
+import { settleHoldings } from '../values/holders.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -34,6 +35,7 @@ export function changeWorkflow(
   const before = task.durable === undefined ? 0 : workflowBytes(task.durable);
   const durable = (task.durable ??= emptyWorkflow());
   change(durable);
+  settleHoldings(state, task);
   addGrowth(state, task, workflowBytes(durable) - before);
 }
 

@@ -12,7 +12,6 @@ import {
   wakingMessage,
   type Child,
   type WorkflowState,
-  type Totals,
 } from './workflow-state.ts';
 import { lacksItsName, nameRecordOf } from './names.ts';
 
@@ -52,8 +51,10 @@ export function checkWorkflow(state: FleetState, task: Task, check: InvariantChe
 }
 
 function checkContents(durable: WorkflowState, what: string, check: InvariantCheck): void {
-  for (const [name, total] of Object.entries(totalsOf(durable))) {
-    const recorded = durable[name as keyof Totals];
+  const { large, ...totals } = totalsOf(durable);
+  check(usesText(large) === usesText(durable.large), `${what}: its large values are miscounted`);
+  for (const [name, total] of Object.entries(totals)) {
+    const recorded = durable[name as keyof typeof totals];
     check(recorded === total, `${what}: ${name} is ${total}, but recorded as ${recorded}`);
   }
   check(durable.saved.size <= SAVED_VALUES_MAX, `${what}: has ${durable.saved.size} saved values`);
@@ -69,6 +70,12 @@ function checkContents(durable: WorkflowState, what: string, check: InvariantChe
     if (isEnd(message))
       check(durable.children.get(message.key)?.message === last, `${what}: message ${last} is of no child`);
   }
+}
+
+function usesText(large: WorkflowState['large']): string {
+  return Array.from(large ?? [], ([hash, { uses, savedUses }]) => `${hash} ${uses} ${savedUses}`)
+    .sort()
+    .join();
 }
 
 function isOpenChildOf(state: FleetState, { spec }: Task, { kind, id }: Child): boolean {

@@ -13,6 +13,7 @@ import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
+import { isLargeValue, type LargeValue } from '../values/references.ts';
 
 export interface StoredValue extends NamedValue {
   /** Ledger time at which it was saved. */
@@ -84,6 +85,8 @@ export interface Child {
 export interface Totals {
   /** Bytes of the saved values, and of the results and errors in unread messages. */
   savedBytes: number;
+  /** The part of `savedBytes` that is in unread messages. */
+  endBytes: number;
   /** Unread messages that were sent. */
   sent: number;
   sentBytes: number;
@@ -95,6 +98,16 @@ export interface Totals {
   versioned: number;
   /** Bytes of names, keys and fixed fields. */
   otherBytes: number;
+  /** By hash: the large values among the saved values and messages. Absent if there are none. */
+  large?: Map<string, LargeUse>;
+}
+
+/** How often a task has a large value. `settleHoldings` removes an entry that has no uses left. */
+interface LargeUse {
+  readonly value: LargeValue;
+  readonly uses: number;
+  /** The uses other than in a sent message. */
+  readonly savedUses: number;
 }
 
 /** The records in the collections are immutable. */
@@ -152,6 +165,7 @@ export function emptyWorkflow(): WorkflowState {
     note: null,
     states: none,
     savedBytes: 0,
+    endBytes: 0,
     sent: 0,
     sentBytes: 0,
     open: 0,
@@ -162,8 +176,17 @@ export function emptyWorkflow(): WorkflowState {
 }
 
 export function copyOfWorkflow(durable: WorkflowState): WorkflowState {
-  const { saved, mailbox, children } = durable;
-  return { ...durable, saved: new Map(saved), mailbox: new Map(mailbox), children: new Map(children) };
+  const { saved, mailbox, children, large } = durable;
+  const copy = { ...durable, saved: new Map(saved), mailbox: new Map(mailbox), children: new Map(children) };
+  return large === undefined ? copy : { ...copy, large: new Map(large) };
+}
+
+/** What counts against the task's limit: its saved values and the unread results of its children, wherever they lie. */
+export function taskBytesOf({ savedBytes, large }: WorkflowState): number {
+  let bytes = savedBytes;
+  for (const { value, savedUses } of large?.values() ?? [])
+    bytes += savedUses * (value.bytes - valueBytes(value));
+  return bytes;
 }
 
 /** Whether an open task has been told to end: its handler must stop, or it is cleaning up. */
@@ -254,7 +277,16 @@ export function retireChild(durable: WorkflowState, child: Child): void {
 
 /** Recomputes the totals from the collections. */
 export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState, keyof Totals>): Totals {
-  const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, journaled: 0, versioned: 0, otherBytes: 0 };
+  const totals = {
+    savedBytes: 0,
+    endBytes: 0,
+    sent: 0,
+    sentBytes: 0,
+    open: 0,
+    journaled: 0,
+    versioned: 0,
+    otherBytes: 0,
+  };
   for (const value of saved.values()) countValue(totals, value, 1);
   for (const message of mailbox.values()) countMessage(totals, message, 1);
   for (const child of children.values()) countChild(totals, child, 1);
@@ -268,6 +300,14 @@ function countValue(totals: Totals, { name, value, journal }: StoredValue, sign:
   totals.savedBytes += sign * valueBytes(value);
   totals.otherBytes += sign * (bytesInSnapshot.savedValue + valueBytes(name) + journalBytes(journal));
   if (journal !== undefined) totals.journaled += sign;
+  countLarge(totals, value, sign, sign);
+}
+
+function countLarge(totals: Totals, value: unknown, sign: Sign, savedSign: Sign | 0): void {
+  if (!isLargeValue(value)) return;
+  const large = (totals.large ??= new Map<string, LargeUse>());
+  const { uses = 0, savedUses = 0 } = large.get(value.hash) ?? {};
+  large.set(value.hash, { value, uses: uses + sign, savedUses: savedUses + savedSign });
 }
 
 export function journalBytes(journal: JournalEntry | undefined): number {
@@ -279,11 +319,17 @@ export function journalBytes(journal: JournalEntry | undefined): number {
 
 function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void {
   const isSent = message.kind === 'sent';
-  totals[isSent ? 'sentBytes' : 'savedBytes'] += sign * contentBytes(message);
+  const bytes = sign * contentBytes(message);
+  totals[isSent ? 'sentBytes' : 'savedBytes'] += bytes;
+  if (!isSent) totals.endBytes += bytes;
   totals.otherBytes += sign * (bytesInSnapshot.message + valueBytes(isSent ? message.type : message.key));
   if (isSent) totals.sent += sign;
   if (message.kind === 'started' || (isSent && isXStateType(message.type))) totals.journaled += sign;
   if (isSent && message.version !== undefined) totals.versioned += sign;
+  if (message.kind === 'child') countLarge(totals, message.result, sign, sign);
+  if (!isSent) return;
+  countLarge(totals, message.data, sign, 0);
+  countLarge(totals, message.start?.payload, sign, 0);
 }
 
 function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): void {

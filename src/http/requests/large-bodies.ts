@@ -9,13 +9,22 @@ export class LargeBodies {
 
   /** Counts these bytes until the response has ended. Throws `LIMIT_REACHED`. */
   take({ raw }: FastifyReply, bytes: number): void {
-    if (raw.destroyed) return;
+    if (!raw.destroyed) raw.once('close', this.hold(bytes));
+  }
+
+  /** Counts these bytes until the returned function is called. Throws `LIMIT_REACHED`. */
+  hold(bytes: number): () => void {
     if (this.#bytes + bytes > LARGE_BYTES_MAX)
       throw new ConclaveError('LIMIT_REACHED', 'this server is moving too many large values; retry later');
     this.#bytes += bytes;
-    raw.once('close', () => {
+    return () => {
       this.#bytes -= bytes;
-    });
+    };
+  }
+
+  /** The options of a route whose body may have a large value. */
+  get route(): { readonly bodyLimit: number; readonly preParsing: LargeBodies['admit'] } {
+    return { bodyLimit: SUBMIT_BYTES_MAX, preParsing: this.admit };
   }
 
   /** A `preParsing` hook. A body without a length is counted once it has grown large. */

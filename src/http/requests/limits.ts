@@ -6,7 +6,7 @@ import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 
 /** Maximum request body. The leader's `entryBytesMax` setting separately limits one submit. */
 export const BODY_BYTES_MAX = 1_048_576;
-/** Maximum body of a submit: the largest payload, and the rest of a request. */
+/** Maximum body with a payload or a message: the largest value, and the rest of a request. */
 export const SUBMIT_BYTES_MAX = VALUE_BYTES_MAX + BODY_BYTES_MAX;
 /** Bytes of large request bodies and large values in responses that one server holds at once. */
 export const LARGE_BYTES_MAX = 2 * SUBMIT_BYTES_MAX;

@@ -123,7 +123,7 @@ function ofFramework(error: unknown): ProblemParts | undefined {
   if (code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
     return {
       code: 'TOO_LARGE',
-      detail: `the body is larger than ${BODY_BYTES_MAX} bytes, or ${SUBMIT_BYTES_MAX} for a submit; ${LARGE_VALUE_HINT}`,
+      detail: `the body is larger than ${BODY_BYTES_MAX} bytes, or ${SUBMIT_BYTES_MAX} for a task, a message or a schedule; ${LARGE_VALUE_HINT}`,
     };
   }
   if (typeof statusCode !== 'number' || statusCode < 400 || statusCode >= 500) return undefined;

@@ -57,7 +57,10 @@ export function addSchedules(app: FastifyInstance, { reads }: Backend): void {
   });
 }
 
-export function addScheduleChanges(app: FastifyInstance, { reads, writes, freshKey }: Backend): void {
+export function addScheduleChanges(
+  app: FastifyInstance,
+  { reads, writes, freshKey, largeBodies }: Backend,
+): void {
   const body = {
     ...shapes.scheduleInput.schema,
     required: ['task'],
@@ -65,17 +68,20 @@ export function addScheduleChanges(app: FastifyInstance, { reads, writes, freshK
   };
   app.put<Named>(
     `${path}/:name`,
-    writing('operate', {
-      operationId: 'setSchedule',
-      tags,
-      summary: 'Create or replace a schedule, with cron or every_ms; repeating it changes nothing',
-      params,
-      body,
-      response: {
-        200: answers('the schedule, with its next five ticks', written('Schedule', 'name')),
-        ...problems(409),
-      },
-    }),
+    {
+      ...largeBodies.route,
+      ...writing('operate', {
+        operationId: 'setSchedule',
+        tags,
+        summary: 'Create or replace a schedule, with cron or every_ms; repeating it changes nothing',
+        params,
+        body,
+        response: {
+          200: answers('the schedule, with its next five ticks', written('Schedule', 'name')),
+          ...problems(409),
+        },
+      }),
+    },
     async (request, reply) => {
       const definition = shapes.scheduleInput.inward(request.body) as Omit<ScheduleMessage, 'name'>;
       const message = { ...definition, name: request.params.name, key: freshKey() };

@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import type { InstanceAddress } from '../../runtime/reads/index.ts';
-import { decoded } from '../../sdk/client.ts';
+import { decoded, withLargeState } from '../../sdk/client.ts';
 import { InstancePollSchema, instanceView, isLast } from '../../wire/messages/instances.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { snapshotFields } from '../access/task-views.ts';
@@ -16,6 +16,7 @@ import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { shapes, someOf } from '../schemas/schemas.ts';
 import type { Shutdown } from '../shutdown.ts';
+import { largeIn } from '../../wire/encoding/packed.ts';
 
 interface SnapshotsRequest {
   readonly Params: { readonly task_id: string };
@@ -103,7 +104,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdo
 
 /** Takes one snapshot at a time from the shared log, so a slow client holds no memory. */
 async function* snapshotEvents(
-  { instances }: Backend,
+  { instances, values, largeBodies }: Backend,
   request: FastifyRequest,
   address: InstanceAddress,
   signal: AbortSignal,
@@ -120,9 +121,16 @@ async function* snapshotEvents(
         await once(changes, 'change', { signal });
         continue;
       }
-      const view = instanceView(decoded(snapshot));
-      if (view !== null)
-        yield eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence);
+      const bytes = (largeIn(snapshot.state)?.bytes ?? 0) + (largeIn(snapshot.result)?.bytes ?? 0);
+      const release = largeBodies.hold(bytes);
+      try {
+        const whole = bytes === 0 ? snapshot : await withLargeState(values, snapshot).catch(unlessReplaced);
+        const view = whole === null ? null : instanceView(decoded(whole));
+        if (view !== null)
+          yield eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence);
+      } finally {
+        release();
+      }
       if (!isLast(snapshot)) continue;
       yield eventOf('end', { kind: 'end', status: snapshot.status });
       return;
@@ -130,4 +138,10 @@ async function* snapshotEvents(
   } finally {
     watch.close();
   }
+}
+
+/** A later snapshot follows one whose large state can no longer be read. */
+function unlessReplaced(error: unknown): null {
+  if (error instanceof ConclaveError && error.code === 'CONFLICT') return null;
+  throw error;
 }

@@ -20,7 +20,6 @@ import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
 import { explainOlderDelete } from '../../compat/older-leader.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import { SUBMIT_BYTES_MAX } from '../requests/limits.ts';
 import { whenOf } from '../schemas/moment-query.ts';
 
 const path = '/coordination/tasks';
@@ -69,8 +68,7 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
     path,
     {
       config: { scope: 'operate' },
-      bodyLimit: SUBMIT_BYTES_MAX,
-      preParsing: largeBodies.admit,
+      ...largeBodies.route,
       validatorCompiler: compileEither({ field: 'tasks', without: oneTask, with: manyTasks }),
       schema: {
         operationId: 'createTask',

@@ -9,9 +9,10 @@ import {
   type WorkflowQuery,
   type WorkflowView,
   type ReceiptView,
+  asksForOneValue,
 } from '../../wire/messages/send.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
-import { untilTaken } from '../../sdk/client.ts';
+import { untilTaken, largeBytesIn, withLargeItems } from '../../sdk/client.ts';
 import { instanceView } from '../../wire/messages/instances.ts';
 import { permittedMessage, type MessageRequest } from '../access/task-access.ts';
 import { receiptFields, snapshotFields } from '../access/task-views.ts';
@@ -24,6 +25,7 @@ import { inputHeaders } from '../schemas/header-schemas.ts';
 import { answers, problems, ref, writing } from '../schemas/openapi.ts';
 import { byId, queries } from '../schemas/pages.ts';
 import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
+import { whenOf } from '../schemas/moment-query.ts';
 
 const path = '/coordination/tasks/:task_id';
 const tags = ['tasks'];
@@ -94,7 +96,7 @@ export function addSend(app: FastifyInstance, backend: Backend): void {
   };
   app.post<ToId>(
     `${path}/messages`,
-    writing('operate', { ...sending, ...one, params, body: idBody }),
+    { ...writing('operate', { ...sending, ...one, params, body: idBody }), ...backend.largeBodies.route },
     async (request, reply) =>
       stored(backend, reply.code(201), await store(backend, { request, reply }, toId(request))),
   );
@@ -104,7 +106,7 @@ export function addSend(app: FastifyInstance, backend: Backend): void {
   };
   app.post(
     '/coordination/tasks/messages',
-    writing('operate', { ...sending, ...named, body: nameBody }),
+    { ...writing('operate', { ...sending, ...named, body: nameBody }), ...backend.largeBodies.route },
     async (request, reply) =>
       stored(backend, reply.code(201), await store(backend, { request, reply }, toName(request))),
   );
@@ -117,7 +119,7 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
   };
   app.post<ToId & Waiting>(
     `${path}/requests`,
-    writing('operate', { ...requesting, ...one, params, body: idBody }),
+    { ...writing('operate', { ...requesting, ...one, params, body: idBody }), ...backend.largeBodies.route },
     (request, reply) => requestSnapshot(backend, { request, reply }, toId(request), request.query.timeout_ms),
   );
   const named = {
@@ -126,7 +128,7 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
   };
   app.post<Waiting>(
     '/coordination/tasks/requests',
-    writing('operate', { ...requesting, ...named, body: nameBody }),
+    { ...writing('operate', { ...requesting, ...named, body: nameBody }), ...backend.largeBodies.route },
     (request, reply) =>
       requestSnapshot(backend, { request, reply }, toName(request), request.query.timeout_ms),
   );
@@ -192,7 +194,10 @@ async function requestSnapshot(
   }
 }
 
-export function addWorkflow(app: FastifyInstance, { reads, queries: fleet }: Backend): void {
+export function addWorkflow(
+  app: FastifyInstance,
+  { reads, queries: fleet, values, largeBodies }: Backend,
+): void {
   const schema = {
     operationId: 'getWorkflow',
     tags,
@@ -206,9 +211,14 @@ export function addWorkflow(app: FastifyInstance, { reads, queries: fleet }: Bac
     reading(reads, schema),
     (request, reply) => {
       const { task_id: id } = request.params;
-      const bodyOf = (view: WorkflowView | null): object => {
+      // The value stream has no past.
+      const isWhole = asksForOneValue(request.query) && whenOf(request.query) === null;
+      const bodyOf = (view: WorkflowView | null): object | Promise<object> => {
         if (view === null) throw new ConclaveError('NOT_FOUND', fleet.missingTask(id));
-        return shapes.workflow.outward(view);
+        const bytes = isWhole ? largeBytesIn(view) : 0;
+        if (bytes === 0) return shapes.workflow.outward(view);
+        largeBodies.take(reply, bytes);
+        return withLargeItems(values, view).then((whole) => shapes.workflow.outward(whole));
       };
       return reads.show({ request, reply }, { look: 'workflow', asked: { ...request.query, id }, bodyOf });
     },

@@ -22,6 +22,7 @@ import { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { isOutcome } from './reports.ts';
 import { AgentOutput } from '../output/agent-output.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 
 /** What the node supplies. */
 export interface WorkOptions extends AgentDependencies {
@@ -81,7 +82,7 @@ export class AssignedWork {
       ledgerNow: () => standing().ledgerAt,
       output: this.#output,
       resultBytesMax: settings.payloadBytesMax,
-      largeResultBytesMax: Math.max(settings.valueBytesMax, settings.payloadBytesMax),
+      largeBytesMax: Math.max(settings.valueBytesMax, settings.payloadBytesMax),
       report: (report) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
         const sent = reportFor(this.#reachableFormat, report);
@@ -95,6 +96,12 @@ export class AssignedWork {
       shortage,
       subject: subjects.agent('report', id),
       inlineBytesMax: settings.payloadBytesMax,
+      // Where `payloadBytesMax` is the maximum, it has never applied to saved values.
+      savedBytesMax: Math.min(
+        SAVED_VALUE_BYTES_MAX,
+        settings.valueBytesMax > settings.payloadBytesMax ? settings.payloadBytesMax : Infinity,
+      ),
+      reachableFormat: () => this.#reachableFormat,
       attempts: this.attempts,
       withOutput: (report) => this.#output.reported(report),
       onAnswered: onChanged,

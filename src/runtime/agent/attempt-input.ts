@@ -9,7 +9,7 @@ import {
 } from '../../wire/messages/workflows.ts';
 import { withEdits } from './edited-changes.ts';
 import { copyBehind, unpackedMessage } from './packed-changes.ts';
-import { fetchPages, type PageFetcherOptions, type PageRequest } from './page-fetcher.ts';
+import { fetchPages, takePage, type PageFetcherOptions, type PageRequest } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import { AttemptValue, SavedRecord, SavedRecords, type SavedCache } from './saved-values.ts';
@@ -46,10 +46,9 @@ export class AttemptInput {
       if (isComplete) this.#show(records);
       onDone(isComplete);
     };
-    if (!isMiss) onPage(input);
-    const cursor = isMiss ? FIRST_CURSOR : input.next;
-    if (cursor === undefined) done(true);
-    else fetchPages(this.#host, { running, cursor, onPage, onDone: done, onError });
+    const request = { running, onPage, onDone: done, onError };
+    if (isMiss) fetchPages(this.#host, { ...request, cursor: FIRST_CURSOR });
+    else takePage(this.#host, input, request);
   }
 
   /** Call with packed changes that the ledger has. */

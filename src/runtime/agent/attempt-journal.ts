@@ -23,10 +23,14 @@ import type { AgentReport } from './reports.ts';
 import { forever, type JournalControl, type RunningAttempt } from './running-attempt.ts';
 import type { Shortage } from './shortage.ts';
 import { storeOutput } from './handler-output.ts';
+import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../domain/base/workflow-bounds.ts';
+import { VALUES_FORMAT } from '../../domain/values/references.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
   readonly changesBytesMax: number;
+  /** The largest value, where the fleet takes uploads. */
+  readonly largeBytesMax: number;
   readonly shortage: Shortage;
   readonly output: Pick<
     AgentOutput,
@@ -112,6 +116,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       shortage: host.shortage,
       bytesMax: host.changesBytesMax,
       saved: this.saved,
+      bounds: workflowBoundsIn(this.reachableFormat),
       send: (commit, changes, output) => {
         storeOutput(host, running);
         host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) });
@@ -171,7 +176,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   async commit(changes: Changes, isBarrier = false): Promise<void> {
     const checkpoint = this.#host.output.checkpoint(this.#running);
     try {
-      await this.#commits.add(packedChanges(changes), checkpoint?.output, isBarrier);
+      await this.#commits.add(this.#packed(changes), checkpoint?.output, isBarrier);
     } catch (error) {
       checkpoint?.undo();
       throw error;
@@ -181,7 +186,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   suspend(changes: Changes, wake: Wake): Promise<never> {
     const { id, attempt } = this.#running;
     try {
-      this.#end({ kind: 'suspended', id, attempt, changes: packedChanges(changes), wake: checkedWake(wake) });
+      this.#end({ kind: 'suspended', id, attempt, changes: this.#packed(changes), wake: checkedWake(wake) });
     } catch (error) {
       return this.fail(error);
     }
@@ -280,10 +285,15 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     );
   }
 
+  #packed(changes: Changes): Changes {
+    const largeBytesMax = this.reachableFormat >= VALUES_FORMAT ? this.#host.largeBytesMax : 0;
+    return packedChanges(changes, Math.max(SAVED_VALUE_BYTES_MAX, largeBytesMax));
+  }
+
   #withCompletion(report: AgentReport & { readonly kind: 'completed' }): AgentReport {
     if (this.#completion === null) return report;
     try {
-      return { ...report, changes: packedChanges(this.#completion) };
+      return { ...report, changes: this.#packed(this.#completion) };
     } catch (error) {
       return this.#host.failure(this.#running, error);
     }

@@ -13,7 +13,7 @@ import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
 import { listedSteps, type RunningSteps } from '../heartbeats/running-steps.ts';
 import { AttemptJournal, type JournalHost } from './attempt-journal.ts';
-import { resultToSend } from './packed-changes.ts';
+import { completionOf } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
 import type { WorkflowAttempt } from './workflow-attempt.ts';
@@ -31,7 +31,7 @@ import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../wire/messages/workflows.ts';
 import { storeOutput, writeLog, writeValue } from './handler-output.ts';
-import { fetchPayload, mayUpload } from './large-values.ts';
+import { fetchPayload } from './large-values.ts';
 
 export type { RunningTask };
 
@@ -51,7 +51,6 @@ const STOPPED = 'its agent has stopped';
 export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure'> {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
   readonly resultBytesMax: number;
-  readonly largeResultBytesMax: number;
   readonly onChanged: (running: number) => void;
   readonly onProgress: () => void;
   /** Longest time to delay a handler until its start is in the ledger, or null if it need not wait. */
@@ -329,10 +328,8 @@ export class Attempts {
   }
 
   #completed(running: RunningAttempt, result: unknown): AgentReport {
-    const { id, attempt } = running;
-    const bytesMax = this.#options[mayUpload(running) ? 'largeResultBytesMax' : 'resultBytesMax'];
     try {
-      return { kind: 'completed', id, attempt, result: resultToSend(result, bytesMax) };
+      return completionOf(running, result, this.#options);
     } catch (error) {
       // Fail permanently: the handler has done its work, and a retry would only repeat it.
       return this.#failed(running, error, true);

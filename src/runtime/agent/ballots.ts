@@ -17,9 +17,12 @@ import { answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { taskErrorOf } from './task-error.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
+import { withLargePayload } from './large-values.ts';
 
 /** The proposal that a voter judges. `data` comes from the proposer; for a task approval it is `{ type, target, payload }`. */
-export type JudgedProposal = Readonly<Omit<VoteRequest, 'data'>> & { readonly data: UncheckedJson };
+export type JudgedProposal = Readonly<Omit<VoteRequest, 'data' | 'largePayload'>> & {
+  readonly data: UncheckedJson;
+};
 
 /** A decision with a reason. The first 1,024 characters of the reason are stored with the ballot. */
 export interface ReasonedDecision {
@@ -32,8 +35,10 @@ export type VoteHandler = (
   proposal: JudgedProposal,
 ) => Decision | ReasonedDecision | Promise<Decision | ReasonedDecision>;
 
-export interface BallotsOptions extends Pick<AgentDependencies, 'bus' | 'rejections' | 'log'> {
+export interface BallotsOptions extends Pick<AgentDependencies, 'bus' | 'clock' | 'rejections' | 'log'> {
   readonly subject: string;
+  /** Where large payloads are read. */
+  readonly reportSubject: string;
   readonly vote: VoteHandler | null;
   readonly chart: { send(event: AgentEvent): void };
 }
@@ -120,10 +125,17 @@ export class Ballots {
   }
 
   async #think(request: VoteRequest): Promise<void> {
-    const { vote, log } = this.#options;
+    const { vote, log, reportSubject: subject } = this.#options;
     let ballot: Ballot = { decision: 'abstain' };
     try {
-      if (vote !== null) ballot = ballotIn(await vote(request));
+      if (vote !== null)
+        ballot = ballotIn(
+          await vote(
+            request.largePayload === undefined
+              ? request
+              : await withLargePayload({ ...this.#options, subject }, request),
+          ),
+        );
     } catch (error) {
       // Log a sanitised copy: inspecting the thrown value may itself throw.
       log.warn({ err: taskErrorOf(error), proposal: request.id }, 'the vote handler failed: abstaining');

@@ -10,7 +10,7 @@ import { changesBytesOf } from './packed-changes.ts';
 import { RetryLater } from './retry-later.ts';
 import type { Shortage } from './shortage.ts';
 import type { HeldCommit, Unstored } from './held-results.ts';
-import { SAVED_VALUES_MAX, TOO_MANY_VALUES } from '../../domain/base/workflow-bounds.ts';
+import { tooManyValuesText, type WorkflowBounds } from '../../domain/base/workflow-bounds.ts';
 
 interface Commit {
   /** Already packed. */
@@ -35,6 +35,7 @@ export interface CommitQueueOptions {
   readonly onStored: (changes: Changes) => void;
   /** A commit that was sent has been refused or given up. A copy of it may still be stored. */
   readonly onRefused: () => void;
+  readonly bounds: WorkflowBounds;
   readonly onEmpty: () => void;
 }
 
@@ -116,9 +117,9 @@ export class CommitQueue {
 
   /** Refuses the commits that would add a value to a task that has the most. The leader would take a round trip for each. */
   #refuseAdditions(): void {
-    const { saved } = this.#options;
-    if (saved.size + this.#added.size < SAVED_VALUES_MAX || this.#waiting.length <= 1) return;
-    const error = new ConclaveError('TOO_LARGE', TOO_MANY_VALUES);
+    const { saved, bounds } = this.#options;
+    if (saved.size + this.#added.size < bounds.values || this.#waiting.length <= 1) return;
+    const error = new ConclaveError('TOO_LARGE', tooManyValuesText(bounds));
     for (const commit of this.#waiting.splice(0)) {
       if (commit.changes.values?.some(({ name }) => !saved.has(name) && !this.#added.has(name)) === true)
         commit.reject(error);

@@ -1,29 +1,48 @@
-/** An agent's side of large values: it fetches a payload before the handler starts, and uploads a result before its report. */
-import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
-import { type LargeValue, VALUES_FORMAT } from '../../domain/values/references.ts';
-import type { Random } from '../../ports.ts';
+/** Fetches the large values that an attempt or a vote needs before its handler gets them. */
+import { errorKinds, errorOf, problem, type Problem } from '../../domain/base/errors.ts';
+import type { LargeValue } from '../../domain/values/references.ts';
 import { run } from '../../coroutine.ts';
-import { download, upload, type Channel, type Transferred } from '../values/transfer.ts';
-import type { PageFetcherOptions } from './page-fetcher.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
+import type { VoteRequest } from '../../wire/messages/work.ts';
+import type { WorkflowPage } from '../../wire/messages/workflows.ts';
+import type { AgentDependencies } from '../messaging/dependencies.ts';
+import { download, settled, type Channel, type Transferred } from '../values/transfer.ts';
 import type { AgentReport } from './reports.ts';
+import { RetryLater } from './retry-later.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
-/** After this long without a part of its payload, an attempt gives its slot back. */
-const PAYLOAD_PATIENCE_MS = 5_000;
+export interface TransferOptions extends Pick<AgentDependencies, 'clock' | 'bus' | 'rejections'> {
+  /** The agent's report subject. */
+  readonly subject: string;
+  readonly incarnation: string;
+}
+
+type Large = Pick<LargeValue, 'bytes' | 'hash'>;
+
+/** After this long without a part of a value, an attempt gives its slot back. */
+const PATIENCE_MS = 5_000;
 /** When its task is tried again. */
-const PAYLOAD_RETRY_MS = 5_000;
+const RETRY_MS = 5_000;
+/** After this long without a part of the payload, a voter abstains. */
+const VOTE_PATIENCE_MS = 30_000;
+/** Values that one attempt fetches at once. */
+const FETCHES_MAX = 4;
 const stopped = problem('CLOSED', 'the attempt has ended');
+
+function isWithdrawn({ code }: Problem): boolean {
+  return code === 'CLOSED' || code === 'CONFLICT';
+}
 
 /** Calls `done` with the payload's stored form, or with the report that ends the attempt instead. */
 export function fetchPayload(
-  options: PageFetcherOptions & { readonly isStopped: () => boolean },
+  options: TransferOptions & { readonly isStopped: () => boolean },
   running: RunningAttempt,
-  value: Pick<LargeValue, 'bytes' | 'hash'>,
+  value: Large,
   done: (payload: string | AgentReport) => void,
 ): void {
   const { id, attempt } = running;
   const stoppedBy = (): Problem | null => (running.abort === null && !options.isStopped() ? null : stopped);
-  const channel: Channel = { ...options, patienceMs: PAYLOAD_PATIENCE_MS, stoppedBy };
+  const channel: Channel = { ...options, patienceMs: PATIENCE_MS, stoppedBy };
   const from = {
     task: id,
     field: 'payload',
@@ -31,71 +50,86 @@ export function fetchPayload(
   } as const;
   run(download(channel, from, value), (fetched) => {
     if (fetched.kind === 'done') return done(fetched.value.toString());
+    if (isWithdrawn(fetched.problem)) return done({ kind: 'returned', id, attempt });
     const { code, message } = fetched.problem;
-    if (code === 'CLOSED' || code === 'CONFLICT') return done({ kind: 'returned', id, attempt });
     const failure = { kind: 'failed', id, attempt, error: { message, code } } as const;
     if (!errorKinds[code].isRetryable) return done({ ...failure, isFinal: true });
-    done({ ...failure, isFinal: false, retryLater: { afterMs: PAYLOAD_RETRY_MS } });
+    done({ ...failure, isFinal: false, retryLater: { afterMs: RETRY_MS } });
   });
 }
 
-/** Whether the attempt's result may be large. A child's may not, since its parent saves it among its own values. */
-export function mayUpload({ assignment, formats }: RunningAttempt): boolean {
-  return assignment.parent === undefined && (formats.reachableFormat ?? 0) >= VALUES_FORMAT;
-}
-
-export interface ResultUploadsOptions extends PageFetcherOptions {
-  readonly random: Pick<Random, 'id'>;
-  /** A larger result is uploaded. */
-  readonly inlineBytesMax: number;
-}
-
-type Completion = Extract<AgentReport, { readonly kind: 'completed' }>;
-
-/** The handler has done its work, so an upload is retried for as long as the leader wants the result. */
-export class ResultUploads {
-  /** The reports whose results are being uploaded. */
-  readonly reports = new Set<AgentReport>();
-  readonly #options: ResultUploadsOptions;
-  /** The report with the result itself, by the report that names its upload. */
-  readonly #originals = new WeakMap<AgentReport, Completion>();
-  #isStopped = false;
-
-  constructor(options: ResultUploadsOptions) {
-    this.#options = options;
-  }
-
-  isNeededBy(report: AgentReport): boolean {
-    if (report.kind !== 'completed' || report.resultUpload !== undefined) return false;
-    const result = report.result as string | Uint8Array;
-    const { inlineBytesMax } = this.#options;
-    return 3 * result.length > inlineBytesMax && Buffer.byteLength(result) > inlineBytesMax;
-  }
-
-  originalOf(report: AgentReport): AgentReport | undefined {
-    return this.#originals.get(report);
-  }
-
-  /** Calls `done` with the report to send in its place. */
-  send(completion: AgentReport, done: (outcome: Transferred<AgentReport>) => void): void {
-    const report = completion as Completion;
-    const { incarnation, random } = this.#options;
-    const { id, attempt } = report;
-    const result = report.result as string | Uint8Array;
-    const to = { upload: random.id(), attempt: { incarnation, id, attempt } };
-    const stoppedBy = (): Problem | null => (this.#isStopped ? stopped : null);
-    const channel: Channel = { ...this.#options, patienceMs: Infinity, stoppedBy };
-    this.reports.add(report);
-    run(upload(channel, to, typeof result === 'string' ? Buffer.from(result) : result), (outcome) => {
-      this.reports.delete(report);
-      if (outcome.kind === 'failed') return done(outcome);
-      const sent = { ...report, result: 'null', resultUpload: to.upload };
-      this.#originals.set(sent, report);
-      done({ kind: 'done', value: sent });
+/**
+ * Calls `done` with the page in which every large value has its text, at once if it has none. Otherwise `done` gets the error that
+ * ends the attempt, or null if the attempt is no longer wanted.
+ */
+export function fetchLargeValues(
+  options: TransferOptions,
+  running: RunningAttempt,
+  page: WorkflowPage,
+  done: (page: WorkflowPage | Error | null) => void,
+): void {
+  const wanted = new Map<string, Large>();
+  for (const list of [page.saved, page.messages])
+    for (const each of list) if ('large' in each) wanted.set(each.large.hash, each.large);
+  if (wanted.size === 0) return done(page);
+  const { id, attempt } = running;
+  const from = {
+    task: id,
+    field: 'workflow',
+    attempt: { incarnation: options.incarnation, id, attempt },
+  } as const;
+  const texts = new Map<string, string>();
+  const queue = wanted.values();
+  let hasFailed = false;
+  const stoppedBy = (): Problem | null =>
+    hasFailed || (running.interruption ?? running.leftBecause) !== undefined ? stopped : null;
+  const channel: Channel = { ...options, patienceMs: PATIENCE_MS, stoppedBy };
+  const next = (): void => {
+    const { value } = queue.next();
+    if (value === undefined) return;
+    run(download(channel, from, value), (fetched: Transferred<Buffer>) => {
+      if (hasFailed) return;
+      if (fetched.kind === 'failed') {
+        hasFailed = true;
+        done(errorFor(fetched.problem));
+      } else if (texts.set(value.hash, fetched.value.toString()).size === wanted.size)
+        done(withTexts(page, texts));
+      else next();
     });
-  }
+  };
+  for (let i = 0; i < FETCHES_MAX; i += 1) next();
+}
 
-  stop(): void {
-    this.#isStopped = true;
-  }
+function errorFor(failure: Problem): Error | null {
+  if (isWithdrawn(failure)) return null;
+  return errorKinds[failure.code].isRetryable
+    ? new RetryLater({ afterMs: RETRY_MS, message: failure.message })
+    : errorOf(failure);
+}
+
+function withTexts(page: WorkflowPage, texts: ReadonlyMap<string, string>): WorkflowPage {
+  const filled = <Item extends object>(item: Item, field: string): Item => {
+    const { large, ...others } = item as { readonly large?: Large };
+    return large === undefined ? item : ({ ...others, [field]: texts.get(large.hash) } as Item);
+  };
+  return {
+    ...page,
+    saved: page.saved.map((each) => filled(each, 'value')),
+    messages: page.messages.map((each) => filled(each, each.kind === 'sent' ? 'data' : 'result')),
+  };
+}
+
+/** The request for an approval with the whole payload of its task. Throws if that cannot be read. */
+export async function withLargePayload(
+  options: Omit<TransferOptions, 'incarnation'>,
+  { largePayload, ...request }: VoteRequest,
+): Promise<VoteRequest> {
+  if (largePayload === undefined) return request;
+  const channel: Channel = { ...options, patienceMs: VOTE_PATIENCE_MS, stoppedBy: () => null };
+  const fetched = await settled(
+    download(channel, { task: largePayload.task, field: 'payload' }, largePayload),
+  );
+  if (fetched.kind === 'failed') throw errorOf(fetched.problem);
+  const { payloadPreview: _, ...data } = request.data as Record<string, unknown>;
+  return { ...request, data: { ...data, payload: unpacked(fetched.value.toString()) } };
 }

@@ -1,6 +1,10 @@
 /** Checks an attempt's changes and converts their values to the stored form, so that bad input fails where it was given. */
 import { bytesInMessage } from '../../domain/base/sizes.ts';
-import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import {
+  NAME_LENGTH_MAX,
+  SAVED_VALUE_BYTES_MAX,
+  SMALL_VALUE_BYTES_MAX,
+} from '../../domain/base/workflow-bounds.ts';
 import { journalBytes } from '../../domain/workflows/workflow-state.ts';
 import { ConclaveError, errorOf, invalidField } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
@@ -16,7 +20,9 @@ import {
 import { packed, packedToSend, unpacked } from '../../wire/encoding/packed.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../wire/validation/validator.ts';
-import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
+import { VALUE_BYTES_MAX, VALUES_FORMAT } from '../../domain/values/references.ts';
+import type { AgentReport } from './reports.ts';
+import type { RunningAttempt } from './running-attempt.ts';
 
 type StoredForm = ReturnType<typeof packed>;
 
@@ -24,19 +30,36 @@ const changesValidator = validatorFor(ChangesSchema);
 const wakeValidator = validatorFor(WakeSchema);
 /** A child's payload is four levels deep in the changes. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 4;
+/** The payloads and messages of one commit. */
+const OTHERS_BYTES_MAX = 4 * VALUE_BYTES_MAX;
 
 const COPY_KEPT_LENGTH_MIN = 2_048;
 const copies = new WeakMap<object, unknown>();
 
+/** The report of an attempt that has returned this result. Throws `INVALID` or `TOO_LARGE`. */
+export function completionOf(
+  { id, attempt, assignment, formats }: RunningAttempt,
+  result: unknown,
+  limits: { readonly resultBytesMax: number; readonly largeBytesMax: number },
+): AgentReport {
+  const mayUpload = (formats.reachableFormat ?? 0) >= VALUES_FORMAT;
+  const sent = resultToSend(result, mayUpload ? limits.largeBytesMax : limits.resultBytesMax);
+  const report = { kind: 'completed', id, attempt, result: sent } as const;
+  return mayUpload && assignment.parent !== undefined && sent.length > SMALL_VALUE_BYTES_MAX
+    ? { ...report, mayUpload }
+    : report;
+}
+
 /** The form in which a result is sent. Throws `INVALID` or `TOO_LARGE`. */
-export function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof packedToSend> {
+function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof packedToSend> {
   const field = 'result';
-  // `plain` counts at most one byte for each byte of the text.
-  const copy = plain(result ?? null, {
-    field,
-    bytesMax: Math.min(4 * bytesMax, Math.max(bytesMax, VALUE_BYTES_MAX)),
-  });
+  const copy = plain(result ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
   return limited(packedToSend(copy), field, bytesMax);
+}
+
+/** `plain` counts at most one byte for each byte of the text. With slack, the error can name the exact size. */
+function copyBytesMax(bytesMax: number): number {
+  return Math.min(4 * bytesMax, Math.max(bytesMax, VALUE_BYTES_MAX));
 }
 
 function limited<Text extends string | Uint8Array>(stored: Text, field: string, bytesMax: number): Text {
@@ -48,12 +71,12 @@ function limited<Text extends string | Uint8Array>(stored: Text, field: string, 
   );
 }
 
-/** Returns a copy. Throws `INVALID` or `TOO_LARGE`. */
-export function packedChanges({ values, ...others }: Changes): Changes {
+/** Returns a copy. `bytesMax` limits each saved value. Throws `INVALID` or `TOO_LARGE`. */
+export function packedChanges({ values, ...others }: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
   // Nearly every commit is one step's value, which needs neither the copy nor the schema.
   const changes = Object.keys(others).length === 0 ? {} : packedOthers(others);
   if (values === undefined || values.length === 0) return changes;
-  return { ...changes, values: values.map(packedValue) };
+  return { ...changes, values: values.map((each) => packedValue(each, bytesMax)) };
 }
 
 /** Estimates the size of packed changes in a report. */
@@ -73,14 +96,17 @@ export function checkedWake(wake: Wake): Wake {
   return admitted(wakeValidator.check(plain(wake, { field: 'wake' })));
 }
 
-function packedValue(each: NonNullable<Changes['values']>[number]): NonNullable<Changes['values']>[number] {
+function packedValue(
+  each: NonNullable<Changes['values']>[number],
+  bytesMax: number,
+): NonNullable<Changes['values']>[number] {
   const { name, value } = each;
   if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
     throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
   plain(name, { field: 'name' });
   const field = `value ${name}`;
-  const copy = plain(value ?? null, { field, bytesMax: 4 * SAVED_VALUE_BYTES_MAX });
-  const stored = limited(packed(copy), field, SAVED_VALUE_BYTES_MAX);
+  const copy = plain(value ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
+  const stored = limited(packed(copy), field, bytesMax);
   const result = { ...each, value: stored };
   if (stored.length >= COPY_KEPT_LENGTH_MIN) copies.set(result, copy);
   return result;
@@ -92,7 +118,7 @@ export function copyBehind(packedItem: object): unknown {
 }
 
 function packedOthers(given: Changes): Changes {
-  const copy = plain(given, { depthMax: DEPTH_MAX }) as Changes;
+  const copy = plain(given, { depthMax: DEPTH_MAX, bytesMax: OTHERS_BYTES_MAX }) as Changes;
   for (const { task } of [...(copy.children ?? []), ...(copy.starts ?? [])]) packTask(task);
   if (copy.successor !== undefined)
     Object.assign(copy.successor, { payload: packed(copy.successor.payload ?? null) });

@@ -5,15 +5,11 @@ import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/encoding/c
 import { FetchReplySchema, type WorkflowPage, type FetchMessage } from '../../wire/messages/workflows.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import { answered } from '../messaging/answered.ts';
-import type { AgentDependencies } from '../messaging/dependencies.ts';
+import { fetchLargeValues, type TransferOptions } from './large-values.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
-export interface PageFetcherOptions extends Pick<AgentDependencies, 'clock' | 'bus' | 'rejections'> {
-  /** The agent's report subject. */
-  readonly subject: string;
-  readonly incarnation: string;
-}
+export type PageFetcherOptions = TransferOptions;
 
 export interface PageRequest {
   readonly running: RunningAttempt;
@@ -42,13 +38,28 @@ export function fetchPages(options: PageFetcherOptions, request: PageRequest): v
   });
 }
 
+/** Gives the request this page, with its large values, and then the later ones. */
+export function takePage(
+  options: PageFetcherOptions,
+  page: WorkflowPage,
+  request: Omit<PageRequest, 'cursor'>,
+  now?: number,
+): void {
+  fetchLargeValues(options, request.running, page, (whole) => {
+    if (whole === null) return request.onDone(false);
+    if (whole instanceof Error) return request.onError(whole);
+    request.onPage(whole, now);
+    if (page.next === undefined) request.onDone(true);
+    else fetchPages(options, { ...request, cursor: page.next });
+  });
+}
+
 function received(options: PageFetcherOptions, request: PageRequest, outcome: RequestOutcome): void {
   const heard = answered(outcome, { ...options, validator });
   if (heard.kind === 'answer') {
     const { page, now } = heard.value;
-    if (page !== null) request.onPage(page, now);
-    if (page?.next === undefined) request.onDone(page !== null);
-    else fetchPages(options, { ...request, cursor: page.next });
+    if (page === null) request.onDone(false);
+    else takePage(options, page, request, now);
   } else if (heard.kind !== 'refused' || errorKinds[heard.problem.code].isRetryable) {
     options.clock.setTimeout(() => fetchPages(options, request), RESEND_MS / 2);
   } else if (heard.problem.code === 'NOT_A_MEMBER') request.onDone(false);

@@ -20,10 +20,9 @@ import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './r
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
-import { ResultUploads, type ResultUploadsOptions } from './large-values.ts';
-import { isUploadGone } from '../values/transfer.ts';
+import { ReportUploads, type ReportUploadsOptions, type UploadPlan } from './report-uploads.ts';
 
-export interface ReportOutboxOptions extends ResultUploadsOptions, Pick<AgentDependencies, 'log'> {
+export interface ReportOutboxOptions extends ReportUploadsOptions, Pick<AgentDependencies, 'log'> {
   readonly shortage: Shortage;
   /** Notified of attempts that are no longer ours, of starts that have been recorded, and of answers to commits. */
   readonly attempts: Pick<Attempts, 'stale' | 'recorded' | 'answered'>;
@@ -50,7 +49,7 @@ export class ReportOutbox {
   #inFlight: readonly AgentReport[] = [];
   #forget: (() => void) | null = null;
   readonly #next: Timeout;
-  readonly #uploads: ResultUploads;
+  readonly #uploads: ReportUploads;
   #isStopped = false;
   /** Halved each time the leader refuses a batch permanently, to isolate the offending report. */
   #batchMax = BATCH_MAX;
@@ -58,7 +57,7 @@ export class ReportOutbox {
   constructor(options: ReportOutboxOptions) {
     this.#options = options;
     this.#next = new Timeout(options.clock);
-    this.#uploads = new ResultUploads(options);
+    this.#uploads = new ReportUploads(options);
   }
 
   get pending(): number {
@@ -76,15 +75,21 @@ export class ReportOutbox {
   }
 
   add(report: AgentReport): void {
-    if (this.#uploads.isNeededBy(report)) {
-      this.#uploads.send(report, (sent) => {
-        for (const each of sent.kind === 'done' ? [sent.value] : this.#instead(report, sent.problem))
-          this.add(each);
-      });
-      return;
-    }
+    const plan = this.#uploads.planFor(report);
+    if (plan === null) this.#queue(report);
+    else this.#upload(plan);
+  }
+
+  #queue(report: AgentReport): void {
     this.#waiting.push(report);
     this.#schedule(0);
+  }
+
+  #upload(plan: UploadPlan): void {
+    this.#uploads.send(plan, (sent) => {
+      for (const each of sent.kind === 'done' ? [sent.value] : this.#instead(plan.original, sent.problem))
+        this.#queue(each);
+    });
   }
 
   /** Resends the batch in flight after a leader change: the previous leader will not answer it. */
@@ -156,23 +161,27 @@ export class ReportOutbox {
       if (answers[i] === 'stale') attempts.stale(id, attempt);
       else if (answers[i] === 'refused') {
         const refusal = refusals.find(({ index }) => index === i) ?? noReason;
-        const original = isUploadGone(refusal) ? this.#uploads.originalOf(report) : undefined;
-        for (const each of original === undefined ? this.#instead(report, refusal) : [original])
-          this.add(each);
+        for (const each of this.#afterRefusal(report, refusal)) this.#queue(each);
       } else if (kind === 'started') attempts.recorded(id, attempt);
       else if (kind === 'saved') attempts.answered(id, attempt, null);
     });
     onAnswered();
   }
 
+  /** What to send in place of a refused report. Nothing yet if uploads can help. */
+  #afterRefusal(report: AgentReport, problem: Problem): AgentReport[] {
+    const whole = withoutEdits(this.#uploads.originalOf(report));
+    const plan = whole === null ? this.#uploads.planAfter(report, problem) : this.#uploads.planFor(whole);
+    if (plan === null) return whole === null ? this.#instead(report, problem) : [whole];
+    this.#upload(plan);
+    return [];
+  }
+
   /**
    * Replaces a refused report so that it does not block the others. A commit is rejected, and a result or a suspension becomes a
    * failure with the reason. Any other report is dropped: the leader treats an attempt missing from heartbeats as lost.
    */
-  #instead(report: AgentReport | undefined, problem: Problem): AgentReport[] {
-    if (report === undefined) return [];
-    const whole = withoutEdits(report);
-    if (whole !== null) return [whole];
+  #instead(report: AgentReport, problem: Problem): AgentReport[] {
     const { kind, id, attempt } = report;
     if (kind === 'completed' || kind === 'suspended')
       return [
@@ -222,7 +231,8 @@ export class ReportOutbox {
     }
     const isForGood =
       problem !== null && problem.code !== 'NOT_A_MEMBER' && !errorKinds[problem.code].isRetryable;
-    const again = isForGood && batch.length === 1 ? this.#instead(batch[0], problem) : batch;
+    const again =
+      isForGood && batch.length === 1 ? batch.flatMap((each) => this.#afterRefusal(each, problem)) : batch;
     this.#waiting = [...again, ...this.#waiting];
     if (isForGood) this.#batchMax = Math.max(1, Math.ceil(batch.length / 2));
     if (problem?.code === 'NOT_A_MEMBER') this.#options.onUnknown();

@@ -71,7 +71,12 @@ export class Worker {
     const { clock, bus, settings, standing, subjects, id, inspector } = options;
     const chart = this.#chart;
     const isLeading = (): boolean => standing().isLeading;
-    const ballots = new Ballots({ ...options, chart, subject: subjects.agent('ballot', id) });
+    const ballots = new Ballots({
+      ...options,
+      chart,
+      subject: subjects.agent('ballot', id),
+      reportSubject: subjects.agent('report', id),
+    });
     this.#work = new AssignedWork({
       ...options,
       ballots,

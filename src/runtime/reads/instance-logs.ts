@@ -18,6 +18,7 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { partitionPoint } from '../../lib/partition-point.ts';
 import type { Clock } from '../../ports.ts';
 import { MACHINE, type MessageDelivery, type InstanceRecord } from '../../wire/messages/instances.ts';
+import { isLargeValue } from '../../domain/values/references.ts';
 
 /** How long a snapshot stays in its log. */
 const SNAPSHOTS_KEPT_MS = 30_000;
@@ -200,7 +201,8 @@ export class InstanceLogs {
     const unseen: Logged[] = [];
     for (let [i, bytes] = [first, 0]; i < entries.length; i += 1) {
       const entry = entries[i] as Logged;
-      bytes += entry.bytes;
+      const { state } = entry.snapshot;
+      bytes += entry.bytes + (isLargeValue(state) ? state.bytes : 0);
       if (bytes > bytesMax && unseen.length > 0) break;
       unseen.push(entry);
     }

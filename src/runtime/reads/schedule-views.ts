@@ -12,7 +12,7 @@ import {
 import { isCron, timeFor } from '../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../lib/parse/zone-abbreviations.ts';
 import { failedInARow, skippedInARow, streakOf } from '../../domain/schedules/streaks.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
+import { encodedFor } from '../../wire/encoding/packed.ts';
 import {
   NEXT_TICKS,
   type SchedulesPage,
@@ -22,6 +22,7 @@ import {
 import { PAGE_ITEMS } from '../../wire/views/views.ts';
 import { cronCalendar } from './cron-calendar.ts';
 import type { Cut } from './cursor.ts';
+import { isLargeValue, largePreview } from '../../domain/values/references.ts';
 
 /** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
 const PAGE_TICKS_MAX = 1_000;
@@ -33,7 +34,13 @@ export function schedulesPage(state: FleetState, at: number, query: SchedulesQue
   const rest = matching.filter((each) => each.name > cursor).sort((a, b) => (a.name < b.name ? -1 : 1));
   const views = rest.slice(0, Math.min(limit, PAGE_TICKS_MAX / ticks)).map((each) => {
     const view = scheduleView(state, each, at, ticks);
-    return name === undefined ? view : { ...view, task: taskMessageOf(each) };
+    if (name === undefined) return view;
+    const { payload } = each.task;
+    return {
+      ...view,
+      task: taskMessageOf(each),
+      ...(isLargeValue(payload) && { payloadPreview: largePreview(payload) }),
+    };
   });
   const schedules = cut(views);
   return {
@@ -114,7 +121,12 @@ function comingTicks({ timing }: Schedule, firstAt: number | null, count: number
 /** The task in the form of a submit. */
 function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
   const { digest: _, payload, approval, options, ...fields } = taskOf(schedule);
-  const task = { ...withoutNulls(fields), ...options, type: fields.type, payload: unpacked(payload) ?? null };
+  const task = {
+    ...withoutNulls(fields),
+    ...options,
+    type: fields.type,
+    payload: encodedFor('json', payload) ?? null,
+  };
   if (approval === null) return task;
   const { type, description, quorum, timeoutMs, people, hasFleet } = approval;
   const deciders =

@@ -25,6 +25,7 @@ import type {
 import type { Cut } from './cursor.ts';
 import { previewOf } from './previews.ts';
 import { keptOrLatest } from '../../domain/workflows/chains.ts';
+import { isLargeValue, PREVIEW_LENGTH } from '../../domain/values/references.ts';
 
 type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
 
@@ -130,7 +131,8 @@ function shownValue(
   stored: unknown,
   length: number | undefined,
 ): { readonly value: unknown; readonly preview?: PreviewView } {
-  const preview = length === undefined ? null : previewOf(stored, length);
+  const preview =
+    length === undefined && !isLargeValue(stored) ? null : previewOf(stored, length ?? PREVIEW_LENGTH);
   return preview === null ? { value: unpacked(stored) ?? null } : { value: null, preview };
 }
 

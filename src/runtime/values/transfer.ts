@@ -55,6 +55,15 @@ export function partBytesWithin(messageBytes: number): number {
   return Math.max(1, Math.floor((messageBytes - ENVELOPE_BYTES) / 4)) * 3;
 }
 
+export function hashOfText(text: Uint8Array): string {
+  return hashOf('sha256', text, 'base64url');
+}
+
+/** The fields that stand for an uploaded message. */
+export function uploadedMessage(upload: string, type: unknown): object {
+  return { messageUpload: upload, ...(typeof type === 'string' && { messageType: type }) };
+}
+
 /** Whether a request was refused because its uploads must be repeated. */
 export function isUploadGone({ code, fields }: Problem): boolean {
   return code === 'NOT_FOUND' && fields?.[0]?.field === UPLOAD_FIELD;
@@ -63,7 +72,7 @@ export function isUploadGone({ code, fields }: Problem): boolean {
 /** Ends once the leader has stored all of `text`. */
 export function* upload(
   channel: Channel,
-  to: Pick<UploadMessage, 'upload' | 'attempt'>,
+  to: Pick<UploadMessage, 'upload' | 'attempt' | 'hash'>,
   text: Uint8Array,
 ): Coroutine<Transferred<null>> {
   const whole = Buffer.from(text.buffer, text.byteOffset, text.length);
@@ -87,21 +96,20 @@ export function* upload(
 /** Returns the value's JSON text, verified against its hash, or only this range of it. */
 export function* download(
   channel: Channel,
-  from: Omit<ReadValueMessage, 'offset'>,
+  from: Pick<ReadValueMessage, 'task' | 'field' | 'attempt'>,
   { bytes, hash }: Pick<LargeValue, 'bytes' | 'hash'>,
   { start = 0, length = VALUE_BYTES_MAX }: ByteRange = {},
 ): Coroutine<Transferred<Buffer>> {
   const whole = Buffer.alloc(Math.max(0, Math.min(bytes - start, length)));
   for (let offset = 0; offset < whole.length;) {
-    const reply = yield* ask(channel, 'read', { ...from, offset: start + offset }, partValidator);
+    const reply = yield* ask(channel, 'read', { ...from, hash, offset: start + offset }, partValidator);
     if (reply.kind === 'failed') return reply;
     const written = whole.write(reply.value.data, offset, 'base64');
     if (written === 0) break;
     offset += written;
   }
   // The leader has checked each record.
-  if (whole.length < bytes || hashOf('sha256', whole, 'base64url') === hash)
-    return { kind: 'done', value: whole };
+  if (whole.length < bytes || hashOfText(whole) === hash) return { kind: 'done', value: whole };
   const what = `the ${from.field} of task ${from.task} does not match its hash`;
   return { kind: 'failed', problem: problem('LEDGER_BROKEN', what) };
 }

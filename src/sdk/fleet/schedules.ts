@@ -11,6 +11,8 @@ import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../tasks/
 import type { TaskHandle, TaskInput } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
+import { addressOf, type ValueReader } from '../requests/large-values.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
 export interface ScheduleSpec {
@@ -88,10 +90,17 @@ export async function listSchedules(
   do {
     const page: RequestBody<'schedules'> = { ...filter, limit: PAGE_ITEMS_MAX, cursor };
     const { schedules, next } = await caller.call('schedules', page);
-    found.push(...schedules);
+    for (const each of schedules) found.push(await withLargePayload(caller, each));
     cursor = next ?? undefined;
   } while (cursor !== undefined);
   return found;
+}
+
+async function withLargePayload(reader: ValueReader, view: ScheduleView): Promise<ScheduleView> {
+  const { payloadPreview, task, ...others } = view;
+  const address = addressOf(view.name, 'schedule', payloadPreview);
+  if (address === null || task === undefined) return view;
+  return { ...others, task: { ...task, payload: unpacked((await reader.readValue(address)).toString()) } };
 }
 
 export async function runSchedule(

@@ -7,15 +7,7 @@ import { withoutVersions } from '../../compat/older-versions.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import { faultIn } from '../../domain/health/health.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
-import {
-  ConclaveError,
-  errorKinds,
-  errorOf,
-  NOT_DONE,
-  problem,
-  type Problem,
-  problemOf,
-} from '../../domain/base/errors.ts';
+import { type ConclaveError, errorOf, problem, type Problem, problemOf } from '../../domain/base/errors.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../../ports.ts';
 import { answered, type Answered } from '../../runtime/messaging/answered.ts';
 import type { Rejections } from '../../runtime/messaging/rejections.ts';
@@ -23,7 +15,6 @@ import {
   replyValidator,
   hasLargeReply,
   isNew,
-  isRead,
   type AnswerTo,
   type OperationName,
   type RequestBody,
@@ -37,9 +28,20 @@ import { atCall } from './stack.ts';
 import { plainAwait, type Awaiter } from './awaiter.ts';
 import { submitForOlderLeader } from '../../compat/older-leader.ts';
 import { addSuspendedCount } from '../../compat/older-leader.ts';
-import { VALUE_HEADER } from '../../wire/messages/values.ts';
+import { readOperations, VALUE_HEADER } from '../../wire/messages/values.ts';
 import type { ByteRange, Channel } from '../../runtime/values/transfer.ts';
-import { readValue, sentIn, submitLarge, type ValueAddress } from './large-values.ts';
+import {
+  askLarge,
+  copyOfRequest,
+  readValue,
+  sentIn,
+  takesUploads,
+  withOneValue,
+  type ValueAddress,
+} from './large-values.ts';
+import { SendOrder } from './send-order.ts';
+import { asksForOneValue, type WorkflowQuery } from '../../wire/messages/send.ts';
+import { failure, fateOf, mayPass } from './call-failure.ts';
 
 export interface CallerOptions {
   readonly ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
@@ -96,9 +98,19 @@ const KEY_MARGIN_MS = 5_000;
 const TERM_REMEMBERED_MS = 30_000;
 /** Timeout of the status query that diagnoses a missing leader after the call's own deadline has passed. */
 const WHY_MS = 250;
+/** No fleet needs an upload for a request of this size, unless its `payloadBytesMax` is lower than the default. */
+const SURELY_INLINE_BYTES = 200_000;
 const contentType = { 'Content-Type': contentTypes.columns };
 
 type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
+
+/** How far a request with large values has come. */
+interface Stage {
+  /** The earlier messages to its addresses have been answered. */
+  readonly hasTurn?: true;
+  /** Given once it names its uploads: all of its repeats share one key window. */
+  readonly isKnown?: () => boolean;
+}
 
 /** The state of an unanswered call, across all of its tries. */
 interface Call {
@@ -128,6 +140,7 @@ export class Caller {
   readonly #calls = new Set<Call>();
   /** Callbacks that resend the tries in flight when a new leader is elected. */
   readonly #tries = new Set<() => void>();
+  readonly #sendOrder = new SendOrder();
   /** The reason for closing, or null while open. */
   #end: Problem | null = null;
   /** The highest term seen in a reply, and when it was last seen. */
@@ -181,13 +194,16 @@ export class Caller {
     request: RequestBody<V>,
     options: AskOptions = {},
   ): Promise<Answer<AnswerTo<V>>> {
-    return this.#ask(operation, request, options);
+    if (operation !== 'workflow' || !asksForOneValue(request as WorkflowQuery))
+      return this.#ask(operation, request, options);
+    const reader = { readValue: (address: ValueAddress) => this.readValue(address, {}, options) };
+    return withOneValue(reader, () => this.#ask('workflow', request as WorkflowQuery, options)) as never;
   }
 
-  /** Reads a large payload or result. Each part is retried for as long as a call is. */
+  /** Reads a large value. Each part is retried for as long as a call is. */
   readValue(address: ValueAddress, range?: ByteRange, options: TransferOptions = {}): Promise<Buffer> {
     const { wait = this.#options.wait ?? plainAwait } = options;
-    return wait(readValue(this.#channel('task', options), address, range));
+    return wait(readValue(this.#channel(readOperations[address.field], options), address, range));
   }
 
   #channel(operation: OperationName, { headers, timeoutMs, signal }: TransferOptions): Channel {
@@ -200,45 +216,54 @@ export class Caller {
     return { bus, clock, rejections, subject, headers, patienceMs, stoppedBy };
   }
 
-  /** Repeats a submit that was too large, with its large payloads as uploads. */
-  #submitLarge<T>(request: object, refusal: unknown, options: AskOptions): Promise<T> {
+  /** Repeats a request that was too large, with its large values as uploads. */
+  #askLarge<T>(operation: OperationName, request: object, refusal: unknown, options: AskOptions): Promise<T> {
     const { wait = this.#options.wait ?? plainAwait } = options;
     const inner = { ...options, wait: plainAwait };
     return wait(
-      submitLarge(request, {
+      askLarge(request, {
         refusal,
-        channel: this.#channel('submit', options),
+        channel: this.#channel(operation, options),
         random: this.#options.ports.random,
         keyWindow: () => this.#keyWindow(),
-        send: (body, isKnown) =>
-          this.#ask('submit', body as RequestBody<'submit'>, inner, isKnown) as Promise<T>,
+        send: (body, isKnown) => this.#ask(operation, body as never, inner, { isKnown }) as Promise<T>,
       }),
     );
   }
 
-  /** `isKnown` is given for a submit that names its uploads: all of its repeats share one key window. */
+  #askInTurn<T>(request: object, options: AskOptions): Promise<T> {
+    const { wait = this.#options.wait ?? plainAwait } = options;
+    const copy = copyOfRequest(request);
+    const send = () => this.#ask('send', copy as never, { ...options, wait: plainAwait }, { hasTurn: true });
+    return wait(this.#sendOrder.inTurn(copy, send) as Promise<T>);
+  }
+
   async #ask<V extends OperationName>(
     operation: V,
     request: RequestBody<V>,
     options: AskOptions,
-    isKnown?: () => boolean,
+    stage: Stage = {},
   ): Promise<Answer<AnswerTo<V>>> {
+    const { isKnown } = stage;
     if (this.#end !== null) throw errorOf(this.#end);
     const { ports, subjects, electionPatienceMs = 0 } = this.#options;
     const { wait = this.#options.wait ?? plainAwait } = options;
     const { subject, body } = addressed(subjects, operation, request);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
-    const mayUpload = operation === 'submit' && isKnown === undefined;
+    const mayUpload = takesUploads(operation) && isKnown === undefined;
+    const needsTurn = operation === 'send' && mayUpload && stage.hasTurn !== true;
     let data: Uint8Array;
     try {
       data = messageOf(operation, body, ports.bus.payloadBytesMax);
     } catch (error) {
-      if (mayUpload && problemOf(error).code === 'TOO_LARGE') return this.#submitLarge(body, error, options);
-      throw error;
+      if (!mayUpload || problemOf(error).code !== 'TOO_LARGE') throw error;
+      return needsTurn ? this.#askInTurn(body, options) : this.#askLarge(operation, body, error, options);
     }
+    if (needsTurn && (data.length > SURELY_INLINE_BYTES || this.#sendOrder.isHeldUp(body)))
+      return this.#askInTurn(body, options);
     const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
     headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
-    if (operation === 'outcomes') headers[VALUE_HEADER] = 'read';
+    if (operation === 'outcomes' || operation === 'workflow') headers[VALUE_HEADER] = 'accept';
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         operation,
@@ -262,11 +287,11 @@ export class Caller {
       return (await wait(answered)) as Answer<AnswerTo<V>>;
     } catch (error) {
       if (mayUpload && problemOf(error).code === 'TOO_LARGE')
-        return this.#submitLarge(sentIn(data), atCall(error), options);
+        return this.#askLarge(operation, sentIn(data), atCall(error), options);
       const older =
         withoutVersions(request, error) ??
         (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
-      if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, isKnown);
+      if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, stage);
       throw atCall(error);
     }
   }
@@ -405,60 +430,12 @@ export class Caller {
   }
 }
 
-function mayPass({ code, isLasting }: Problem): boolean {
-  return errorKinds[code].isRetryable && isLasting !== true;
-}
-
 function messageIn(outcome: Unanswered): string | null {
   return outcome.kind === 'refused' ? outcome.problem.message : null;
-}
-
-/** Suffix for an error message that says whether an unanswered write may have taken effect. */
-function fateOf({ operation, triesInDoubt }: Call): string {
-  if (isRead(operation)) return '';
-  return triesInDoubt > 0 ? '; the request may or may not have been applied' : NOT_DONE;
 }
 
 /** Returns 0 if the header is missing or is not a positive integer. */
 function numberIn(headers: Headers, name: string): number {
   const value = Number(headers[name] ?? 0);
   return Number.isSafeInteger(value) && value > 0 ? value : 0;
-}
-
-function failure(outcome: Unanswered, call: Call, fleet: string, fault: string | null): ConclaveError {
-  const { operation } = call;
-  switch (outcome.kind) {
-    case 'refused': {
-      const { code, message } = outcome.problem;
-      // A permission may have been withdrawn after an earlier try.
-      if (code === 'FORBIDDEN' && call.triesInDoubt > 0)
-        return errorOf({ ...outcome.problem, message: message + fateOf(call) });
-      // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
-      if (call.triesInDoubt === 0 || isRead(operation) || !mayPass(outcome.problem))
-        return errorOf(outcome.problem);
-      return new ConclaveError('TIMEOUT', message + fateOf(call));
-    }
-    case 'noResponders': {
-      // Standbys also answer `trigger`, so no responders means no electable agent.
-      if (operation === 'trigger') {
-        const message = `fleet ${fleet} has no electable agent: ${fault ?? 'start one'}`;
-        return new ConclaveError('NOBODY_ELECTABLE', message);
-      }
-      const why = fault ?? 'is an electable agent running? If one has exited, its log says why';
-      return new ConclaveError('NO_LEADER', `fleet ${fleet} has no leader: ${why}${fateOf(call)}`);
-    }
-    case 'offline':
-      return new ConclaveError('NO_NATS', `the connection to NATS is down${fateOf(call)}`);
-    case 'unusable': {
-      const message = `the reply to ${operation} from fleet ${fleet} is not from a compatible leader: ${outcome.why.message}`;
-      return new ConclaveError('TIMEOUT', message);
-    }
-    case 'timeout': {
-      const why = fault === null ? '' : `, since ${fault}`;
-      return new ConclaveError(
-        'TIMEOUT',
-        `timed out waiting for a reply to ${operation} from fleet ${fleet}${why}${fateOf(call)}`,
-      );
-    }
-  }
 }

@@ -4,7 +4,7 @@
  */
 import { explainOlderPoll } from '../../compat/older-leader.ts';
 import { errorText } from '../../domain/base/error-text.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
+import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import type { Bus, Clock, Subscription, TimerHandle } from '../../ports.ts';
 import {
@@ -22,6 +22,7 @@ import type { AskOptions, Caller } from './caller.ts';
 import { isFinal } from './pending-results.ts';
 import { plainAwait } from './awaiter.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
+import { withLargeState, type ValueReader } from './large-values.ts';
 
 /** What a poll needs of a connection. */
 export interface Polling {
@@ -166,6 +167,25 @@ export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery
   }) as Promise<never>;
 }
 
+/** The reply to a poll with the texts of its large values. */
+function withLargeStates(
+  caller: Caller,
+  reply: Partial<SnapshotBatch & MessageDelivery>,
+): object | Promise<object> {
+  const { snapshot, snapshots = snapshot === undefined ? [] : [snapshot] } = reply;
+  if (snapshots.every(({ largeState, largeResult }) => (largeState ?? largeResult) === undefined))
+    return reply;
+  const reader: ValueReader = { readValue: (address) => caller.readValue(address, {}, asking) };
+  return Promise.all(snapshots.map((each) => withLargeState(reader, each))).then(
+    (whole) => (snapshot === undefined ? { ...reply, snapshots: whole } : { ...reply, snapshot: whole[0] }),
+    (error: unknown) => {
+      // The next poll gets the state that has replaced it.
+      const { code, message } = problemOf(error);
+      throw code === 'CONFLICT' ? new ConclaveError('TIMEOUT', message) : error;
+    },
+  );
+}
+
 interface Poller<Reply> {
   /** A poll that is already under way. It resolves with null if it has failed. */
   readonly firstPoll?: Promise<Reply | null> | undefined;
@@ -195,19 +215,21 @@ function repeatPoll<Reply>({ caller, bus, clock }: Polling, poller: Poller<Reply
     const own = abandon();
     const replied =
       begun ?? caller.call('workflow', { ...poller.query(isAfterOutage), waitMs: POLL_WAIT_MS }, asking);
-    replied.then(
-      (reply) => {
-        if (own === latest && reply !== null) poller.onReply(reply as Reply);
-        if (own === latest) ask(false);
-      },
-      (error: unknown) => {
-        if (own !== latest) return;
-        if (isFinal(error)) {
-          close();
-          poller.onError(explainOlderPoll(error) as ConclaveError);
-        } else pause = clock.setTimeout(() => ask(true), RETRY_MS);
-      },
-    );
+    replied
+      .then((reply) => reply && withLargeStates(caller, reply))
+      .then(
+        (reply) => {
+          if (own === latest && reply !== null) poller.onReply(reply as Reply);
+          if (own === latest) ask(false);
+        },
+        (error: unknown) => {
+          if (own !== latest) return;
+          if (isFinal(error)) {
+            close();
+            poller.onError(explainOlderPoll(error) as ConclaveError);
+          } else pause = clock.setTimeout(() => ask(true), RETRY_MS);
+        },
+      );
   };
   const statuses = bus.onStatus((status) => {
     if (status === 'online') ask(true);

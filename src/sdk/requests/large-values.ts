@@ -1,4 +1,4 @@
-/** A client's side of large values: it uploads the payloads that a submit cannot carry, and fetches values that a view leaves out. */
+/** A client's side of large values: it uploads the payloads and messages that a request cannot carry, and fetches values that a view leaves out. */
 import { ConclaveError, errorOf, NOT_DONE, problemOf } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
@@ -8,54 +8,92 @@ import {
   download,
   isUploadGone,
   upload,
+  uploadedMessage,
   type ByteRange,
   type Channel,
   type Transferred,
   settled,
 } from '../../runtime/values/transfer.ts';
-import { contentTypes, decode, DEPTH_MAX, withValues } from '../../wire/encoding/codec.ts';
-import { packedToSend, unpacked } from '../../wire/encoding/packed.ts';
+import { contentTypes, decode, DEPTH_MAX } from '../../wire/encoding/codec.ts';
+import { largeIn, packedToSend, unpacked } from '../../wire/encoding/packed.ts';
 import { plain } from '../../wire/encoding/plain.ts';
-import type { TaskView } from '../../wire/views/views.ts';
+import type { InstanceRecord } from '../../wire/messages/instances.ts';
+import type { WorkflowView } from '../../wire/messages/send.ts';
+import type { ReadValueMessage } from '../../wire/messages/values.ts';
+import type { OperationName } from '../../wire/operations.ts';
+import type { PreviewView, TaskView } from '../../wire/views/views.ts';
+import { sumOf } from '../../lib/sum.ts';
 
-/** Maximum size of one submit, which is in memory at once: the largest payload, and 1 MiB for the rest. */
+/** Maximum size of one request, which is in memory at once: the largest value, and 1 MiB for the rest. */
 const SUBMIT_BYTES_MAX = VALUE_BYTES_MAX + 1_048_576;
 
-export interface LargeSubmit<Answer> {
+export interface LargeRequest<Answer> {
   readonly channel: Channel;
   readonly random: Pick<Random, 'id'>;
-  /** Why the submit cannot be sent as it is. Thrown if no payload is large. */
+  /** Why the request cannot be sent as it is. Thrown if no value is large. */
   readonly refusal: unknown;
-  /** Whether the fleet is certain to remember the key of a submit that is first sent now. */
+  /** Whether the fleet is certain to remember the key of a request that is first sent now. */
   readonly keyWindow: () => () => boolean;
   readonly send: (body: object, isKnown: () => boolean) => Promise<Answer>;
 }
 
-interface Payload {
-  readonly task: Record<string, unknown>;
-  readonly text: Uint8Array;
-  readonly upload: string;
+/** A payload or message in a request. */
+interface Slot {
+  readonly owner: Record<string, unknown>;
+  readonly field: 'payload' | 'message';
+  /** For errors. */
+  readonly what: string;
+}
+
+/** The requests that can name uploads. */
+export function takesUploads(operation: OperationName): boolean {
+  return operation === 'submit' || operation === 'send' || operation === 'schedule';
+}
+
+/** Throws `INVALID` or `TOO_LARGE`. */
+export function copyOfRequest(given: object): Record<string, unknown> {
+  return plain(given, { depthMax: DEPTH_MAX, bytesMax: SUBMIT_BYTES_MAX }) as Record<string, unknown>;
+}
+
+function slotsIn(body: Record<string, unknown>): Slot[] {
+  const list: unknown = body['tasks'] ?? body['messages'];
+  return (Array.isArray(list) ? (list as unknown[]) : [body]).flatMap((item, i) => {
+    if (!isRecord(item)) return [];
+    const task = [item['orStart'], item['task'], item].find(isRecord) ?? item;
+    const slots: Slot[] = [
+      { owner: task, field: 'payload', what: `the payload of task ${i}` },
+      { owner: item, field: 'message', what: 'the message' },
+    ];
+    return slots.filter(({ owner, field }) => owner[field] !== undefined);
+  });
 }
 
 /** The request in these bytes, as its sender gave it. The sender may have changed its own objects since. */
 export function sentIn(data: Uint8Array): object {
   const body = decode(data, { 'Content-Type': contentTypes.columns }) as Record<string, unknown>;
-  const tasks: unknown = body['tasks'];
-  return Array.isArray(tasks) ? { ...body, tasks: tasks.map(withValues) } : (withValues(body) as object);
+  for (const { owner, field } of slotsIn(body)) owner[field] = unpacked(owner[field]);
+  return body;
 }
 
-/** Uploads the payloads that the leader finds large, and submits the tasks with the ids of those uploads. */
-export async function submitLarge<Answer>(given: object, how: LargeSubmit<Answer>): Promise<Answer> {
-  const body = plain(given, { depthMax: DEPTH_MAX, bytesMax: SUBMIT_BYTES_MAX }) as Record<string, unknown>;
-  const large: Payload[] = [];
-  for (const payload of payloadsOf(body, how.random)) {
-    const outcome = await settled(upload(how.channel, { upload: payload.upload }, payload.text));
-    // The leader takes this payload as it is, and so all smaller ones. One of an earlier release takes no upload.
+/** Uploads the values that the leader finds large, and sends the request with the ids of those uploads. */
+export async function askLarge<Answer>(given: object, how: LargeRequest<Answer>): Promise<Answer> {
+  const body = copyOfRequest(given);
+  const large: { readonly upload: string; readonly text: Uint8Array }[] = [];
+  for (const { owner, field, text } of textsOf(body)) {
+    const id = how.random.id();
+    const outcome = await settled(upload(how.channel, { upload: id }, text));
+    // The leader takes this value as it is, and so all smaller ones. One of an earlier release takes no upload.
     if (outcome.kind === 'failed' && outcome.problem.code === 'INVALID') break;
     valueOf(outcome, NOT_DONE);
-    delete payload.task['payload'];
-    payload.task['payloadUpload'] = payload.upload;
-    large.push(payload);
+    const { message } = owner;
+    if (field === 'payload') delete Object.assign(owner, { payloadUpload: id })['payload'];
+    else
+      Object.assign(
+        owner,
+        { message: null },
+        uploadedMessage(id, isRecord(message) ? message['type'] : undefined),
+      );
+    large.push({ upload: id, text });
   }
   if (large.length === 0) throw how.refusal;
   for (const isKnown = how.keyWindow(); isKnown();) {
@@ -64,34 +102,30 @@ export async function submitLarge<Answer>(given: object, how: LargeSubmit<Answer
     } catch (error) {
       if (!isUploadGone(problemOf(error))) throw error;
     }
-    // The leader has changed. Its predecessor may have stored the tasks, which the same key then finds.
+    // The leader has changed. Its predecessor may have applied the request, which the same key then finds.
     for (const { upload: id, text } of large)
       valueOf(await settled(upload(how.channel, { upload: id }, text)), IN_DOUBT);
   }
-  throw new ConclaveError('TIMEOUT', `timed out while uploading large payloads again${IN_DOUBT}`);
+  throw new ConclaveError('TIMEOUT', `timed out while uploading large values again${IN_DOUBT}`);
 }
 
 const IN_DOUBT = '; the request may or may not have been applied';
 
-/** Largest first. Voters are shown the payload of a task that needs approval, so that is never uploaded. */
-function payloadsOf(body: Record<string, unknown>, random: Pick<Random, 'id'>): Payload[] {
-  const tasks: unknown[] = Array.isArray(body['tasks']) ? body['tasks'] : [body];
-  return tasks
-    .flatMap((task, i) => {
-      if (!isRecord(task) || task['approval'] !== undefined) return [];
-      const packed = packedToSend(task['payload']);
+/** Largest first. */
+function textsOf(body: Record<string, unknown>): (Slot & { readonly text: Uint8Array })[] {
+  return slotsIn(body)
+    .map((slot) => {
+      const packed = packedToSend(slot.owner[slot.field]);
       const text = typeof packed === 'string' ? Buffer.from(packed) : packed;
-      if (text.length <= VALUE_BYTES_MAX) return [{ task, text, upload: random.id() }];
-      const what = `the payload of task ${i} has ${text.length} bytes; the limit is ${VALUE_BYTES_MAX}`;
+      if (text.length <= VALUE_BYTES_MAX) return { ...slot, text };
+      const what = `${slot.what} has ${text.length} bytes; the limit is ${VALUE_BYTES_MAX}`;
       throw new ConclaveError('TOO_LARGE', `${what}; ${LARGE_VALUE_HINT}`);
     })
     .sort((a, b) => b.text.length - a.text.length);
 }
 
-/** A task's payload or result in the value stream. */
-export interface ValueAddress {
-  readonly task: string;
-  readonly field: 'payload' | 'result';
+/** A value in the value stream. */
+export interface ValueAddress extends Pick<ReadValueMessage, 'task' | 'field'> {
   readonly bytes: number;
   readonly hash: string;
 }
@@ -109,11 +143,69 @@ export async function readValue(channel: Channel, address: ValueAddress, range?:
 type WithPreviews = Pick<TaskView, 'id' | 'payloadPreview' | 'resultPreview'>;
 
 /** Where the value is that this view leaves out, or null if it is not in the value stream. */
-export function addressIn(view: WithPreviews, field: ValueAddress['field']): ValueAddress | null {
-  const preview = view[`${field}Preview`];
-  return preview?.hash === undefined
-    ? null
-    : { task: view.id, field, bytes: preview.bytes, hash: preview.hash };
+export function addressIn(view: WithPreviews, field: 'payload' | 'result'): ValueAddress | null {
+  return addressOf(view.id, field, view[`${field}Preview`]);
+}
+
+/** Like `addressIn`, for any preview. */
+export function addressOf(
+  task: string,
+  field: ValueAddress['field'],
+  preview: Pick<PreviewView, 'bytes' | 'hash'> | undefined,
+): ValueAddress | null {
+  return preview?.hash === undefined ? null : { task, field, bytes: preview.bytes, hash: preview.hash };
+}
+
+/** The view with its large saved values and messages in place of their previews. Throws `CONFLICT` if one has been replaced since. */
+export async function withLargeItems(reader: ValueReader, view: WorkflowView): Promise<WorkflowView> {
+  const whole = async <Item extends { readonly preview?: PreviewView }>(item: Item): Promise<Item> => {
+    const { preview, ...others } = item;
+    const address = addressOf(view.id, 'workflow', preview);
+    if (address === null) return item;
+    return { ...others, value: unpacked((await reader.readValue(address)).toString()) } as unknown as Item;
+  };
+  return {
+    ...view,
+    saved: await Promise.all(view.saved.map(whole)),
+    messages: await Promise.all(view.messages.map(whole)),
+  };
+}
+
+/** How often a value is asked for that is replaced while it is read. */
+const READS_MAX = 3;
+
+/** The answer to a query for one saved value or message, with that value whole. */
+export async function withOneValue<Answer extends { readonly value: WorkflowView }>(
+  reader: ValueReader,
+  ask: () => Promise<Answer>,
+): Promise<Answer> {
+  for (let reads = 1; ; reads += 1) {
+    const answer = await ask();
+    if (largeBytesIn(answer.value) === 0) return answer;
+    try {
+      return { ...answer, value: await withLargeItems(reader, answer.value) };
+    } catch (error) {
+      if (problemOf(error).code !== 'CONFLICT' || reads === READS_MAX) throw error;
+    }
+  }
+}
+
+/** The size of what `withLargeItems` reads. */
+export function largeBytesIn({ saved, messages }: WorkflowView): number {
+  return sumOf([...saved, ...messages], ({ preview }) => (preview?.hash === undefined ? 0 : preview.bytes));
+}
+
+/** The snapshot with the texts of its large values. It may come from the leader or from a replica. Throws like `withLargeItems`. */
+export async function withLargeState(reader: ValueReader, snapshot: InstanceRecord): Promise<InstanceRecord> {
+  const { largeState, largeResult, ...whole } = snapshot;
+  for (const [field, large] of [
+    ['state', largeState],
+    ['result', largeResult],
+  ] as const) {
+    const address = addressOf(snapshot.id, 'workflow', large ?? largeIn(snapshot[field]));
+    if (address !== null) whole[field] = (await reader.readValue(address)).toString();
+  }
+  return whole;
 }
 
 /** The task with its large values in place of their previews. A value that is lost or damaged keeps its preview. */

@@ -3,7 +3,7 @@
  * several commits, and in rounds of as many children as a task may have open.
  */
 import { bytesInEntry } from '../../domain/base/sizes.ts';
-import { OPEN_CHILDREN_MAX, SAVED_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { OPEN_CHILDREN_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
@@ -41,10 +41,8 @@ interface Call extends ChildOptions {
 
 /** Beside other calls a round can be very short. Fewer ends than this stay unread, so that parts do not use up the saved values. */
 const ROUND_STORED_MIN = 100;
-/** The smallest outcome that can be saved: an id, a status and a result of one digit. */
-const OUTCOME_BYTES_MIN = bytesOf({ id: '0'.repeat(26), status: 'completed', result: 0 }) + 1;
-/** The last round needs no room, since its ends may stay unread. */
-const CHILDREN_MAX = Math.floor(SAVED_BYTES_MAX / OUTCOME_BYTES_MIN / OPEN_CHILDREN_MAX) * OPEN_CHILDREN_MAX;
+/** Every round replays the whole list. */
+const CHILDREN_MAX = 30_000;
 
 export function call(
   journal: Journal,

@@ -30,6 +30,7 @@ import { Delivery, type Finished, type PlacedEnd, type DeliveryHost } from './de
 import { Replay, sinceIn, type GivenEnd } from './replay.ts';
 import { enclosingScope } from './step-scope.ts';
 import { WaitSignals } from './wait-signals.ts';
+import { workflowBoundsIn } from '../../domain/base/workflow-bounds.ts';
 
 export class Journal implements DeliveryHost {
   readonly attempt: WorkflowAttempt;
@@ -66,7 +67,7 @@ export class Journal implements DeliveryHost {
     this.#definition = definition;
     this.attempt = attempt;
     this.history = new History(attempt.saved);
-    this.names = new StepNames(attempt.saved);
+    this.names = new StepNames(attempt.saved, workflowBoundsIn(attempt.reachableFormat));
     this.late = new LateBranches(attempt);
     this.cleanup = new GracefulCancel(attempt, this.history.cancelledOrder);
     this.outbox = new PendingChanges({

@@ -1,5 +1,5 @@
 /** The names that an attempt has used, and the room for their records. */
-import { SAVED_VALUES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { tooManyValuesText, type WorkflowBounds } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../domain/base/errors.ts';
 import { recordKinds, type StepKind, isWait } from '../../domain/workflows/step-kinds.ts';
 import { DoNotRetry } from '../../runtime/agent/attempts.ts';
@@ -29,12 +29,14 @@ export function checkName(name: string, kind: StepKind): void {
 }
 
 export class StepNames {
+  readonly #bounds: WorkflowBounds;
   readonly #saved: ReadonlyMap<string, SavedValue>;
   readonly #used = new Map<string, Operation | 'save'>();
   /** Records that this attempt adds. */
   readonly #added = new Set<string>();
 
-  constructor(saved: ReadonlyMap<string, SavedValue>) {
+  constructor(saved: ReadonlyMap<string, SavedValue>, bounds: WorkflowBounds) {
+    this.#bounds = bounds;
     this.#saved = saved;
   }
 
@@ -64,11 +66,8 @@ export class StepNames {
   /** Returns the error that fails the task if it could not keep one more record. */
   reserve(record: string, step: string): Error | null {
     if (this.#saved.has(record)) return null;
-    if (this.#saved.size + this.#added.add(record).size <= SAVED_VALUES_MAX) return null;
-    return misuse(
-      `step ${step} cannot be saved: a task keeps at most ${SAVED_VALUES_MAX} saved values; use continueAsNew, or move some of its work into child tasks`,
-      'TOO_LARGE',
-    );
+    if (this.#saved.size + this.#added.add(record).size <= this.#bounds.values) return null;
+    return misuse(`step ${step} cannot be saved: ${tooManyValuesText(this.#bounds)}`, 'TOO_LARGE');
   }
 
   #mismatch(name: string, kind: StepKind | 'save'): Error | null {

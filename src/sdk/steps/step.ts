@@ -1,5 +1,5 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
 import { backoffMs } from '../../lib/backoff.ts';
@@ -207,7 +207,7 @@ async function succeeded(
   try {
     stored = plain(result ?? null, {
       field: `result of step ${operation.name}`,
-      bytesMax: 4 * SAVED_VALUE_BYTES_MAX,
+      bytesMax: VALUE_BYTES_MAX,
       convert,
     });
   } catch (error) {

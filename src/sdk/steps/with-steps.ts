@@ -10,7 +10,7 @@ import { Journal } from './journal.ts';
 import { step } from './step.ts';
 import type { WorkflowFunctions } from './steps.ts';
 import { ask, receive, sleep } from './waits.ts';
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 import { packed } from '../../wire/encoding/packed.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 
@@ -63,7 +63,7 @@ const overwritten = new WeakMap<Journal, Set<string>>();
 async function save(journal: Journal, name: string, given: unknown): Promise<void> {
   const refusal = journal.claimForSave(name);
   if (refusal !== null) return refusal;
-  const value = plain(given ?? null, { field: `value ${name}`, bytesMax: 4 * SAVED_VALUE_BYTES_MAX });
+  const value = plain(given ?? null, { field: `value ${name}`, bytesMax: VALUE_BYTES_MAX });
   const names = overwritten.get(journal) ?? new Set<string>();
   // A handler that runs again from the top would otherwise write everything again.
   if (!names.has(name) && packed(value) === journal.attempt.saved.get(name)?.stored) return undefined;

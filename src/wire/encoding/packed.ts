@@ -8,7 +8,7 @@ import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
-import { isLargeValue } from '../../domain/values/references.ts';
+import { isLargeValue, type LargeValue } from '../../domain/values/references.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
@@ -68,6 +68,11 @@ function numbersIn(value: unknown): number {
 export function encodedFor(format: Encoding, stored: unknown): unknown {
   if (isLargeValue(stored)) return format === 'columns' ? 'null' : null;
   return format === 'columns' ? stored : unpacked(stored);
+}
+
+/** What a message has beside the null that stands for a large value. Undefined for any other value. */
+export function largeIn(stored: unknown): Pick<LargeValue, 'bytes' | 'hash'> | undefined {
+  return isLargeValue(stored) ? { bytes: stored.bytes, hash: stored.hash } : undefined;
 }
 
 /**

@@ -19,6 +19,7 @@ import {
 } from '../views/views.ts';
 import { Label } from './workflows.ts';
 import { Id, key, TypeName } from './fields.ts';
+import { LargeSchema } from './values.ts';
 
 /** Name and kind of the saved value in which an instance keeps its state. */
 export const MACHINE = 'machine';
@@ -53,6 +54,8 @@ const InstanceRecordSchema = Closed({
   ...taskFields,
   state: Type.Optional(Type.Unknown(described('the saved value `machine`, if the task has one'))),
   result: Type.Optional(Type.Unknown()),
+  largeState: Type.Optional(LargeSchema),
+  largeResult: Type.Optional(LargeSchema),
   error: Type.Optional(ErrorViewSchema),
 });
 export type InstanceRecord = Shown<typeof InstanceRecordSchema>;

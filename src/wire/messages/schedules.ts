@@ -2,9 +2,20 @@
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { EVERY_MS_MIN, RECENT_MAX, skipCauses } from '../../domain/schedules/schedule.ts';
 import { key, LONGEST_MS, page, reason, TypeName } from './fields.ts';
-import { TaskSchema } from './submit.ts';
+import { TaskSchema, SubmittedTaskSchema } from './submit.ts';
 import { Type, type Static } from '../validation/schema.ts';
-import { Closed, Count, described, Flag, Nullable, Text, Time, words, type Shown } from '../views/views.ts';
+import {
+  Closed,
+  Count,
+  described,
+  Flag,
+  Nullable,
+  Text,
+  Time,
+  words,
+  type Shown,
+  PreviewSchema,
+} from '../views/views.ts';
 
 /** The default number of coming ticks in a view. */
 export const NEXT_TICKS = 5;
@@ -43,6 +54,12 @@ export const ScheduleSchema = Closed({
   key,
 });
 export type ScheduleMessage = Static<typeof ScheduleSchema>;
+
+/** The request as the leader gets it, which may name an upload. */
+export const SetScheduleSchema = Closed({
+  ...ScheduleSchema.properties,
+  task: Type.Optional(SubmittedTaskSchema),
+});
 
 export const RunScheduleSchema = Closed({ name: TypeName, reason, key });
 export type RunScheduleMessage = Static<typeof RunScheduleSchema>;
@@ -115,6 +132,8 @@ export const ScheduleViewSchema = Closed({
   warning: Type.Optional(Text('why its time zone may not be the intended one')),
   /** Only if the schedule was requested by name. */
   task: Type.Optional(TaskSchema),
+  /** Only with `task`, if its payload is large. */
+  payloadPreview: Type.Optional(PreviewSchema),
 });
 export type ScheduleView = Shown<typeof ScheduleViewSchema>;
 

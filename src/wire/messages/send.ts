@@ -2,7 +2,7 @@
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
 import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
-import { Label, StartSchema, versionFields, WakeSchema } from './workflows.ts';
+import { Label, StartSchema, uploadFields, versionFields, WakeSchema } from './workflows.ts';
 import { Id, key, page, preview, TypeName } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
@@ -38,7 +38,7 @@ const messageFields = {
 
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
-  messages: Type.Array(Closed(messageFields), { minItems: 1, maxItems: SENDS_MAX }),
+  messages: Type.Array(Closed({ ...messageFields, ...uploadFields }), { minItems: 1, maxItems: SENDS_MAX }),
   key,
 });
 
@@ -57,6 +57,9 @@ export const SendSchema = Closed({
   isFollowed: Type.Optional(Type.Literal(true)),
 });
 export type SendMessage = Static<typeof SendSchema>;
+
+/** A message as the leader gets it, which may name uploads. */
+export const SendOneSchema = Closed({ ...SendSchema.properties, ...uploadFields });
 
 /** Marks an object in a machine's data as the address of a task. Its value names the task. */
 export const ADDRESS_KEY = 'conclave$$to';
@@ -79,6 +82,11 @@ export const WorkflowSchema = Closed({
   cursor: page.cursor,
 });
 export type WorkflowQuery = Static<typeof WorkflowSchema>;
+
+/** Whether the query asks for one saved value or message, whole. A list has only the preview of a large one. */
+export function asksForOneValue(query: Pick<WorkflowQuery, 'value' | 'message' | 'preview'>): boolean {
+  return (query.value ?? query.message) !== undefined && query.preview === undefined && !('waitMs' in query);
+}
 
 const SavedViewSchema = Closed({
   name: Text('name of the value or step'),

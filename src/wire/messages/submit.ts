@@ -23,7 +23,7 @@ export const TaskSchema = Closed({
 });
 export type TaskMessage = Static<typeof TaskSchema>;
 
-/** Only a submit can name an upload in place of a payload. */
+/** A task as the leader gets it, which may name an upload in place of its payload. */
 export const SubmittedTaskSchema = Closed({
   ...TaskSchema.properties,
   payloadUpload: Type.Optional(UploadId),

@@ -1,16 +1,19 @@
 /**
  * Schemas for moving large values in parts. These requests go to subjects that their senders already have, with `VALUE_HEADER`:
- * a client's to `api.submit` and `api.task`, an agent's to its report subject.
+ * a client's to that of the request that names the value or shows it, an agent's to its report subject.
  */
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Id } from './fields.ts';
 
-/** Request header. Its value is `upload` or `read`; on `api.outcomes`, any value says that the sender can read a large result. */
+/** Request header. Its value is `upload` or `read`; `accept` says that the sender of another request can read large values. */
 export const VALUE_HEADER = 'Conclave-Value';
 
 /** Chosen at random by the uploader. */
 export const UploadId = Type.String({ pattern: '^[A-Za-z0-9_-]{8,63}$' });
+const Hash = Type.String({ maxLength: 64, description: 'SHA-256 of the JSON text, in base64url' });
+/** Stands for a value that is null in its place, and is read in parts. */
+export const LargeSchema = Type.Object({ bytes: Count, hash: Type.String() });
 const Base64 = Type.String({ description: 'bytes of the JSON text in UTF-8, as base64' });
 /** An agent names the attempt that needs the value. */
 const attempt = Type.Optional(Closed({ incarnation: Id, id: Id, attempt: Type.Integer({ minimum: 1 }) }));
@@ -22,6 +25,8 @@ export const UploadSchema = Closed({
   offset: Type.Optional(Count),
   data: Type.Optional(Base64),
   attempt,
+  /** If the attempt's task holds a value with this hash, the upload is complete at once. */
+  hash: Type.Optional(Hash),
 });
 export type UploadMessage = Static<typeof UploadSchema>;
 
@@ -30,12 +35,23 @@ export const UploadReplySchema = Type.Object({ received: Count, partBytes: Type.
 export type UploadReply = Static<typeof UploadReplySchema>;
 
 export const ReadValueSchema = Closed({
-  task: Id,
-  field: Type.Enum(['payload', 'result']),
+  /** The task's id, or the schedule's name. */
+  task: Type.String({ minLength: 1, maxLength: 255 }),
+  /** `workflow` is the saved value or message with `hash`, and `schedule` the payload of a schedule's task. */
+  field: Type.Enum(['payload', 'result', 'workflow', 'schedule']),
+  hash: Type.Optional(Hash),
   offset: Count,
   attempt,
 });
 export type ReadValueMessage = Static<typeof ReadValueSchema>;
+
+/** The operation to whose subject a client sends the read of each field. */
+export const readOperations = {
+  payload: 'task',
+  result: 'task',
+  workflow: 'workflow',
+  schedule: 'schedules',
+} as const satisfies Record<ReadValueMessage['field'], string>;
 
 export const ValuePartSchema = Type.Object({ data: Base64 });
 export type ValuePart = Static<typeof ValuePartSchema>;

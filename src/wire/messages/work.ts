@@ -12,7 +12,7 @@ import {
 } from './workflows.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
-import { UploadId } from './values.ts';
+import { UploadId, LargeSchema } from './values.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
@@ -46,6 +46,8 @@ const OneReportSchema = Type.Union([
     result: Type.Unknown(),
     /** The result is this upload, and `result` is ignored. Only if the fleet can reach format 4. */
     resultUpload: Type.Optional(UploadId),
+    /** The leader may refuse the result of a child with the field `resultUpload`, to have it uploaded. Likewise format 4. */
+    mayUpload: Type.Optional(Type.Literal(true)),
     changes: Type.Optional(ChangesSchema),
     output,
   }),
@@ -113,7 +115,7 @@ export const InboxSchema = Type.Union([
         /** `payload` is null, and the agent takes it from its replica. Only after that incarnation has replied `hasPayloads`. */
         isPayloadOmitted: Type.Optional(Type.Boolean()),
         /** `payload` is null, and the agent reads it in parts. Only to an agent with the feature `largeValues`. */
-        largePayload: Type.Optional(Type.Object({ bytes: Count, hash: Type.String() })),
+        largePayload: Type.Optional(LargeSchema),
         target: Type.Union([Type.String(), Type.Null()]),
         priority: Type.Integer(),
         /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
@@ -158,6 +160,8 @@ export const InboxSchema = Type.Union([
         data: Type.Unknown(),
         proposer: Type.String(),
         deadlineMs: Type.Number(),
+        /** `data.payload` is null, and the agent reads that of this task in parts. Only to an agent with the feature `largeValues`. */
+        largePayload: Type.Optional(Type.Object({ task: Id, ...LargeSchema.properties })),
       }),
     ),
     /** The incarnation is not a member and must rejoin. */

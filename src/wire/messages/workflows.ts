@@ -18,7 +18,8 @@ import { journalMarks, moveKinds } from '../../domain/workflows/workflows-model.
 import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
-import { TaskSchema } from './submit.ts';
+import { SubmittedTaskSchema, TaskSchema } from './submit.ts';
+import { LargeSchema, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
@@ -35,6 +36,17 @@ const {
 } = TaskSchema.properties;
 /** The payload and options of the task that a message starts if nothing holds the name. */
 export const StartSchema = Closed(startFields);
+
+/** With an upload, the value beside it is ignored. Only if the fleet can reach format 4. */
+const upload = Type.Optional(UploadId);
+/** The fields of a message as the leader gets it. `messageType` is the field `type` of an uploaded one. */
+export const uploadFields = {
+  messageUpload: upload,
+  messageType: Type.Optional(Text(NAME_LENGTH_MAX)),
+  orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload })),
+};
+/** Only for an agent with the feature `largeValues`. */
+const large = Type.Optional(LargeSchema);
 
 /** The sender's version of the recipient's type. While the message is unread, it counts like the task option of that name. */
 export const versionFields = {
@@ -86,6 +98,7 @@ export const ChangesSchema = Closed({
       Closed({
         name: Label,
         value: Type.Unknown(),
+        valueUpload: upload,
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
         journal: Type.Optional(Closed(journalFields)),
@@ -103,12 +116,12 @@ export const ChangesSchema = Closed({
   /** Keys of children to cancel and votes to withdraw, before `children` start. No message reports these ends, and an unread one is removed. */
   cancel: Type.Optional(Type.Array(Label)),
   /** A key is unique among the task's open children and votes. */
-  children: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema, cancellable, actor }))),
+  children: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cancellable, actor }))),
   /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
   stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
   /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
-  starts: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema }))),
+  starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema }))),
   /** A message to a child that has ended is dropped. */
   sends: Type.Optional(
     Type.Array(
@@ -119,7 +132,7 @@ export const ChangesSchema = Closed({
           Closed({ type: TypeName, name: Label }),
         ]),
         message: Type.Unknown(),
-        orStart: Type.Optional(StartSchema),
+        ...uploadFields,
         ...versionFields,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
@@ -129,7 +142,7 @@ export const ChangesSchema = Closed({
     ),
   ),
   /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
-  successor: Type.Optional(Closed({ payload: Type.Unknown() })),
+  successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload })),
   /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
   cleanupMs: Type.Optional(Type.Integer({ minimum: 1, maximum: YEAR_MS })),
   /** Only with a suspension: the attempt knows of the cancellation. Without it, a task that is cleaning up is woken at once. */
@@ -201,6 +214,7 @@ const MessageSchema = Type.Union([
     ...stored,
     type: Type.Union([Type.String(), Type.Null()]),
     data: Type.Unknown(),
+    large,
   }),
   Type.Object({
     kind: Type.Literal('child'),
@@ -209,6 +223,7 @@ const MessageSchema = Type.Union([
     id: Id,
     status: Type.Enum([...endStatuses]),
     result: Type.Optional(Type.Unknown()),
+    large,
     error: Type.Optional(Type.Object({ ...cause, causes: Type.Optional(Type.Array(Type.Object(cause))) })),
   }),
   Type.Object({
@@ -231,6 +246,7 @@ const pageFields = {
     Type.Object({
       name: Label,
       value: Type.Unknown(),
+      large,
       kind: Type.Optional(Type.String()),
       journal: Type.Optional(Type.Object(journalFields)),
     }),

@@ -73,7 +73,7 @@ test('an object referenced many times is refused before it exhausts memory', () 
   for (let i = 0; i < 30; i += 1) value = [value, value];
   expect(errorOf(() => plain(value, { field: 'result', bytesMax: 1_000 }))).toMatchObject({
     code: 'TOO_LARGE',
-    message: expect.stringMatching(/^result has more than 1000 bytes; .*object store/) as string,
+    message: expect.stringMatching(/^result has more than 1000 bytes; .*large-values/) as string,
   });
   expect(errorOf(() => plain(new Uint8Array(100_000_000), { bytesMax: 1_000 })).code).toBe('TOO_LARGE');
 });

@@ -20,12 +20,13 @@ import type {
   SnapshotBatch,
   InstanceRecord,
 } from '../../../wire/messages/instances.ts';
-import { encodedFor } from '../../../wire/encoding/packed.ts';
+import { encodedFor, largeIn } from '../../../wire/encoding/packed.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { InstanceLogs, type InstanceAddress, type InstanceWatch } from '../../reads/instance-logs.ts';
 import { wrongAddress } from '../../reads/workflow-views.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
+import { given } from '../../../domain/base/fields.ts';
 
 export interface InstancePollsOptions {
   readonly clock: Clock;
@@ -201,5 +202,6 @@ function encodedIn(message: Incoming, snapshot: InstanceRecord): InstanceRecord 
     ...snapshot,
     ...(state !== undefined && { state: encodedFor(format, state) }),
     ...(result !== undefined && { result: encodedFor(format, result) }),
+    ...given({ largeState: largeIn(state), largeResult: largeIn(result) }),
   };
 }

@@ -6,6 +6,7 @@ import { attemptKey, type FleetState, type Task } from '../../../domain/base/sta
 import type { VoteRequest, WorkMessage } from '../../../wire/messages/work.ts';
 import { featuresFor } from '../../../domain/formats/agent-features.ts';
 import { cancellationOf } from './assignments.ts';
+import { largeIn } from '../../../wire/encoding/packed.ts';
 
 /** What one agent has yet to acknowledge. */
 export interface Outbox {
@@ -113,7 +114,11 @@ export function receivableVote(
   if (vote === null) return null;
   const json = JSON.stringify(vote);
   const fits = Buffer.byteLength(json) + 2 * bytesInMessage.headers <= (maxPayload ?? RECEIVABLE_BYTES);
-  if (fits && featuresFor(vote.type, json).every((each) => features?.includes(each) === true)) return vote;
+  const needed = [
+    ...featuresFor(vote.type, json),
+    ...(vote.largePayload === undefined ? [] : ['largeValues']),
+  ];
+  if (fits && needed.every((each) => features?.includes(each) === true)) return vote;
   return maxPayload === null ? 'later' : null;
 }
 
@@ -121,7 +126,8 @@ export function receivableVote(
 export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): VoteRequest | null {
   const proposal = state.proposals.get(id);
   if (proposal?.status !== 'open' || proposal.ballots.has(agent)) return null;
-  const { type, description, data, proposer, deadlineAt } = proposal.spec;
+  const { type, description, data, proposer, deadlineAt, task } = proposal.spec;
+  const large = task === null ? undefined : largeIn(state.tasks.get(task)?.spec.payload);
   return {
     id,
     type,
@@ -129,5 +135,6 @@ export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): 
     data: data ?? null,
     proposer,
     deadlineMs: deadlineAt - state.at,
+    ...(task !== null && large && { largePayload: { task, ...large } }),
   };
 }

@@ -81,6 +81,9 @@ function compose(
   const maxPayload = maxPayloadOf(member);
   const mustWait = (task: TaskId): boolean =>
     task === later ||
+    // A retried child's result can arrive with the assignment itself.
+    (state.tasks.get(task)?.durable?.large !== undefined &&
+      featuresOf(member)?.includes('largeValues') !== true) ||
     // The assignment would show a cleanup whose start is not committed yet.
     (needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||
     maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);

@@ -13,7 +13,7 @@ import {
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
-import { encodedFor } from '../../../wire/encoding/packed.ts';
+import { encodedFor, largeIn } from '../../../wire/encoding/packed.ts';
 
 export interface PageOptions {
   readonly format: Format;
@@ -47,6 +47,7 @@ export function pageOf(
         page.saved.push({
           name: item.name,
           value: encodedFor(format, item.value),
+          ...largeField(item.value),
           ...(item.kind !== undefined && { kind: item.kind }),
           ...(item.journal !== undefined && { journal: item.journal }),
         });
@@ -56,11 +57,11 @@ export function pageOf(
   return { page, bytes };
 }
 
-/** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that needs more than `version`. */
+/** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that its agent cannot take. */
 export function newsOf(
   durable: WorkflowState | undefined,
   { format, bytesMax, from }: Required<Omit<PageOptions, 'skipsSaved'>>,
-  version: number,
+  { version, readsLarge }: { readonly version: number; readonly readsLarge: boolean },
 ): WorkflowPage {
   const page = { saved: [], messages: [] as MailboxMessage[], open: [] };
   let bytes = 0;
@@ -68,9 +69,11 @@ export function newsOf(
     const message = durable?.mailbox.get(number);
     if (message === undefined) continue;
     if (message.kind === 'sent' && (message.version ?? 0) > version) break;
+    const sent = messageFor(format, message);
+    if ('large' in sent && !readsLarge) break;
     bytes += bytesInMessage.inputItem + sizeOf(message);
     if (bytes > bytesMax && page.messages.length > 0) return { ...page, next: `${NEWS_CURSOR}${number - 1}` };
-    page.messages.push(messageFor(format, message));
+    page.messages.push(sent);
   }
   return page;
 }
@@ -95,16 +98,21 @@ function sizeOf(item: Item): number {
     : valueBytes(item.key) + contentBytes(item);
 }
 
+function largeField(stored: unknown): { readonly large: NonNullable<ReturnType<typeof largeIn>> } | null {
+  const large = largeIn(stored);
+  return large === undefined ? null : { large };
+}
+
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
       const { kind, number, at, type, data } = message;
-      return { kind, number, at, type, data: encodedFor(format, data) };
+      return { kind, number, at, type, data: encodedFor(format, data), ...largeField(data) };
     }
     case 'child':
       return message.result === undefined
         ? message
-        : { ...message, result: encodedFor(format, message.result) };
+        : { ...message, result: encodedFor(format, message.result), ...largeField(message.result) };
     case 'started':
       return message;
     case 'vote':

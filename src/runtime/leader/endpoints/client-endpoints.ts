@@ -59,6 +59,7 @@ import { send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
 import type { StoredOutputQuery } from '../../../wire/messages/output.ts';
+import { unlessUnreadable } from '../values/places.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -101,7 +102,10 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     else if ('history' in query)
       list(({ queries }, _, limit) => queries.history(query, fitting(limit)))(leader, query, message);
     else if ('outputAfter' in query) storedOutput(leader, query, message);
-    else list(({ queries }, _, limit) => queries.workflow(query, fitting(limit)))(leader, query, message);
+    else
+      list(({ queries }, _, limit) =>
+        unlessUnreadable(message, query, queries.workflow(query, fitting(limit))),
+      )(leader, query, message);
   },
   propose,
   proposal: one(({ queries }, id, limit) => {

@@ -34,9 +34,10 @@ import { readEdits } from '../requests/read-edits.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
-import { uploadGone } from '../../../domain/values/decide-values.ts';
+import type { UploadedValue } from '../../../domain/values/references.ts';
 import { bytesOfValue } from '../requests/request-bytes.ts';
 import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domain/output/stored-output.ts';
+import { announcedFeatures } from '../../heartbeats/announcements.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -55,7 +56,7 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
     if (each.kind === 'completed') resultBytes += read.bytes;
     if ('output' in each) read = { ...read, bytes: read.bytes + reportedOutputBytes(each.output) };
     if ('changes' in each && read.report.kind !== 'refused') {
-      read = withChanges(leader, read, each.changes, message);
+      read = withChanges(leader, read, each.changes, { message, agent });
       hasChanges = true;
     }
     hasChanges ||= each.kind === 'wrote';
@@ -137,26 +138,29 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
 }
 
 function withUpload(
-  { values, state }: Leader,
-  name: AgentId,
+  leader: Leader,
+  agent: AgentId,
   { resultUpload = '', ...sent }: Extract<WireReport, { kind: 'completed' }>,
 ): Read {
-  const each = sent as unknown as Extract<Report, { kind: 'completed' }>;
-  const task = state.tasks.get(each.id);
-  // A parent saves its child's result, and a successor has none.
-  if (task?.spec.parent !== undefined || sent.changes?.successor !== undefined)
-    return {
-      report: refused('TOO_LARGE', 'a child or a continued task cannot have a large result'),
-      bytes: 0,
-    };
-  const result = values.uploads.take({ field: 'result', name }, resultUpload);
-  // A repeat of a report that an earlier leader recorded needs no upload.
-  const isRepeat = task?.status === 'completed';
-  if (result === null) return { report: isRepeat ? each : uploadGone, bytes: 0 };
-  return { report: { ...each, result }, bytes: bytesOfValue(result) };
+  if (sent.changes?.successor !== undefined)
+    return { report: refused('TOO_LARGE', 'a continued task cannot have a large result'), bytes: 0 };
+  const result = uploadOf(leader, agent, resultUpload);
+  return { report: { ...sent, result } as unknown as Report, bytes: bytesOfValue(result) };
 }
 
-function withChanges(leader: Leader, read: Read, sent: Changes, message: Incoming): Read {
+/** The repeat of a report that an earlier leader recorded needs no upload, so only the decision refuses one that is missing. */
+const missingUpload: UploadedValue = { hash: '', bytes: 0, preview: '', stream: '', records: [] };
+
+function uploadOf({ values }: Leader, name: AgentId, id: string): UploadedValue {
+  return values.uploads.take({ role: 'agent', name }, id) ?? missingUpload;
+}
+
+function withChanges(
+  leader: Leader,
+  read: Read,
+  sent: Changes,
+  from: { readonly message: Incoming; readonly agent: AgentId },
+): Read {
   const { settings, bus } = leader.options;
   const each = read.report as Report;
   // An agent cannot budget for what children inherit, so that counts only against the size of a NATS message.
@@ -170,18 +174,20 @@ function withChanges(leader: Leader, read: Read, sent: Changes, message: Incomin
   try {
     if (sent.successor !== undefined && each.kind !== 'completed')
       throw invalidField('changes.successor', 'goes only with a report of the kind completed');
+    const { message, agent } = from;
+    const upload = (id: string): UploadedValue => uploadOf(leader, agent, id);
     const edited = readEdits(sent, task, formatOf(message.data, message.headers));
     if (edited !== null && each.kind !== 'suspended')
       throw invalidField('changes.values', 'may have edits only in a report of the kind suspended');
-    const changes = readChanges(edited?.changes ?? sent, each.id, { message, settings });
+    const changes = readChanges(edited?.changes ?? sent, each.id, { message, settings, upload });
     const whole = sized(edited === null ? changes : { ...changes, edits: edited.edits });
     if (whole.bytes <= bytesMax) return whole;
     // Nothing is refused for a chart, which a later report brings again.
     const { chart, ...withoutChart } = sent;
-    if (chart !== undefined) return withChanges(leader, read, withoutChart, message);
+    if (chart !== undefined) return withChanges(leader, read, withoutChart, from);
     // Nor for its history.
     const { moves, ...withoutMoves } = sent;
-    if (moves !== undefined) return withChanges(leader, read, withoutMoves, message);
+    if (moves !== undefined) return withChanges(leader, read, withoutMoves, from);
     // A result is not refused for values that no attempt will read.
     const lean = each.kind === 'completed' ? sized({ ...changes, values: [] }) : whole;
     if (
@@ -231,9 +237,11 @@ export function fetchPage(
   const { term } = options.author;
   const wanted = { format: answerFormat(message), bytesMax, from: Number(position) };
   if (isNews && isOwned) {
+    const readsLarge =
+      member !== undefined && announcedFeatures(options.roster)(member)?.includes('largeValues') === true;
     const news = (): FetchReply => ({
       term,
-      page: newsOf(task?.durable, wanted, ranVersion(task ?? {})),
+      page: newsOf(task?.durable, wanted, { version: ranVersion(task ?? {}), readsLarge }),
       now: leader.committer.at,
     });
     requestQueue.read(message, news, false);

@@ -77,7 +77,7 @@ function withReason(context: DecisionContext, { reason }: { readonly reason?: st
 
 /** Null for a removal. */
 function definitionOf(
-  { options }: Leader,
+  { options, values }: Leader,
   body: ScheduleMessage,
   message: Incoming,
 ): Admitted<(ScheduleDefinition & { readonly task: TaskRequest }) | null> {
@@ -86,6 +86,7 @@ function definitionOf(
   if (body.task === undefined) return { kind: 'ok', value: null };
   const task = readNestedTask(body.task, message, {
     settings: options.settings,
+    upload: values.uploadsOf(message),
     proposer: () => SCHEDULE_PREFIX + body.name,
   });
   if (task.kind === 'bad') return task;

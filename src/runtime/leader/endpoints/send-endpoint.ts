@@ -17,15 +17,17 @@ import { firstIdOf } from '../../../domain/workflows/chains.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { holderOf } from '../../../domain/workflows/names.ts';
 import type { MessageReceipt } from '../../../domain/base/request-fields.ts';
+import { isUploaded } from '../../../domain/values/references.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
+  const upload = leader.values.uploadsOf(message);
   const read = (sent: SendMessage, at: string): AddressedMessage => {
     const fields = wrongAddress(sent).map((each) => ({ ...each, field: at + each.field }));
     if (fields.length > 0) throw invalidFields(fields);
     const { id, type = '', name = '' } = sent;
     const to = id === undefined ? { type, name } : { id: id as TaskId };
-    return { to, ...readOutgoing({ ...sent, to }, at, { message, settings }) };
+    return { to, ...readOutgoing({ ...sent, to }, at, { message, settings, upload }) };
   };
   let messages: AddressedMessage[];
   let bytes = 0;
@@ -61,5 +63,7 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
 function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: AddressedMessage): NamedRequest {
   const to = 'id' in outgoing.to ? { id: firstIdOf(state, outgoing.to.id) } : outgoing.to;
   const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
-  return { key, digest: digestOfValue({ to, message: unpacked(outgoing.data) }), isIdempotency: true };
+  const { data } = outgoing;
+  const content = isUploaded(data) ? { hash: data.hash } : { message: unpacked(data) };
+  return { key, digest: digestOfValue({ to, ...content }), isIdempotency: true };
 }

@@ -16,7 +16,7 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
     settings,
     key: () => random.id(),
     proposer: () => subjects.callerOf(message) ?? 'client',
-    upload: (id) => leader.values.uploads.take(leader.values.clientOf(message), id),
+    upload: leader.values.uploadsOf(message),
   });
   if (read.kind === 'bad') {
     leader.requestQueue.reject(message, read.problem);

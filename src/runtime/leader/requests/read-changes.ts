@@ -22,19 +22,23 @@ import type { TaskMessage } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
 import { packed, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
 import { wrongDeciders } from './deciders.ts';
-import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
+import { bytesOfProposals, bytesOfTasks, bytesOfValue } from './request-bytes.ts';
 import { proposalRequest, readNestedTask } from './submission.ts';
+import { uploadGone } from '../../../domain/values/decide-values.ts';
+import type { UploadedValue } from '../../../domain/values/references.ts';
 
-/** The request being read. Every function here throws `INVALID` or `TOO_LARGE`. */
+/** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
   readonly message: Incoming;
   readonly settings: Settings;
+  /** The sender's finished upload with this id, or null. */
+  readonly upload: (id: string) => UploadedValue | null;
 }
 
 type WireSend = NonNullable<Changes['sends']>[number];
 type Addressed = Pick<
   WireSend,
-  'message' | 'orStart' | 'minVersion' | 'machineVersion' | 'isActorMessage'
+  'message' | 'messageUpload' | 'messageType' | 'orStart' | 'minVersion' | 'machineVersion' | 'isActorMessage'
 > & {
   readonly to: object;
   readonly once?: boolean;
@@ -60,12 +64,10 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       'TOO_LARGE',
       `one report sends at most ${SENDS_MAX} messages, this one has ${sends.length}`,
     );
-  const format = formatOf(source.message.data, source.message.headers);
-  const stored = values.map((each) => {
-    const value = storedFrom(each.value, format);
-    checkSize(`the value ${each.name}`, Buffer.byteLength(value), SAVED_VALUE_BYTES_MAX);
-    return { ...each, value };
-  });
+  const stored = values.map(({ valueUpload: upload, ...each }) => ({
+    ...each,
+    value: readValue({ value: each.value, upload }, `the value ${each.name}`, source, SAVED_VALUE_BYTES_MAX),
+  }));
   const proposer = `task:${id}`;
   const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
     list.map(({ task, ...others }, i) => ({
@@ -73,9 +75,13 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       task: readTask(task as TaskMessage, `${field}.${i}.task`, proposer, source),
       inheritsPriority: task.priority === undefined,
     }));
-  const payload = successor === undefined ? undefined : storedFrom(successor.payload, format);
-  if (payload !== undefined)
-    checkSize("the successor's payload", Buffer.byteLength(payload), source.settings.payloadBytesMax);
+  const payload =
+    successor &&
+    readValue(
+      { value: successor.payload, upload: successor.payloadUpload },
+      "the successor's payload",
+      source,
+    );
   return {
     values: stored.length > 1 ? [...new Map(stored.map((each) => [each.name, each])).values()] : stored,
     read,
@@ -104,13 +110,31 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   };
 }
 
+/** The value in its stored form, or its upload. */
+function readValue(
+  { value, upload }: { readonly value: unknown; readonly upload: string | undefined },
+  what: string,
+  source: Reading,
+  bytesMax = source.settings.payloadBytesMax,
+): string | UploadedValue {
+  if (upload === undefined) {
+    const stored = storedFrom(value, formatOf(source.message.data, source.message.headers));
+    checkSize(what, Buffer.byteLength(stored), bytesMax);
+    return stored;
+  }
+  const uploaded = source.upload(upload);
+  if (uploaded === null) throw errorOf(uploadGone.problem);
+  return uploaded;
+}
+
 /** `at` is the prefix for field names in errors. */
 export function readOutgoing(sent: Addressed, at: string, source: Reading): OutgoingMessage {
   const { to, message, orStart, once, minVersion, machineVersion } = sent;
   const versions = given({ minVersion, machineVersion });
-  const data = storedFrom(message, formatOf(source.message.data, source.message.headers));
-  checkSize('the message', Buffer.byteLength(data), source.settings.payloadBytesMax);
-  const value = unpacked(data);
+  const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
+  if (typeof data === 'string' && sent.messageType !== undefined)
+    throw invalidField(`${at}messageType`, 'requires messageUpload');
+  const value = typeof data === 'string' ? unpacked(data) : { type: sent.messageType };
   const type = isRecord(value) && typeof value['type'] === 'string' ? value['type'] : null;
   if (isXStateType(type) && type !== (sent.isActorMessage === true ? ACTOR_MESSAGE : ROUTE_EVENT))
     throw invalidField(
@@ -138,10 +162,10 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       valueBytes(name) +
       2 * journalBytes(journal) +
       valueBytes(copies) +
-      Buffer.byteLength(value as string);
+      bytesOfValue(value);
   if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
-  if (successor !== undefined) bytes += Buffer.byteLength(successor.payload as string);
+  if (successor !== undefined) bytes += bytesOfValue(successor.payload);
   for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);
   for (const key of cancel) bytes += bytesInEntry.event + valueBytes(key);
   for (const { key } of [...children, ...votes])
@@ -180,23 +204,18 @@ export function inheritedBytesOf(
 
 export function bytesOfOutgoing({ type, data, start }: OutgoingMessage, state: FleetState): number {
   const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
-  return (
-    bytesInEntry.event +
-    bytesInEntry.field +
-    valueBytes(type) +
-    Buffer.byteLength(data as string) +
-    startBytes
-  );
+  return bytesInEntry.event + bytesInEntry.field + valueBytes(type) + bytesOfValue(data) + startBytes;
 }
 
 function readTask(
   task: TaskMessage,
   field: string,
   proposer: string,
-  { message, settings }: Reading,
+  { message, settings, upload }: Reading,
 ): TaskRequest {
-  const read = readNestedTask(task, message, { settings, proposer: () => proposer });
+  const read = readNestedTask(task, message, { settings, upload, proposer: () => proposer });
   if (read.kind === 'ok') return read.value;
+  if (read.problem === uploadGone.problem) throw errorOf(read.problem);
   throw renamed(errorOf(read.problem), (name) => name.replace(/^task/, field));
 }
 

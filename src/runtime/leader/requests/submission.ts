@@ -29,7 +29,7 @@ import { identifyingOptions, storedOptionsIn } from '../../../domain/tasks/store
 import { normalizePerson } from '../../../lib/parse/name.ts';
 import { parseTime } from '../../../domain/tasks/run-at.ts';
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
-import { isUploaded, type UploadedValue } from '../../../domain/values/references.ts';
+import { isUploaded, type UploadedValue, largePreview } from '../../../domain/values/references.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from './request-bytes.ts';
 
@@ -83,15 +83,11 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   });
   if (fields.length > 0) return { kind: 'bad', problem: invalid(fields.slice(0, PROBLEMS_MAX)) };
   const format = formatOf(data, headers);
-  const tasks = list.tasks.map((task) =>
-    taskRequest(toEach ? { ...task, agent: EACH_AGENT } : task, format, options.proposer),
-  );
-  for (const [i, { payloadUpload }] of list.tasks.entries()) {
-    if (payloadUpload === undefined) continue;
-    const payload = options.upload?.(payloadUpload) ?? null;
+  const tasks: TaskRequest[] = [];
+  for (const task of list.tasks) {
+    const payload = payloadOf(task, format, options);
     if (payload === null) return { kind: 'bad', problem: uploadGone.problem };
-    const task = { ...(tasks[i] as TaskRequest), payload };
-    tasks[i] = task.idempotencyKey === null ? task : { ...task, digest: digestOfTask(task) };
+    tasks.push(taskRequest(toEach ? { ...task, agent: EACH_AGENT } : task, payload, options.proposer));
   }
   const wrong = limitsOf(tasks, options.settings);
   if (wrong !== null) return { kind: 'bad', problem: wrong };
@@ -109,18 +105,21 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
 
 /** Reads the field `task` of another request, whose schema has validated it. */
 export function readNestedTask(
-  task: TaskMessage,
+  task: SubmittedTask,
   { data, headers }: Incoming,
-  { settings, proposer }: Omit<SubmissionOptions, 'key'>,
+  options: Omit<SubmissionOptions, 'key'>,
 ): Admitted<TaskRequest> {
+  const { settings, proposer } = options;
   roundTaskDurations(task);
   const fields = taskConflicts(task, false).map(({ field, message }) => ({
     field: `task.${field}`,
     message,
   }));
   if (fields.length > 0) return { kind: 'bad', problem: invalid(fields) };
-  const request = taskRequest(task, formatOf(data, headers), proposer);
-  const bytes = Buffer.byteLength(request.payload as string);
+  const payload = payloadOf(task, formatOf(data, headers), options);
+  if (payload === null) return { kind: 'bad', problem: uploadGone.problem };
+  const request = taskRequest(task, payload, proposer);
+  const bytes = typeof payload === 'string' ? Buffer.byteLength(payload) : 0;
   if (bytes <= settings.payloadBytesMax) return { kind: 'ok', value: request };
   return { kind: 'bad', problem: tooLarge('the payload', settings.payloadBytesMax, bytes) };
 }
@@ -157,10 +156,19 @@ function tooLarge(what: string, bytesMax: number, bytes: number): Problem {
   return problem('TOO_LARGE', `${what} has ${bytes} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`);
 }
 
-function taskRequest(task: TaskMessage, format: Format, proposer: () => string): TaskRequest {
+/** The payload in its stored form, or its upload. Null if the leader does not have that. */
+function payloadOf(
+  { payload, payloadUpload }: SubmittedTask,
+  format: Format,
+  { upload }: Pick<SubmissionOptions, 'upload'>,
+): string | UploadedValue | null {
+  return payloadUpload === undefined ? storedFrom(payload, format) : (upload?.(payloadUpload) ?? null);
+}
+
+function taskRequest(task: TaskMessage, payload: unknown, proposer: () => string): TaskRequest {
   const { traceparent } = task;
   const options = storedOptionsIn(task);
-  const request = inFull(task, format, proposer);
+  const request = inFull(task, payload, proposer);
   if (traceparent !== undefined) Object.assign(request, { traceparent });
   const runAt = task.runAt === undefined ? undefined : parseTime(task.runAt);
   if (runAt?.ok === true) Object.assign(request, { runAt: runAt.value });
@@ -190,8 +198,7 @@ function comparable({ digest: _, traceparent: __, approval, options, ...request 
 }
 
 /** Fills in defaults and sorts unordered lists. */
-function inFull(task: TaskMessage, format: Format, proposer: () => string): TaskRequest {
-  const payload = storedFrom(task.payload, format);
+function inFull(task: TaskMessage, payload: unknown, proposer: () => string): TaskRequest {
   return {
     digest: '',
     type: task.type,
@@ -203,7 +210,7 @@ function inFull(task: TaskMessage, format: Format, proposer: () => string): Task
     runTimeoutMs: task.runTimeoutMs ?? null,
     delayMs: task.delayMs ?? null,
     idempotencyKey: task.idempotencyKey ?? null,
-    approval: task.approval === undefined ? null : approvalRequest(task, unpacked(payload), proposer()),
+    approval: task.approval === undefined ? null : approvalRequest(task, payload, proposer()),
   };
 }
 
@@ -216,7 +223,10 @@ function inOrder(names: readonly string[] = none): readonly string[] {
 function approvalRequest(task: TaskMessage, payload: unknown, proposer: string): ProposalRequest {
   const { type = 'task_approval', description = `may a task of type ${task.type} run?` } =
     task.approval ?? {};
-  const data = { type: task.type, target: task.target ?? null, payload };
+  const shown = isUploaded(payload)
+    ? { payload: null, payloadPreview: largePreview(payload) }
+    : { payload: unpacked(payload) };
+  const data = { type: task.type, target: task.target ?? null, ...shown };
   return proposalRequest({ ...task.approval, type, description, data, proposer });
 }
 
@@ -262,7 +272,7 @@ function taskConflicts(task: SubmittedTask, toEach: boolean): FieldProblem[] {
     });
   if (task.maxDelayMs !== undefined && task.replaces !== true)
     found.push({ field: 'maxDelayMs', message: 'requires replaces' });
-  if (task.payloadUpload !== undefined && (task.payload !== undefined || approval !== undefined))
-    found.push({ field: 'payloadUpload', message: 'must not be given with payload or approval' });
+  if (task.payloadUpload !== undefined && task.payload !== undefined)
+    found.push({ field: 'payloadUpload', message: 'must not be given with payload' });
   return found;
 }

@@ -1,16 +1,15 @@
-/** The leader's endpoints for large values. A reference is no capability: values are asked for by task and field. */
-import { latestOf } from '../../../domain/workflows/chains.ts';
+/** The leader's endpoints for large values. */
 import { accepted, refused, type Verdict } from '../../../domain/base/decision.ts';
-import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
-import type { LedgerEvent } from '../../../domain/base/events.ts';
+import { invalid, problem } from '../../../domain/base/errors.ts';
+import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
-import { currentAttempt, type FleetState } from '../../../domain/base/state.ts';
-import { isResumable } from '../../../domain/tasks/late-results.ts';
-import { noTask } from '../../../domain/tasks/missing-task.ts';
-import { isLargeValue, type Reference } from '../../../domain/values/references.ts';
+import { isLargeValue, type Reference, type UploadedValue } from '../../../domain/values/references.ts';
+import { firstEntry } from '../../../lib/first-entry.ts';
+import { MACHINE } from '../../../wire/messages/instances.ts';
 import { decideLoss } from '../../../domain/values/decide-values.ts';
 import type { Incoming } from '../../../ports.ts';
 import {
+  readOperations,
   ReadValueSchema,
   UploadSchema,
   VALUE_HEADER,
@@ -23,10 +22,15 @@ import { isIntact } from '../../values/records.ts';
 import { partBytesWithin } from '../../values/transfer.ts';
 import { Collector } from './collector.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
+import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
 import { Uploads, type Uploader } from './uploads.ts';
 
 /** Records that are being read at once. */
 const READS_MAX = 64;
+/** Large states of instances that stay readable after the next one has replaced them. */
+const STATES_KEPT = 1_000;
+/** A client's transfers go to the subject of the request that names the value or shows it, and so need the same permission. */
+const uploadOperations: ReadonlySet<string> = new Set(['submit', 'send', 'schedule']);
 const busy = problem('LIMIT_REACHED', 'too many large values are being read; retry later');
 const notAssigned = problem('CONFLICT', 'the attempt is not assigned to this agent any more');
 const uploadValidator = validatorFor(UploadSchema);
@@ -37,6 +41,8 @@ export class LeaderValues {
   readonly uploads: Uploads;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
+  /** By task and hash, oldest first. */
+  readonly #states = new Map<string, readonly Reference[]>();
   #reads = 0;
 
   constructor(leader: ValuesLeader) {
@@ -51,11 +57,14 @@ export class LeaderValues {
   }
 
   /** Call after the event has been applied. */
-  observe({ type }: LedgerEvent): void {
+  observe(event: LedgerEvent): void {
+    const { type } = event;
+    if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
     if (type === 'values.opened') this.start();
     if (type !== 'values.lost') return;
     this.keeper.reset();
     this.uploads.clear();
+    this.#states.clear();
   }
 
   close(): void {
@@ -67,21 +76,30 @@ export class LeaderValues {
   serve(message: Incoming, operation: string, agent: AgentId | null = null): boolean {
     const kind = message.headers[VALUE_HEADER];
     const { requestQueue } = this.#leader;
-    if (kind === 'upload' && (agent !== null || operation === 'submit')) {
+    if (kind === 'upload' && (agent !== null || uploadOperations.has(operation))) {
       const admitted = uploadValidator.admit(message.data, message.headers);
       if (admitted.kind === 'ok') this.#upload(agent, admitted.value, message);
       else requestQueue.reject(message, admitted.problem);
-    } else if (kind === 'read' && (agent !== null || operation === 'task')) {
+    } else if (
+      kind === 'read' &&
+      (agent !== null || Object.values<string>(readOperations).includes(operation))
+    ) {
       const admitted = readValidator.admit(message.data, message.headers);
-      if (admitted.kind === 'ok') this.#read(agent, admitted.value, message);
-      else requestQueue.reject(message, admitted.problem);
+      if (admitted.kind === 'bad') requestQueue.reject(message, admitted.problem);
+      else if (agent !== null || readOperations[admitted.value.field] === operation)
+        this.#read(agent, admitted.value, message);
+      else
+        requestQueue.reject(
+          message,
+          invalid([{ field: 'field', message: `is not read through ${operation}` }]),
+        );
     } else return false;
     return true;
   }
 
-  /** The sender of a client's request, as the owner of uploads. */
-  clientOf(message: Incoming): Uploader {
-    return { field: 'payload', name: this.#leader.options.subjects.callerOf(message) ?? '' };
+  /** Finds the finished uploads of a client's request by their ids. */
+  uploadsOf(message: Incoming): (id: string) => UploadedValue | null {
+    return (id) => this.uploads.take(this.#clientOf(message), id);
   }
 
   /** Gives up the values that the stream no longer has. Replies with their number. */
@@ -98,20 +116,43 @@ export class LeaderValues {
     });
   }
 
+  #clientOf(message: Incoming): Uploader {
+    return { role: 'client', name: this.#leader.options.subjects.callerOf(message) ?? '' };
+  }
+
+  /** A reader of a busy instance would otherwise never get to the end of a state. */
+  #keepState({ id, values }: EventOf<'task.saved'>): void {
+    const value = values?.find(({ name }) => name === MACHINE)?.value;
+    if (!isLargeValue(value)) return;
+    this.#states.set(`${id} ${value.hash}`, this.#leader.state.values.get(value.hash)?.records ?? []);
+    if (this.#states.size > STATES_KEPT) this.#states.delete(firstEntry(this.#states)?.[0] ?? '');
+  }
+
+  #locate(read: ReadValueMessage): Verdict<ValuePlace> {
+    const { state } = this.#leader;
+    let found = recordsOf(state, read);
+    if (found.kind === 'refused' && read.field === 'workflow' && state.tasks.has(read.task as TaskId)) {
+      const kept = this.#states.get(`${read.task} ${read.hash ?? ''}`);
+      if (kept?.every(({ sequence }) => sequence >= (this.keeper.facts?.first ?? Infinity)) === true)
+        found = accepted(kept);
+    }
+    return found.kind === 'refused' ? found : placeIn(found.value, read);
+  }
+
   #upload(agent: AgentId | null, body: UploadMessage, message: Incoming): void {
     const { requestQueue, state, phase } = this.#leader;
     if (phase !== 'leading') return;
-    if (agent === null) this.uploads.receive(this.clientOf(message), body, message);
+    if (agent === null) this.uploads.receive(this.#clientOf(message), body, message);
     else if (isCurrent(state, agent, body))
-      this.uploads.receive({ field: 'result', name: agent }, body, message);
+      this.uploads.receive({ role: 'agent', name: agent }, body, message, heldAlready(state, body));
     else requestQueue.refuseLater(message, notAssigned);
   }
 
   #read(agent: AgentId | null, body: ReadValueMessage, message: Incoming): void {
     const { requestQueue, state, retention, phase } = this.#leader;
     if (phase !== 'leading') return;
-    const isAllowed = agent === null || (body.attempt?.id === body.task && isCurrent(state, agent, body));
-    const found = isAllowed ? locate(state, body) : refused(notAssigned.code, notAssigned.message);
+    const isAllowed = agent === null || mayRead(state, agent, body);
+    const found = isAllowed ? this.#locate(body) : refused(notAssigned.code, notAssigned.message);
     if (found.kind === 'refused') requestQueue.refuseLater(message, found.problem);
     else if (this.#reads >= READS_MAX) requestQueue.refuse(message, busy);
     else {
@@ -121,7 +162,7 @@ export class LeaderValues {
     }
   }
 
-  #send({ record, from }: Place, { task, field }: ReadValueMessage, message: Incoming): void {
+  #send({ record, from }: ValuePlace, read: ReadValueMessage, message: Incoming): void {
     const { requestQueue } = this.#leader;
     this.#reads += 1;
     this.keeper.run(this.keeper.read(record), (data) => {
@@ -133,47 +174,9 @@ export class LeaderValues {
         const bytes = Buffer.from(data.buffer, data.byteOffset, data.length);
         requestQueue.read(message, (): ValuePart => ({ data: bytes.toString('base64', from, to) }), false);
       } else {
-        const what = `the ${field} of task ${task} is damaged: message ${record.sequence} of the value stream does not match its hash`;
+        const what = `${valueText(read)} is damaged: message ${record.sequence} of the value stream does not match its hash`;
         requestQueue.refuseLater(message, problem('LEDGER_BROKEN', what));
       }
     });
   }
-}
-
-/** A byte of a value: its record, and its offset there. */
-interface Place {
-  readonly record: Reference;
-  readonly from: number;
-}
-
-function locate(state: FleetState, { task: id, field, offset }: ReadValueMessage): Verdict<Place> {
-  // An outcome goes by the id that was asked for, even if a successor produced it.
-  const task = field === 'result' ? latestOf(state, id as TaskId) : state.tasks.get(id as TaskId);
-  if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
-  const stored = field === 'result' ? task.result : task.spec.payload;
-  if (!isLargeValue(stored)) return refused('CONFLICT', `task ${id} has no large ${field}`);
-  const { records = [] } = state.values.get(stored.hash) ?? {};
-  if (records.length === 0)
-    return refused('LEDGER_BROKEN', `the ${field} of task ${id} was lost with the value stream`);
-  let from = offset;
-  for (const record of records) {
-    if (from < record.length) return accepted({ record, from });
-    from -= record.length;
-  }
-  const wrong: Problem = invalid([{ field: 'offset', message: `must be below ${stored.bytes}` }]);
-  return { kind: 'refused', problem: wrong };
-}
-
-/** Whether the request names an attempt whose outcome the leader still wants from this agent. */
-function isCurrent(
-  state: FleetState,
-  agent: AgentId,
-  { attempt: named }: Pick<UploadMessage, 'attempt'>,
-): boolean {
-  const task = state.tasks.get(named?.id as TaskId);
-  if (named === undefined || task === undefined || task.status === 'cancelling') return false;
-  const attempt = currentAttempt(task);
-  if (attempt?.attempt !== named.attempt || attempt.agent !== agent) return false;
-  if (attempt.incarnation !== named.incarnation) return false;
-  return attempt.end === null || isResumable(state, attempt, { id: task.spec.id, attempt: named.attempt });
 }

@@ -16,15 +16,14 @@ import { partBytesWithin } from '../../values/transfer.ts';
 import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 
-/** Clients upload payloads, and agents results. */
 export interface Uploader {
-  readonly field: 'payload' | 'result';
+  readonly role: 'client' | 'agent';
   /** The agent's id, or the client's name. Empty for a client without one, whose uploads only their random ids protect. */
   readonly name: string;
 }
 
 interface Upload {
-  readonly field: Uploader['field'];
+  readonly role: Uploader['role'];
   readonly stream: string;
   readonly bytes: number;
   readonly hash: Hash;
@@ -83,7 +82,8 @@ export class Uploads {
     this.#uploads.clear();
   }
 
-  receive(from: Uploader, body: UploadMessage, message: Incoming): void {
+  /** `held` is the same value, if the sender's task has it already. */
+  receive(from: Uploader, body: UploadMessage, message: Incoming, held: UploadedValue | null = null): void {
     const { requestQueue } = this.#leader;
     const key = keyOf(from, body.upload);
     const tooLarge = this.#refusalOfSize(from, body.bytes);
@@ -92,7 +92,8 @@ export class Uploads {
       return;
     }
     this.#keeper.open((closed) => {
-      const refusal = closed ?? (this.#find(key) === undefined ? this.#begin(key, from, body.bytes) : null);
+      const refusal =
+        closed ?? (this.#find(key) === undefined ? this.#begin(key, from, body.bytes, held) : null);
       const upload = this.#uploads.get(key);
       if (refusal !== null || upload === undefined) requestQueue.refuse(message, refusal ?? busy);
       else this.#add(upload, body, message);
@@ -123,11 +124,11 @@ export class Uploads {
     return [...this.#uploads.keys()].flatMap((key) => this.#find(key) ?? []);
   }
 
-  #refusalOfSize({ field }: Uploader, bytes: number): Problem | null {
+  #refusalOfSize({ role }: Uploader, bytes: number): Problem | null {
     const { valueBytesMax, payloadBytesMax, entryBytesMax } = this.#leader.options.settings;
-    if (field === 'payload' && bytes <= payloadBytesMax)
+    if (role === 'client' && bytes <= payloadBytesMax)
       return invalid([
-        { field: 'bytes', message: `must be above ${payloadBytesMax}: send a smaller payload itself` },
+        { field: 'bytes', message: `must be above ${payloadBytesMax}: send a smaller value itself` },
       ]);
     // Its references must fit into one entry.
     const listable = Math.floor(entryBytesMax / 2 / bytesInEntry.reference) * this.#keeper.recordBytes;
@@ -135,46 +136,57 @@ export class Uploads {
     if (bytes <= bytesMax) return null;
     return problem(
       'TOO_LARGE',
-      `the ${field} has ${bytes} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`,
+      `the value has ${bytes} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`,
     );
   }
 
-  #begin(key: string, { field }: Uploader, bytes: number): Problem | null {
+  #begin(key: string, from: Uploader, bytes: number, held: UploadedValue | null): Problem | null {
+    const { facts } = this.#keeper;
+    if (this.#uploads.size >= UPLOADS_MAX) this.#current();
+    const refusal = held === null ? this.#refusalOfRoom(from, bytes) : null;
+    if (refusal !== null || facts === null || this.#uploads.size >= UPLOADS_MAX) return refusal ?? busy;
+    this.#uploads.set(key, {
+      role: from.role,
+      stream: facts.id,
+      bytes,
+      hash: createHash('sha256'),
+      records: [...(held?.records ?? [])],
+      received: held?.bytes ?? 0,
+      pending: NOTHING,
+      preview: '',
+      waiting: [],
+      value: held,
+      isUsed: false,
+      expiresAt: this.#now + (held === null ? IDLE_MS : UNUSED_MS),
+    });
+    return null;
+  }
+
+  #refusalOfRoom({ role }: Uploader, bytes: number): Problem | null {
     const { facts } = this.#keeper;
     const unfinished = this.#current().filter(({ value }) => value === null);
-    const peers = unfinished.filter((each) => each.field === field);
-    if (facts === null || peers.length >= UNFINISHED_MAX || this.#uploads.size >= UPLOADS_MAX) return busy;
+    const peers = unfinished.filter((each) => each.role === role);
+    if (facts === null || peers.length >= UNFINISHED_MAX) return busy;
     const bytesMax = Math.floor(streamShares.value * facts.bytesMax);
     if (bytes > bytesMax)
       return problem(
         'TOO_LARGE',
-        `the ${field} has ${bytes} bytes; the limit is ${bytesMax}, a fifth of the value stream; enlarge the stream`,
+        `the value has ${bytes} bytes; the limit is ${bytesMax}, a fifth of the value stream; enlarge the stream`,
       );
     const promised = unfinished.reduce(
       (sum, each) => sum + each.bytes - each.received + each.pending.length,
       0,
     );
-    if (facts.bytes + promised + bytes > streamShares[field] * facts.bytesMax) {
+    if (
+      facts.bytes + promised + bytes >
+      streamShares[role === 'client' ? 'payload' : 'result'] * facts.bytesMax
+    ) {
       this.#keeper.foundFull();
       return problem(
         'LIMIT_REACHED',
         `the value stream is full: it holds ${facts.bytes} of ${facts.bytesMax} bytes`,
       );
     }
-    this.#uploads.set(key, {
-      field,
-      stream: facts.id,
-      bytes,
-      hash: createHash('sha256'),
-      records: [],
-      received: 0,
-      pending: NOTHING,
-      preview: '',
-      waiting: [],
-      value: null,
-      isUsed: false,
-      expiresAt: this.#now + IDLE_MS,
-    });
     return null;
   }
 
@@ -235,6 +247,6 @@ export class Uploads {
   }
 }
 
-function keyOf({ field, name }: Uploader, id: string): string {
-  return `${field} ${id} ${name}`;
+function keyOf({ role, name }: Uploader, id: string): string {
+  return `${role} ${id} ${name}`;
 }

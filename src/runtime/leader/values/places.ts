@@ -1,0 +1,121 @@
+/** Finds the large value that a request names, and says who may have it. A reference is no capability. */
+import { accepted, refused, type Verdict } from '../../../domain/base/decision.ts';
+import { ConclaveError, invalid } from '../../../domain/base/errors.ts';
+import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
+import { currentAttempt, type FleetState } from '../../../domain/base/state.ts';
+import { roomWaitOf } from '../../../domain/capacity/room-wait.ts';
+import { noSchedule } from '../../../domain/schedules/decide-schedules.ts';
+import { isResumable } from '../../../domain/tasks/late-results.ts';
+import { noTask } from '../../../domain/tasks/missing-task.ts';
+import { refusalOfUpload } from '../../../domain/values/decide-values.ts';
+import { largeValuesOf } from '../../../domain/values/holders.ts';
+import { isLargeValue, type Reference, type UploadedValue } from '../../../domain/values/references.ts';
+import { latestOf } from '../../../domain/workflows/chains.ts';
+import type { Incoming } from '../../../ports.ts';
+import { asksForOneValue, type WorkflowQuery, type WorkflowView } from '../../../wire/messages/send.ts';
+import { VALUE_HEADER, type ReadValueMessage, type UploadMessage } from '../../../wire/messages/values.ts';
+
+/** A byte of a value: its record, and its offset there. */
+export interface ValuePlace {
+  readonly record: Reference;
+  readonly from: number;
+}
+
+/** For messages: `the payload of task t-1`. */
+export function valueText({ task, field }: ReadValueMessage): string {
+  if (field === 'schedule') return `the payload of schedule ${task}`;
+  return field === 'workflow' ? `a saved value or message of task ${task}` : `the ${field} of task ${task}`;
+}
+
+/** The records of the value, which are none if it was lost. */
+export function recordsOf(state: FleetState, read: ReadValueMessage): Verdict<readonly Reference[]> {
+  const { task: id, field } = read;
+  let { hash } = read;
+  if (field === 'schedule' && !state.schedules.has(id)) return refused('NOT_FOUND', noSchedule(id));
+  if (field !== 'workflow') {
+    // An outcome goes by the id that was asked for, even if a successor produced it.
+    const task = field === 'result' ? latestOf(state, id as TaskId) : state.tasks.get(id as TaskId);
+    if (task === undefined && field !== 'schedule') return refused('NOT_FOUND', noTask(id, state));
+    const holder = field === 'schedule' ? state.schedules.get(id)?.task : task?.spec;
+    const stored = field === 'result' ? task?.result : holder?.payload;
+    if (!isLargeValue(stored)) return refused('CONFLICT', `${valueText(read)} is not large`);
+    hash = (hash ?? stored.hash) === stored.hash ? stored.hash : undefined;
+  }
+  const value = state.values.get(hash ?? '');
+  if (
+    value !== undefined &&
+    (field !== 'workflow' || (state.tasks.has(id as TaskId) && value.holders.has(id)))
+  )
+    return accepted(value.records);
+  return refused('CONFLICT', `${valueText(read)} has been replaced or removed`);
+}
+
+export function placeIn(records: readonly Reference[], read: ReadValueMessage): Verdict<ValuePlace> {
+  if (records.length === 0)
+    return refused('LEDGER_BROKEN', `${valueText(read)} was lost with the value stream`);
+  let from = read.offset;
+  for (const record of records) {
+    if (from < record.length) return accepted({ record, from });
+    from -= record.length;
+  }
+  return {
+    kind: 'refused',
+    problem: invalid([{ field: 'offset', message: `must be below ${read.offset - from}` }]),
+  };
+}
+
+/** The value that an attempt is about to upload, if its task has it: a message that was read, or the result of a child. */
+export function heldAlready(
+  state: FleetState,
+  { attempt, hash, bytes }: UploadMessage,
+): UploadedValue | null {
+  const value = largeValuesOf(state.tasks.get(attempt?.id as TaskId)).find((each) => each.hash === hash);
+  const { records = [] } = state.values.get(hash ?? '') ?? {};
+  if (value?.bytes !== bytes || records.length === 0) return null;
+  const held = { ...value, stream: state.valueStream?.id ?? '', records };
+  return refusalOfUpload(state, held) === null ? held : null;
+}
+
+/** Whether the request names an attempt whose reports the leader still wants from this agent. */
+export function isCurrent(
+  state: FleetState,
+  agent: AgentId,
+  { attempt: named }: Pick<UploadMessage, 'attempt'>,
+): boolean {
+  const task = state.tasks.get(named?.id as TaskId);
+  if (named === undefined || task === undefined || task.status === 'cancelling') return false;
+  const attempt = currentAttempt(task);
+  if (attempt?.attempt !== named.attempt || attempt.agent !== agent) return false;
+  if (attempt.incarnation !== named.incarnation) return false;
+  if (attempt.end === null || roomWaitOf(task) === 'held') return true;
+  return isResumable(state, attempt, { id: task.spec.id, attempt: named.attempt });
+}
+
+/** An agent reads the values of its current attempts, and the payload of a task on whose approval it votes. */
+export function mayRead(state: FleetState, agent: AgentId, read: ReadValueMessage): boolean {
+  if (read.field === 'schedule') return false;
+  if (read.attempt !== undefined) return read.attempt.id === read.task && isCurrent(state, agent, read);
+  const gate = state.tasks.get(read.task as TaskId)?.spec.proposal ?? null;
+  const proposal = gate === null ? undefined : state.proposals.get(gate);
+  return (
+    read.field === 'payload' &&
+    proposal?.status === 'open' &&
+    proposal.spec.electorate.some(({ id }) => id === agent)
+  );
+}
+
+/** Throws `TOO_LARGE` if the client asks for one whole value, and would take the null beside its preview for it. */
+export function unlessUnreadable(
+  { headers }: Incoming,
+  query: WorkflowQuery,
+  view: WorkflowView,
+): WorkflowView {
+  if (!asksForOneValue(query) || headers[VALUE_HEADER] !== undefined) return view;
+  const bytes = [...view.saved, ...view.messages].find(({ preview }) => preview !== undefined)?.preview
+    ?.bytes;
+  if (bytes === undefined) return view;
+  throw new ConclaveError(
+    'TOO_LARGE',
+    `the value has ${bytes} bytes, which a client reads from release 0.4.0 on; upgrade this one, or ask for a preview`,
+  );
+}
