@@ -33,6 +33,7 @@ export const longFiles: readonly string[] = [
   'test/integration/value-stream.test.ts',
   'test/simulation/value-stream.test.ts',
   'test/simulation/large-workflows.test.ts',
+  'test/simulation/cold-tasks.test.ts',
   'test/integration/doctor-limits.test.ts',
   'test/integration/limited-storage.test.ts',
   'test/integration/limited-connections.test.ts',

@@ -194,6 +194,12 @@ function outputSourceOf(parts: {
 }): Backend['output'] {
   const { readReplica } = parts;
   const { queries, rejections } = readReplica;
+  const found = <T>(id: string, query: () => T | null): Promise<T> =>
+    queries.cold.completed(() => {
+      const answer = query();
+      if (answer === null) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
+      return answer;
+    });
   const read: Backend['output'] = (id, options) =>
     new OutputReader({
       ...parts,
@@ -201,28 +207,19 @@ function outputSourceOf(parts: {
       id,
       rejections,
       heldBytesMax: OUTPUT_HELD_BYTES_MAX,
-      look: () => {
-        const facts = queries.task(id, 0);
-        // A dropped task that was continued gives its successor, whose output has another id.
-        if (facts?.id === id) return Promise.resolve(facts);
-        return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
-      },
-      load: (query) => {
-        const page = queries.storedOutput(query);
-        if (page !== null) return Promise.resolve(page);
-        return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
-      },
+      look: () =>
+        found(id, () => {
+          const facts = queries.task(id, 0);
+          // A dropped task that was continued gives its successor, whose output has another id.
+          return facts?.id === id ? facts : null;
+        }),
+      load: (query) => found(id, () => queries.storedOutput(query)),
     });
   const source: OutputSource = {
     clock: parts.clock,
     read,
-    task: (id) => {
-      const task = queries.task(id, 0);
-      return task === null
-        ? Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)))
-        : Promise.resolve(task);
-    },
-    tasks: (query) => Promise.resolve(queries.tasks(query)),
+    task: (id) => found(id, () => queries.task(id, 0)),
+    tasks: (query) => queries.cold.completed(() => queries.tasks(query)),
   };
   return (id, options) => readFamily(source, id, options);
 }

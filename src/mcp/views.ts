@@ -100,6 +100,7 @@ const ExplainedSchema = Type.Object(
       'runningSteps',
       'attempts',
       'retryAdvice',
+      'incomplete',
       'isShortened',
     ),
     ...pick(explanation, 'agents', 'agentsTotal'),

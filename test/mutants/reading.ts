@@ -140,7 +140,7 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [12],
     breaks: 'a snapshot counts for a purge although the store does not give back what was saved',
     file: 'src/runtime/ledger/stored-snapshots.ts',
-    find: 'if (!isWhole || restoredFrom(data, { name, sequence }, this.#log) === null) {',
+    find: 'if (!isWhole || (yield* this.#check(data, { name, sequence })) === null) {',
     replace: "if (!isWhole && name === '') {",
     tests: of(
       'simulation/snapshotter',

@@ -147,9 +147,12 @@ test('skips a snapshot of another ledger in favour of an older one of this ledge
   });
   world.runUntil(() => saved === 2, { withinMs: 5_000 });
   let loaded: Loaded | null = null;
-  loadNewest({ ledger, genesis: 'g', log: silentLog }, (found) => {
-    loaded = found;
-  });
+  loadNewest(
+    { ledger, genesis: 'g', log: silentLog, clock: { setTimeout: () => expect.unreachable() } },
+    (found) => {
+      loaded = found;
+    },
+  );
   world.runUntil(() => loaded !== null, { withinMs: 5_000 });
   expect(loaded).toMatchObject({ kind: 'restored', restored: { state: { genesis: 'g', sequence: 5 } } });
 });

@@ -76,6 +76,7 @@ const domainOrder = [
   'votes',
   ['versions', 'output', 'retention'],
   'capacity',
+  'cold',
   'keys',
   'workflows',
   ['statecharts', 'incidents', 'leadership'],
@@ -116,6 +117,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'npm:fastest-levenshtein',
     'node:buffer',
     'node:crypto',
+    'node:zlib',
   ],
   'src/runtime/': belowRuntime,
   ...inOrder('src/runtime/', belowRuntime, [

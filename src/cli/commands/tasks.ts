@@ -255,12 +255,13 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
   ];
 }
 
-function repairFacts({ status, attempts, retryAdvice }: TaskView): Fact[] {
+function repairFacts({ status, attempts, retryAdvice, incomplete }: TaskView): Fact[] {
   const { step, message } = (status === 'failed' ? attempts.at(-1)?.blame : undefined) ?? {};
   const facts = [
     ['failed step', step],
     ['failed message', message],
     ['retry', retryAdvice?.text],
+    ['incomplete', incomplete],
   ] as const;
   return facts.filter(([, value]) => value !== undefined);
 }

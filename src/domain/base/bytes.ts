@@ -7,7 +7,7 @@
 import { sumOf } from '../../lib/sum.ts';
 import { bytesInPage, bytesInSnapshot } from './sizes.ts';
 import type { FleetState, Remembered, Task } from './state.ts';
-import { valueBytes } from './value-bytes.ts';
+import { isMoved, valueBytes } from './value-bytes.ts';
 
 export { valueBytes };
 
@@ -37,7 +37,31 @@ export function taskBytes(task: Task): number {
   if (task.logs !== undefined) bytes += logBytes(task);
   if (task.segments !== undefined)
     bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
+  if (isResting(task)) bytes -= savedByPacking(task);
   return bytes + valueBytes(error);
+}
+
+/** Whether the task is cold, and suspended, completed or cancelled. It does not ask for the status, which `applyTask` sets last. */
+export function isResting({ cold, error, endedAt, durable }: Task): boolean {
+  return cold !== undefined && error === null && (endedAt ?? durable?.wake ?? null) !== null;
+}
+
+function savedByPacking({ spec, attempts, result, durable }: Task): number {
+  const { task, attempt, workflow, savedValue } = bytesInSnapshot;
+  const last = attempts.at(-1);
+  let bytes = task - bytesInPage.task + spec.type.length;
+  if (last !== undefined) bytes += attempt + last.agent.length;
+  for (const stored of [spec.payload, result]) if (isMoved(stored)) bytes += valueBytes(stored);
+  if (durable === undefined) return bytes;
+  if (isMoved(durable.saved.get('machine')?.value)) bytes += savedValue;
+  return (
+    bytes +
+    workflow +
+    Math.min(
+      bytesInPage.shared,
+      valueBytes(durable.wake) + valueBytes(durable.states) + valueBytes(durable.visited),
+    )
+  );
 }
 
 export function logBytes({ logs }: Pick<Task, 'logs'>): number {
@@ -59,11 +83,22 @@ export function keyBytes(
 }
 
 export function workflowBytes(durable: NonNullable<Task['durable']>): number {
-  const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
+  const {
+    savedBytes,
+    movedBytes,
+    sentBytes,
+    otherBytes,
+    wake,
+    note,
+    states,
+    cleanup,
+    predecessor,
+    successor,
+  } = durable;
   const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
   const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states) + valueBytes(durable.visited);
   const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
-  return fixed + savedBytes + sentBytes + otherBytes + standing + lifetime;
+  return fixed + savedBytes - movedBytes + sentBytes + otherBytes + standing + lifetime;
 }
 
 export function outputBytes(records: NonNullable<Task['output']>): number {

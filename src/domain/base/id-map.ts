@@ -70,6 +70,16 @@ export class IdMap<Id extends string, Value> {
     return this.#present(this.#values);
   }
 
+  /** Several times as fast as an iterator. */
+  filter(test: (value: Value) => boolean): Value[] {
+    const found: Value[] = [];
+    for (let place = this.#first; place < this.#end; place += 1) {
+      const value = this.#values[place];
+      if (value !== undefined && test(value)) found.push(value);
+    }
+    return found;
+  }
+
   *[Symbol.iterator](): IterableIterator<[Id, Value]> {
     const values = this.values();
     for (const id of this.keys()) yield [id, values.next().value as Value];

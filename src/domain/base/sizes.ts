@@ -35,6 +35,10 @@ export const bytesInSnapshot = {
 
 /** Like `bytesInSnapshot`, in the compressed pages that hold cold tasks. */
 export const bytesInPage = {
+  /** A task at rest, with one attempt and an empty workflow. */
+  task: 30,
+  /** How much of its wake condition and its current and visited states it is taken to share with similar tasks. */
+  shared: 200,
   /** A part of a segment. */
   part: 20,
 } as const;

@@ -28,8 +28,9 @@ import type { endStatuses, taskStatuses, memberStates } from './statuses.ts';
 import type { OutputRecord, StoredOutput } from '../output/records.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { MessageReceipt } from './request-fields.ts';
-import type { Tail } from '../values/logs.ts';
-import type { LogKind, Segment } from '../values/segments.ts';
+import type { LogKind, Segment, Tail } from '../values/segments.ts';
+import type { Cold } from '../cold/cold-model.ts';
+import type { Tasks } from './task-store.ts';
 
 export type { Pause } from '../pauses/pauses-model.ts';
 export type { Ballot, Proposal, ProposalStatus } from './proposal.ts';
@@ -83,7 +84,8 @@ export interface Attempt {
 }
 
 export interface Task {
-  readonly spec: TaskSpec;
+  /** Replaced only when its payload moves to the value stream or comes back. */
+  spec: TaskSpec;
   /** Order of submission in this fleet. */
   readonly ordinal: number;
   readonly submittedAt: number;
@@ -123,6 +125,8 @@ export interface Task {
   versions?: TaskVersions;
   /** Its parts in the value stream. Format 4, and replaced, never changed in place, like the fields below. */
   segments?: readonly Segment[];
+  /** Set while its core is in the value stream: see `cold/core.ts`. */
+  cold?: Cold;
   /** The ends of its logs. */
   logs?: Readonly<Partial<Record<LogKind, Tail>>>;
 }
@@ -234,7 +238,7 @@ export interface FleetState extends FeatureState {
   readonly members: Map<AgentId, Member>;
   /** Processes that may not join again, oldest removal first, until they expire. None of them is a member. */
   readonly removed: Map<Incarnation, Removed>;
-  readonly tasks: IdMap<TaskId, Task>;
+  readonly tasks: Tasks<Task>;
   /** Requests by key, oldest first, until they expire. */
   readonly requests: Map<string, Remembered>;
   readonly keys: Map<string, Remembered>;
@@ -287,6 +291,11 @@ export function currentAttempt(task: Task): Attempt | undefined {
 /** When the task was submitted or last woken. The time for which it was suspended is no wait for an agent. */
 export function waitingSince({ submittedAt, durable }: Task): number {
   return Math.max(submittedAt, durable?.wokenAt ?? 0);
+}
+
+/** The number of the task's saved values, including those that are in its core. */
+export function savedCountOf({ cold, durable }: Pick<Task, 'cold' | 'durable'>): number {
+  return cold?.values ?? durable?.saved.size ?? 0;
 }
 
 export function isEnded(task: Task): boolean {

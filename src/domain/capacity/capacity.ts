@@ -3,7 +3,7 @@
  * Ended tasks give way before that (`src/domain/retention/`), and the turns use a reserve beyond the limit (`reserve.ts`).
  */
 import { bytesLimitOf, type DecisionContext, type Shortfall } from '../base/decision.ts';
-import type { FleetState, Task } from '../base/state.ts';
+import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
 import type { Settings } from '../settings/settings.ts';
 import { KEPT_BYTES_MAX } from './ledger-size.ts';
 
@@ -83,6 +83,6 @@ export function shortfallText({ settings }: LimitedState, lack: Shortfall): stri
     : `the fleet has reached its limit of ${settings.tasksMax} tasks (tasksMax), and some must end first`;
 }
 
-export function hasBegun({ spec, durable }: Task): boolean {
-  return spec.parent !== undefined || (durable?.saved.size ?? 0) + (durable?.children.size ?? 0) > 0;
+export function hasBegun(task: Task): boolean {
+  return task.spec.parent !== undefined || savedCountOf(task) + (task.durable?.children.size ?? 0) > 0;
 }

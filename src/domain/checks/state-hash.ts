@@ -6,6 +6,8 @@
  */
 import { IdMap, IdSet, type Ids } from '../base/id-map.ts';
 import type { FleetState } from '../base/state.ts';
+import type { TaskId } from '../base/ids.ts';
+import { TaskTable } from '../fleet/task-table.ts';
 
 export function canonical(state: FleetState): string {
   return JSON.stringify(plain(state));
@@ -44,14 +46,15 @@ function pairs(of: AnyMap): [string, unknown][] {
 }
 
 type Fields = Readonly<Record<string, unknown>>;
-type AnyMap = ReadonlyMap<string, unknown> | IdMap<string, unknown>;
+type AnyMap = ReadonlyMap<string, unknown> | IdMap<string, unknown> | TaskTable;
 
-const isMap = (value: object): value is AnyMap => value instanceof Map || value instanceof IdMap;
+const isMap = (value: object): value is AnyMap =>
+  value instanceof Map || value instanceof IdMap || value instanceof TaskTable;
 const isSet = (value: object): value is Ids<string> => value instanceof Set || value instanceof IdSet;
 
 function areAlikeMaps(one: AnyMap, other: AnyMap): boolean {
-  for (const [key, value] of one) if (!areAlike(value, other.get(key))) return false;
-  for (const [key, value] of other) if (!one.has(key) && !areAlike(value, null)) return false;
+  for (const [key, value] of one) if (!areAlike(value, other.get(key as TaskId))) return false;
+  for (const [key, value] of other) if (!one.has(key as TaskId) && !areAlike(value, null)) return false;
   return true;
 }
 

@@ -4,6 +4,7 @@ import { FORMAT_BASE } from '../base/format-numbers.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import { endStatuses, proposalOutcomes, proposalStatuses, taskStatuses, zeroFor } from '../base/statuses.ts';
 import type { FleetState } from '../base/state.ts';
+import { TaskTable } from './task-table.ts';
 
 export function emptyState(): FleetState {
   return {
@@ -22,7 +23,7 @@ export function emptyState(): FleetState {
     terms: [],
     members: new Map(),
     removed: new Map(),
-    tasks: new IdMap(),
+    tasks: new TaskTable(),
     requests: new Map(),
     keys: new Map(),
     keysByWork: new IdMap(),

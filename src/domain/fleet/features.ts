@@ -17,6 +17,7 @@ import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
 import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
 import { valuesFeature } from '../values/values-feature.ts';
 import { erasureFeature } from '../retention/erasure-feature.ts';
+import { coldFeature } from '../cold/cold-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -51,6 +52,7 @@ const features = Object.values({
   messages: messagesFeature,
   values: valuesFeature,
   erasure: erasureFeature,
+  cold: coldFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

@@ -13,6 +13,7 @@ import { lifetimeModel } from '../workflows/lifetime-model.ts';
 import { messagesModel } from '../messages/messages-model.ts';
 import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
+import { coldModel } from '../cold/cold-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -27,6 +28,7 @@ const models = {
   messages: messagesModel,
   values: valuesModel,
   erasure: erasureModel,
+  cold: coldModel,
 };
 
 export type FeatureName = keyof typeof models;
@@ -54,7 +56,7 @@ interface Part extends StatePart<unknown> {
 }
 
 const parts = Object.values(models).flatMap(({ state, format }) =>
-  Object.entries<object>(state).map(([name, part]) => ({ ...part, name, format }) as Part),
+  Object.entries(state).map(([name, part]) => ({ ...part, name, format }) as Part),
 );
 
 function stateFrom(valueOf: (part: Part) => unknown): FeatureState {

@@ -80,6 +80,7 @@ const addedFields = [
   'versions',
   'storedOutput',
   'segments',
+  'cold',
   'logs',
 ] as const satisfies readonly (keyof Task)[];
 

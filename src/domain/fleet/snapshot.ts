@@ -31,11 +31,13 @@ import {
   termIn,
   termRow,
 } from './snapshot-rows.ts';
-import { isEnded, isGate, type Counts, type FleetState, type KeptBytes } from '../base/state.ts';
+import { isGate, type Counts, type FleetState, type KeptBytes } from '../base/state.ts';
 import { present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { bytesOfWindows } from '../limits/window.ts';
 import { chartBytes } from '../statecharts/statecharts-model.ts';
+import { TaskTable } from './task-table.ts';
+import { PackedTask } from '../base/task-store.ts';
 
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
@@ -98,17 +100,26 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
 
 /** Throws `LEDGER_BROKEN` when the value is not a snapshot of a known version, or contradicts itself. */
 export function restore(value: unknown): Restored {
+  const { records, lastHash } = recordsIn(value);
+  return { state: completed(records), lastHash };
+}
+
+/** The first half of `restore`. */
+export function recordsIn(value: unknown): { readonly records: Records; readonly lastHash: string } {
   const field = Fields.named(value, 'it');
   const version = field('v').count();
   const format = version - VERSION_OFFSET;
   if (format > FORMAT_LATEST) throw new NewerFormat(`a snapshot of version ${version}`);
   if (format < FORMAT_BASE) throw broken(`its version is ${version}, which no release reads`);
-  const lastHash = field('lastHash').text();
-  const records = stateIn(field, format);
+  return { lastHash: field('lastHash').text(), records: stateIn(field, format) };
+}
+
+/** The second half: checks the records, and adds what follows from them. */
+export function completed(records: Records, bytes?: KeptBytes): FleetState {
   checkReferences(records);
   linkKeys(records);
   indexRuns(records);
-  return { state: { ...records, bytes: measured(records) }, lastHash };
+  return { ...records, bytes: bytes ?? measured(records) };
 }
 
 function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Records {
@@ -133,11 +144,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
         .map((member) => [member.id, member]),
     ),
     removed: new Map(field('removed').list(removedIn)),
-    tasks: new IdMap(
-      field('tasks')
-        .list((row) => taskIn(row, format))
-        .map((task) => [task.spec.id, task]),
-    ),
+    tasks: new TaskTable(field('tasks').list((row) => taskIn(row, format))),
     requests: new Map(field('requests').list(rememberedIn)),
     keys: new Map(field('keys').list(rememberedIn)),
     keysByWork: new IdMap(),
@@ -208,9 +215,10 @@ function checkReferences(state: Records): void {
       if (!tasks.has(task)) throw broken(`${id} holds task ${task}, which does not exist`);
   for (const queue of endedQueues)
     for (const id of state[queue]) {
-      const task = tasks.get(id);
-      if (task === undefined || !isEnded(task)) throw broken(`task ${id} is wrongly listed as ended`);
-      if (queueOf(state, task) !== queue) throw broken(`task ${id} is in the wrong list`);
+      const task = tasks.head(id);
+      if (task === undefined || task.endedAt === null) throw broken(`task ${id} is wrongly listed as ended`);
+      const right = task instanceof PackedTask ? (task.shape.isRun ? 'runs' : 'ended') : queueOf(state, task);
+      if (right !== queue) throw broken(`task ${id} is in the wrong list`);
     }
   for (const id of decided) {
     const proposal = proposals.get(id);

@@ -23,6 +23,9 @@ import { openRunsOf } from '../schedules/open-runs.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
+import { isResting } from '../base/bytes.ts';
+import { PackedTask } from '../base/task-store.ts';
+import type { StoredTask } from './task-table.ts';
 
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
@@ -47,12 +50,17 @@ type ChangedBy = Partial<Record<string, 'all' | ((event: LedgerEvent) => string 
 
 const taskFollowers = timerSources.filter((source) => source.changedByTask !== undefined);
 
+/** The timers of resting tasks are too many for the heap. A scan finds those that are due within this time. */
+const HORIZON_MS = 60_000;
+
 export class Timers {
   readonly #heap = new KeyedHeap<Pending>((a, b) => a.timer.at < b.timer.at);
   readonly #state: FleetState;
   readonly #settings: TimerSettings;
   readonly #ended: readonly { readonly queue: EndedQueue; readonly watch: RetentionWatch<TaskId> }[];
   readonly #decided: RetentionWatch<ProposalId>;
+  /** No timer of a resting task that is left out of the heap is due before this. */
+  #restingAt = Infinity;
 
   constructor(state: FleetState, settings: TimerSettings, isAwaited?: (id: TaskId) => boolean) {
     this.#state = state;
@@ -62,7 +70,8 @@ export class Timers {
       watch: new RetentionWatch(() => keptIn(state, settings, queue, isAwaited)),
     }));
     this.#decided = new RetentionWatch(() => keptProposals(state, settings));
-    for (const task of state.tasks.values()) this.#watchTask(task);
+    for (const task of state.tasks.unpacked()) this.#watchTask(task);
+    if (state.tasks.packedSize > 0) this.#loadResting(state.at);
     for (const source of timerSources) for (const id of source.ids(state)) this.#watchRecord(source, id);
     for (const id of state.members.keys()) this.#watchMember(id);
   }
@@ -89,7 +98,13 @@ export class Timers {
         this.#watchChanged(event);
         break;
       case 'format.raised':
-        for (const task of this.#state.tasks.values()) this.#watchTask(task);
+        for (const task of this.#state.tasks.unpacked()) this.#watchTask(task);
+        break;
+      case 'segments.written':
+        for (const each of event.tasks) this.#watchTask(this.#state.tasks.get(each.id));
+        break;
+      case 'segments.recalled':
+        this.#watchTask(this.#state.tasks.get(event.id));
         break;
       case 'task.failed':
       case 'task.completed':
@@ -109,7 +124,11 @@ export class Timers {
 
   /** Ledger time of the next timer; null when there is none. */
   nextAt(): number | null {
-    let at = Math.min(this.#heap.peek()?.timer.at ?? Infinity, this.#decided.nextAt() ?? Infinity);
+    let at = Math.min(
+      this.#heap.peek()?.timer.at ?? Infinity,
+      this.#restingAt,
+      this.#decided.nextAt() ?? Infinity,
+    );
     for (const { queue, watch } of this.#ended)
       if (this.#state[queue].size > 0) at = Math.min(at, watch.nextAt() ?? Infinity);
     return at === Infinity ? null : at;
@@ -117,6 +136,7 @@ export class Timers {
 
   /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
   takeDue(now: number): Timer | null {
+    if (this.#restingAt <= Math.min(now, this.#heap.peek()?.timer.at ?? Infinity)) this.#loadResting(now);
     const next = this.#heap.peek();
     if (next !== undefined && next.timer.at <= now) {
       const { key, timer } = next;
@@ -163,9 +183,25 @@ export class Timers {
     }
   }
 
-  #watchTask(task: Task | undefined): void {
+  #watchTask(task: Task | undefined, now = this.#state.at): void {
     if (task === undefined) return;
-    this.#set(task.spec.id, dropTimerOf(task) ?? orExpiry(this.#state, task, timerOf(task, this.#state)));
+    const timer = dropTimerOf(task) ?? orExpiry(this.#state, task, timerOf(task, this.#state));
+    const isLeftOut = timer !== null && isResting(task) && timer.at > now + HORIZON_MS;
+    if (isLeftOut) this.#restingAt = Math.min(this.#restingAt, timer.at);
+    this.#set(task.spec.id, isLeftOut ? null : timer);
+  }
+
+  #loadResting(now: number): void {
+    this.#restingAt = Infinity;
+    const isNear = (stored: StoredTask): boolean => {
+      if (!(stored instanceof PackedTask)) return isResting(stored);
+      const at = stored.timerAt ?? Infinity;
+      if (at > now + HORIZON_MS) this.#restingAt = Math.min(this.#restingAt, at);
+      return at <= now + HORIZON_MS;
+    };
+    for (const stored of this.#state.tasks.heads(isNear))
+      if (!(stored instanceof PackedTask)) this.#watchTask(stored, now);
+      else this.#set(stored.id, { kind: stored.shape.timer, at: stored.timerAt ?? now, id: stored.id });
   }
 
   #watchRecord(source: TimerSource, id: string | null): void {

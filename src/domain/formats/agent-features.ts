@@ -6,6 +6,7 @@ import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import type { Member } from '../base/state.ts';
 import { isLargeValue } from '../values/references.ts';
+import { isMoved } from '../base/value-bytes.ts';
 
 /** What each feature lets an agent receive. */
 const descriptions = {
@@ -30,7 +31,11 @@ export type FeaturesOf = (member: Member) => readonly string[] | null;
 export function featuresFor(type: string, json: unknown): AgentFeature[] {
   const features: AgentFeature[] = isIdName(type) ? [] : ['wideNames'];
   if (isLargeValue(json)) return [...features, 'largeValues'];
-  return hasReservedKey(json) ? [...features, 'anyKeys'] : features;
+  return needsAnyKeys(json) ? [...features, 'anyKeys'] : features;
+}
+
+export function needsAnyKeys(stored: unknown): boolean {
+  return isMoved(stored) ? stored.hasReservedKey === true : hasReservedKey(stored);
 }
 
 /** Completes "an agent that accepts …". */

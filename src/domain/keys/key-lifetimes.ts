@@ -134,9 +134,9 @@ function isOpen(state: FleetState, remembered: Remembered): boolean {
 
 /** A failed task can be retried, and then ends again. */
 function canEnd({ tasks, proposals }: KeyState, id: WorkId): boolean {
-  const task = tasks.get(id as TaskId);
+  const task = tasks.head(id as TaskId);
   if (task === undefined) return proposals.get(id as ProposalId)?.status === 'open';
-  return !isEnded(task) || task.status === 'failed';
+  return task.endedAt === null || task.status === 'failed';
 }
 
 function createdAt({ tasks, proposals }: FleetState, id: WorkId): number | undefined {

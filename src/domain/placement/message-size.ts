@@ -6,6 +6,7 @@ import { utf8Length } from '../../lib/utf8-length.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { bytesInMessage } from '../base/sizes.ts';
 import type { Member } from '../base/state.ts';
+import { isMoved } from '../base/value-bytes.ts';
 
 /** Every agent is assumed to receive this much, also before its first heartbeat has said how much. */
 export const RECEIVABLE_BYTES = 8_192;
@@ -24,13 +25,13 @@ export function maxPayloadFor({
   target,
   options,
 }: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options'>>): number {
-  if (typeof payload !== 'string') return 0;
+  if (typeof payload !== 'string' && !isMoved(payload)) return 0;
   const otherBytes =
     bytesInMessage.loneAssignment +
     (options?.group?.length ?? 0) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
-  if (UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
-  const bytes = utf8Length(payload) + otherBytes;
+  if (!isMoved(payload) && UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
+  const bytes = (isMoved(payload) ? payload.bytes : utf8Length(payload)) + otherBytes;
   return bytes <= RECEIVABLE_BYTES ? 0 : Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
 }

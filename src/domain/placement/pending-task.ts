@@ -5,22 +5,22 @@ import { FIRST_VERSION } from '../versions/versions.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { maxPayloadFor } from './message-size.ts';
-import type { Attempt, FleetState, Pause } from '../base/state.ts';
-import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
-import { hasReservedKey } from '../../lib/reserved-keys.ts';
+import type { Attempt, FleetState, Pause, Task } from '../base/state.ts';
+import { featuresFor, needsAnyKeys, type AgentFeature } from '../formats/agent-features.ts';
 import { isLargeValue } from '../values/references.ts';
 
 /** What placement reads of a task's durable state. */
 type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large'> & Versioned['durable'];
 
 /** The feature that an agent needs to continue from this state, if any. */
-function workflowFeatureOf({ spec, durable }: Changing): 'durable' | 'journal' | null {
+function workflowFeatureOf({ spec, durable, cold }: Changing): 'durable' | 'journal' | null {
   if (runningRoleOf(spec) !== undefined) return 'journal';
   if (durable === undefined) return null;
-  return durable.journaled > 0 || durable.cleanupMs !== undefined ? 'journal' : 'durable';
+  const isJournaled = durable.journaled > 0 || cold?.isJournaled === true;
+  return isJournaled || durable.cleanupMs !== undefined ? 'journal' : 'durable';
 }
 
-export interface PendingTask extends Versioned {
+export interface PendingTask extends Versioned, Pick<Task, 'cold'> {
   readonly spec: TaskSpec;
   readonly durable?: Kept;
   readonly ordinal: number;
@@ -43,10 +43,13 @@ export interface Requirement {
   readonly needsAnnounced?: true;
   /** The incarnations that did not know its stored state: see `other-code.ts`. Absent if none. */
   readonly decliners?: readonly string[];
+  /** The leader must read the value stream before the task can run. */
+  readonly isCold?: true;
 }
 
 /** The parts of a task from which its requirement can change. */
-type Changing = Versioned & { readonly spec: Partial<Pick<TaskSpec, 'parent'>>; readonly durable?: Kept };
+type Changing = Versioned &
+  Pick<Task, 'cold'> & { readonly spec: Partial<Pick<TaskSpec, 'parent'>>; readonly durable?: Kept };
 
 /** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
 export function goesFirst(a: PendingTask, b: PendingTask): boolean {
@@ -69,6 +72,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(version > FIRST_VERSION && { version }),
     ...(ranVersion(task) > FIRST_VERSION && { needsAnnounced: true as const }),
     ...(decliners.length > 0 && { decliners }),
+    ...(task.cold !== undefined && { isCold: true as const }),
   };
   const maxPayload = maxPayloadFor(spec);
   return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
@@ -76,10 +80,11 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
 
 /** The part of the signature that can change while the task is pending. Empty for a plain task. */
 export function variantOf(task: Changing): string {
-  const { spec, durable, versions } = task;
-  if ((durable ?? versions ?? spec.options ?? spec.parent) === undefined) return '';
+  const { spec, durable, versions, cold } = task;
+  if ((durable ?? versions ?? cold ?? spec.options ?? spec.parent) === undefined) return '';
   const [feature, version, decliners] = [workflowFeatureOf(task), neededVersion(task), declinersOf(task)];
-  const featured = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
+  const needs = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
+  const featured = cold === undefined ? needs : `${needs}>cold`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;
@@ -93,7 +98,7 @@ export function signatureOf(
   const maxPayload = maxPayloadFor(spec);
   const size = isLargeValue(spec.payload) ? 'large' : maxPayload;
   const sized = size === 0 ? spec.type : `${spec.type}>${size}`;
-  const keyed = hasReservedKey(spec.payload) ? `${sized}>anyKeys` : sized;
+  const keyed = needsAnyKeys(spec.payload) ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;
   const featured = keyed + variantOf(task);
   const type = agent === undefined ? featured : `${featured}=${agent}`;

@@ -58,6 +58,8 @@ export interface PlacementOptions {
   readonly featuresOf?: FeaturesOf;
   /** Default: every agent has every version. Call `touch` when it changes. */
   readonly versionsOf?: VersionsOf;
+  /** While it is false, cold tasks stay pending, and take no slots. Default: true. */
+  readonly canRecall?: () => boolean;
 }
 
 export interface Placed {
@@ -117,7 +119,7 @@ export class Placement {
     this.#options = options;
     this.#limiter = new Limiter(state, this.#waiting);
     for (const id of state.members.keys()) this.touch(id);
-    for (const task of state.tasks.values()) if (task.status === 'pending') this.#add(task);
+    for (const task of state.tasks.unpacked()) if (task.status === 'pending') this.#add(task);
   }
 
   /** Number of queued tasks including stale ones, at most about twice the number pending. */
@@ -153,6 +155,11 @@ export class Placement {
         this.#look(task, true);
       return;
     }
+    if (event.type === 'segments.written')
+      for (const { id, add } of event.tasks) {
+        const task = this.#state.tasks.get(id);
+        if (task?.status === 'pending' && add.some(({ kind }) => kind === 'core')) this.#look(task, true);
+      }
     if (keepsStatus(event)) return;
     const task = taskOf(event);
     if (task !== null) this.#look(this.#state.tasks.get(task), endsWait(event));
@@ -205,6 +212,7 @@ export class Placement {
     for (const queue of this.#waiting.all())
       if (
         isMeant(queue) &&
+        (queue.requirement.isCold !== true || this.#options.canRecall?.() !== false) &&
         pauseOf(this.#state, queue.requirement) === undefined &&
         this.#best(queue) !== undefined
       )

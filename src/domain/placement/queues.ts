@@ -154,7 +154,7 @@ export class Queues {
   #bucketsThatMayHave(task: PendingTask, group: Group): Bucket[] {
     const { type, priority } = task.spec;
     // It may have been queued under another variant.
-    if ((task.durable ?? task.versions) !== undefined)
+    if ((task.durable ?? task.versions ?? task.cold) !== undefined)
       return group.buckets.filter(
         ({ level }) => level.priority === priority && level.queue.requirement.type === type,
       );

@@ -37,7 +37,7 @@ export function keptIn(
   const hasYoung = state.format >= 3 && !isFailed;
   return {
     ids: state[queue],
-    endedAt: (id) => present(state.tasks.get(id)?.endedAt, 'end of task ', id),
+    endedAt: (id) => present(state.tasks.head(id)?.endedAt, 'end of task ', id),
     bytesOf: (id) => bytesWithGate(state, present(state.tasks.get(id), 'task ', id)),
     bytes: () => bytesIn(state, queue),
     spareBytes: () => (hasYoung ? ceilingOf(settings) - state.bytes.kept : -Infinity),

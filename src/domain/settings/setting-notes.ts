@@ -152,6 +152,16 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'Saved values that an agent keeps for the next attempts of waiting tasks. A task that has more is sent whole each time it wakes.',
   },
+  coldAfterMs: {
+    unit: 'ms',
+    reason:
+      'How long a suspended task or an ended run stays whole in memory, unless memory is short. With 0, no part of a task moves to the value stream.',
+  },
+  warmBytes: {
+    unit: 'bytes',
+    reason:
+      'Idle tasks of this size in all stay in memory beyond `coldAfterMs`, so a small fleet needs no value stream.',
+  },
   submitTasksMax: { unit: 'tasks', reason: 'Maximum tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',

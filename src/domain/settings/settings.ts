@@ -35,8 +35,10 @@ const defaults = {
   valueStreamBytesMax: 4_294_967_296,
   valueGraceMs: 3_600_000,
   cacheBytesMax: 67_108_864,
+  coldAfterMs: 60_000,
+  warmBytes: 4_194_304,
   submitTasksMax: 1_000,
-  tasksMax: 1_000_000,
+  tasksMax: 1_500_000,
   keptBytesMax: 201_326_592,
   endedTasksMax: 50_000,
   endedTasksBytesMax: 67_108_864,
@@ -82,7 +84,12 @@ const VALUES_KEPT_MIN = 4;
 type Key = keyof Settings;
 const keys = Object.keys(defaultSettings) as Key[];
 /** Settings that may be 0, which means none or never. 0 has no meaning for any other setting. */
-export const mayBeZero: ReadonlySet<string> = new Set<Key>(['ledgerKeptMs', 'maxRetries', 'preemptMargin']);
+export const mayBeZero: ReadonlySet<string> = new Set<Key>([
+  'coldAfterMs',
+  'ledgerKeptMs',
+  'maxRetries',
+  'preemptMargin',
+]);
 
 /** Each limit on ended runs, and the limit on ended tasks that is its default if that one is given. */
 export const retentionOfRuns = {

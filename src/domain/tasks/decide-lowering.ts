@@ -18,7 +18,9 @@ interface Lowering {
 
 /** The tasks that need more than the version. Failed ones are included, because they can be retried. */
 export function* tasksAbove({ tasks }: FleetState, { type, version, task: id }: Lowering): Iterable<Task> {
-  for (const task of id === undefined ? tasks.values() : [tasks.get(id)])
+  const all = (): Iterable<Task> =>
+    tasks.where(({ shape }) => shape.isVersioned && shape.type === type && shape.status === 'suspended');
+  for (const task of id === undefined ? all() : [tasks.get(id)])
     if (
       task?.spec.type === type &&
       (!isEnded(task) || task.status === 'failed') &&

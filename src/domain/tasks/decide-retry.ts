@@ -1,7 +1,7 @@
 /** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
 import { namesAndRest } from '../../lib/name-list.ts';
 import { CHILD_FAILED } from '../workflows/apply-workflow.ts';
-import type { ChildMessage } from '../workflows/workflow-state.ts';
+import type { ChildMessage, StoredValue } from '../workflows/workflow-state.ts';
 import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
 import { forgottenBy, isForgottenKey, stepNamesOf } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
@@ -14,6 +14,8 @@ import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
 import { waitOf } from '../workflows/step-kinds.ts';
+import { given } from '../base/fields.ts';
+import { isMoved } from '../base/value-bytes.ts';
 
 export type RetryRequest = Omit<Discards, 'dropped'>;
 
@@ -39,6 +41,8 @@ export function decideRetry(
   // An operator who retries a parent and then its child has asked for nothing else.
   if (isRetriedWithParent(task) && from === undefined && !fresh && !skip)
     return accepted([`task ${id} has already been retried with its parent, and is ${task.status}`]);
+  if (lackedByRetry(task, request) !== null)
+    return refused('LIMIT_REACHED', `task ${id} has just moved to the value stream; retry later`);
   const refusal = refusalOfRetry(state, task, request);
   if (refusal !== null) return refusal;
   // If the format cannot be raised, the bound stays, and the task expires again with an error that says why.
@@ -63,6 +67,25 @@ export function decideRetry(
   }
   context.emit({ type: 'task.retried', id, ...context.asked, ...discards });
   return accepted(warnings);
+}
+
+/** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
+export function lackedByRetry(
+  task: Task,
+  { from, fresh, skip }: RetryRequest,
+): 'core' | StoredValue[] | null {
+  const { status, segments, durable, cold } = task;
+  const isRestart = from !== undefined || fresh === true || skip === true;
+  if (segments === undefined || !isRestart || (status !== 'failed' && status !== 'suspended')) return null;
+  if (cold !== undefined) return 'core';
+  if (durable === undefined) return null;
+  const dropped = skip === true ? [blameOf(task)?.message ?? 0] : [];
+  const forgotten =
+    fresh === true ? durable.saved : forgottenBy(durable.saved, { ...given({ from }), dropped });
+  const lacked = [...durable.saved.values()].filter(
+    ({ name, value, journal }) => isMoved(value) && journal?.message !== undefined && forgotten.has(name),
+  );
+  return lacked.length === 0 ? null : lacked;
 }
 
 /** A bulk retry leaves out tasks that it cannot retry, and children whose result nobody would take. */

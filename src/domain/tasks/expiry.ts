@@ -21,7 +21,8 @@ export function expiryOf(state: FleetState, task: Task): number | null {
   return latestStart === null ? own : Math.min(own ?? Infinity, latestStart + 1);
 }
 
-function ownExpiryOf({ spec, status, submittedAt, retriedAt, durable }: Task): number | null {
+/** Like `expiryOf`, without the bound of a schedule. */
+export function ownExpiryOf({ spec, status, submittedAt, retriedAt, durable }: Task): number | null {
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
   const isWaiting =

@@ -2,7 +2,7 @@
  * `lateMs` bounds when the task of a tick starts, and not only when it is submitted. Unlike `expiresMs`, it does not limit the
  * retries and waits of a task that has started, and it does not apply to a manual run or retry.
  */
-import { isEnded, type Attempt, type FleetState, type Task } from '../base/state.ts';
+import { isEnded, savedCountOf, type Attempt, type FleetState, type Task } from '../base/state.ts';
 import { timeFor } from '../base/schedule-time.ts';
 
 /** The last ledger time at which the task may get its first start, or null if it has no such bound or is with an agent. */
@@ -22,7 +22,7 @@ function boundOf({ schedules, serverClock }: FleetState, task: Task): number | n
   if (schedule === undefined || schedule.lateMs === null) return null;
   const hasBegun =
     durable !== undefined &&
-    (durable.saved.size > 0 || (durable.cleanupMs ?? durable.predecessor) !== undefined);
+    (savedCountOf(task) > 0 || (durable.cleanupMs ?? durable.predecessor) !== undefined);
   if (hasBegun || !attempts.every(neverRan)) return null;
   // The server's clock may have gone back since the tick.
   const tickAt = Math.min(submittedAt, spec.tick.at - timeFor(schedule.timing, serverClock, 0));

@@ -2,6 +2,8 @@
 import type { ErrorCause, TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { isLargeValue } from '../values/references.ts';
+import { isMoved } from '../base/value-bytes.ts';
+import { segmentBytes, segmentsOf } from '../values/segments.ts';
 
 let cached = { text: '', pattern: /(?:)/ };
 
@@ -45,9 +47,11 @@ export function errorLength(task: Task): number {
   return (error.causes ?? []).reduce((sum, { message }) => sum + message.length, error.message.length);
 }
 
-/** Characters that `taskContains` reads at most. */
+/** Characters that `taskContains` reads at most. A payload that has moved is read with its core. */
 export function taskLength(task: Task): number {
-  return (task.spec.target?.length ?? 0) + payloadOf(task).length + errorLength(task);
+  const [core] = isMoved(task.spec.payload) ? segmentsOf(task, 'core') : [];
+  const payloadLength = core === undefined ? payloadOf(task).length : segmentBytes(core);
+  return (task.spec.target?.length ?? 0) + payloadLength + errorLength(task);
 }
 
 function payloadOf({ spec: { payload } }: Task): string {

@@ -1,7 +1,11 @@
 /** Keeps the table of large values and its byte count. Nothing here reads the stream. */
 import { assert, present } from '../../lib/assert.ts';
 import { isLargeValue, type Reference } from './references.ts';
-import type { KnownStream, Move, HeldValue, ValueEvents, ValueState } from './values-model.ts';
+import type { KnownStream, Move, HeldValue, SequenceRange, ValueEvents, ValueState } from './values-model.ts';
+import { taskBytes } from '../base/bytes.ts';
+import { addGrowth } from '../base/ended-tasks.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { countParts } from './segments.ts';
 
 export function lengthOf(records: readonly Reference[]): number {
   return records.reduce((sum, { length }) => sum + length, 0);
@@ -35,10 +39,19 @@ export function applyMove(state: ValueState, { hash, index, from, to }: Move): v
   value.records = value.records.map((each, i) => (i === index ? { ...each, sequence: to, offset: 0 } : each));
 }
 
-export function applyLoss(state: ValueState, { kept }: ValueEvents['values.lost']): void {
-  for (const value of state.values.values())
-    if (kept === null || value.records.some(({ sequence }) => sequence < kept.first || sequence > kept.last))
-      setRecords(state, value, []);
+/** Whether the stream lacks any of these. `kept` is what it has. */
+export function lacksAny(
+  kept: SequenceRange | null,
+  records: readonly Pick<Reference, 'sequence'>[],
+): boolean {
+  return records.some(({ sequence }) => kept === null || sequence < kept.first || sequence > kept.last);
+}
+
+export function applyLoss(state: FleetState, { kept }: ValueEvents['values.lost']): void {
+  for (const value of state.values.values()) if (lacksAny(kept, value.records)) setRecords(state, value, []);
+  if (lacksAny(kept, [...state.packs.values()]))
+    for (const task of state.tasks.values())
+      if (task.segments?.some(({ parts }) => lacksAny(kept, parts)) === true) loseSegments(state, task, kept);
   if (kept === null) {
     state.valueStream = null;
     return;
@@ -54,6 +67,20 @@ export function applyLoss(state: ValueState, { kept }: ValueEvents['values.lost'
   });
 }
 
+/** `task` may be a copy. */
+function loseSegments(state: FleetState, task: Task, kept: SequenceRange | null): void {
+  const own = present(state.tasks.get(task.spec.id), 'task ', task.spec.id);
+  const before = taskBytes(own);
+  own.segments = (own.segments ?? []).map((segment) => {
+    if (!lacksAny(kept, segment.parts)) return segment;
+    countParts(state, segment.parts, -1);
+    return { ...segment, parts: [] };
+  });
+  addGrowth(state, own, taskBytes(own) - before);
+  // No decision holds a task, and all of them at once might not fit into memory.
+  state.tasks.pack();
+}
+
 export function streamOf({ valueStream }: Pick<ValueState, 'valueStream'>): KnownStream {
   return present(valueStream, 'the value stream');
 }
@@ -63,14 +90,16 @@ export function changeStream(state: ValueState, changes: Partial<KnownStream>): 
 }
 
 /** The lowest sequence that a live value needs, or Infinity. */
-export function lowestLive({ values }: Pick<ValueState, 'values'>): number {
+export function lowestLive({ values, packs }: Pick<ValueState, 'values' | 'packs'>): number {
   let lowest = Infinity;
+  for (const sequence of packs.keys()) lowest = Math.min(lowest, sequence);
   for (const { records } of values.values())
     for (const { sequence } of records) lowest = Math.min(lowest, sequence);
   return lowest;
 }
 
-function refer(state: ValueState, sequence: number): void {
+/** Call for each new reference. */
+export function refer(state: ValueState, sequence: number): void {
   const { sealed, last } = streamOf(state);
   assert(sequence > sealed, 'a new reference points below the seal');
   if (sequence > last) changeStream(state, { last: sequence });

@@ -1,6 +1,6 @@
 /** Decisions about the value stream. Its rules are in docs/internals/design.md. */
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
-import { lowestLive } from './apply-values.ts';
+import { lacksAny, lowestLive } from './apply-values.ts';
 import { isUploaded, type UploadedValue, heldForm } from './references.ts';
 import { mismatchOf, type StreamFacts } from './stream-room.ts';
 import type { Move, ValueState } from './values-model.ts';
@@ -114,7 +114,7 @@ export function purgeableUpTo({ state, settings, at }: DecisionContext): number 
   return due?.upTo ?? null;
 }
 
-/** Gives up the values that the stream lacks, and returns their number. `found` and `last` are as in `mismatchOf`. */
+/** Gives up the values that the stream lacks, and returns their number, in which the segments of a task count as one. `found` and `last` are as in `mismatchOf`. */
 export function decideLoss(
   context: DecisionContext,
   found: StreamFacts | null,
@@ -124,9 +124,10 @@ export function decideLoss(
   if (mismatchOf(state, found, Math.min(last, state.valueStream?.last ?? 0)) === null) return accepted(0);
   if (found !== null && found.id !== state.valueStream?.id)
     return refused('CONFLICT', 'the value stream is not the one that the ledger refers to: delete it first');
-  const intact = (): number => [...state.values.values()].filter(({ records }) => records.length > 0).length;
-  const before = intact();
   const kept = found === null ? null : { first: found.first, last: found.last };
+  let lost = [...state.values.values()].filter(({ records }) => lacksAny(kept, records)).length;
+  for (const { segments = [] } of state.packs.size === 0 ? [] : state.tasks.values())
+    if (segments.some(({ parts }) => lacksAny(kept, parts))) lost += 1;
   context.emit({ type: 'values.lost', kept, ...context.asked });
-  return accepted(before - intact());
+  return accepted(lost);
 }

@@ -6,14 +6,7 @@ import { logBytes } from '../base/bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { segmentsOf, type LogKind } from './segments.ts';
-
-/** The items of a log that are in no segment yet. Replaced, never changed in place. */
-export interface Tail {
-  readonly first: number;
-  readonly items: readonly string[];
-  readonly bytes: number;
-}
+import { segmentsOf, type LogKind, type Tail } from './segments.ts';
 
 interface LogLimits {
   /** Above these, a tail loses its oldest items. It gets there only while the value stream cannot be used. */

@@ -4,7 +4,7 @@
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { bytesInEntry } from '../base/sizes.ts';
-import { valueBytes } from '../base/value-bytes.ts';
+import { storedBytes } from '../base/value-bytes.ts';
 
 /** The largest value, whatever the settings. */
 export const VALUE_BYTES_MAX = 33_554_432;
@@ -57,7 +57,7 @@ export function heldForm(stored: unknown): unknown {
 
 /** The size of a stored value, wherever it lies. Estimated unless it is large. */
 export function fullBytes(stored: unknown): number {
-  return isLargeValue(stored) ? stored.bytes : valueBytes(stored);
+  return isLargeValue(stored) ? stored.bytes : storedBytes(stored);
 }
 
 /** Upper bound of the space that an upload takes in an entry. */

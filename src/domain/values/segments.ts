@@ -4,7 +4,6 @@
  */
 import { present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
-import { valueBytes } from '../base/value-bytes.ts';
 import type { Reference } from './references.ts';
 import type { ValueState } from './values-model.ts';
 
@@ -22,25 +21,15 @@ export interface Segment {
   readonly parts: readonly Reference[];
 }
 
-/** Stands in for a payload, result or saved value that is in a segment. */
-export interface Stub {
-  readonly segment: number;
+/** The items of a log that are in no segment yet. Replaced, never changed in place. */
+export interface Tail {
+  readonly first: number;
+  readonly items: readonly string[];
   readonly bytes: number;
-  /** Only of a payload. Placement needs it. */
-  readonly hasReservedKey?: true;
 }
 
 interface Segmented {
   readonly segments?: readonly Segment[];
-}
-
-export function isMoved(stored: unknown): stored is Stub {
-  return typeof stored === 'object' && stored !== null && 'segment' in stored;
-}
-
-/** Like `valueBytes`, for a value that may have moved. */
-export function storedBytes(stored: unknown): number {
-  return isMoved(stored) ? stored.bytes : valueBytes(stored);
 }
 
 /** Oldest first. */

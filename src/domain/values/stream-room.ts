@@ -1,7 +1,7 @@
 /** How the value stream's bytes are shared, whether it matches the ledger, and what compaction does next. */
 import { lowestLive } from './apply-values.ts';
 import type { Reference } from './references.ts';
-import type { SequenceRange, ValueState } from './values-model.ts';
+import type { Pack, SequenceRange, ValueState } from './values-model.ts';
 
 /**
  * Shares of the stream's size limit. Payloads stop early, so that running tasks can still store their results, and the last fifth is
@@ -13,6 +13,8 @@ export const streamShares = {
   /** Above this many live bytes, ended tasks are dropped. */
   ended: 0.4,
   payload: 0.6,
+  /** Above this, no parts of tasks move to the stream. */
+  segments: 0.7,
   result: 0.8,
   /** Leaves room for the broker's own bytes in each message. */
   compaction: 0.98,
@@ -45,10 +47,11 @@ export interface LiveRecord extends Reference {
   readonly index: number;
 }
 
-/** Seal up to `upTo`, and copy these records. */
+/** Seal up to `upTo`, and copy these records and the live parts of these packs. */
 export interface Compaction {
   readonly upTo: number;
   readonly records: readonly LiveRecord[];
+  readonly packs: readonly Pack[];
 }
 
 export interface CompactionLimits {
@@ -67,29 +70,40 @@ const COPIES_MAX = 64;
 
 /**
  * The next round, or null if none pays. The goal is the longest run of oldest messages of which at least half are garbage, so
- * compaction copies at most one message for each that it frees. A round goes as far towards it as there is room.
+ * compaction copies at most one message for each that it frees. A pack counts by its live share. A round goes as far towards it as there is room.
  */
 export function planCompaction(state: ValueState, limits: CompactionLimits): Compaction | null {
   const released = state.valueStream?.released ?? Infinity;
-  const live = liveRecords(state).filter(({ sequence }) => sequence <= limits.last);
+  const live = [...liveRecords(state), ...state.packs.values()]
+    .filter(({ sequence }) => sequence <= limits.last)
+    .sort((a, b) => a.sequence - b.sequence);
   let goal = released;
   let garbage = 0;
+  let copied = 0;
   for (let count = 0; count <= live.length; count += 1) {
-    const end = (live[count]?.sequence ?? limits.last + 1) - 1;
-    const found = end - released - count;
-    if (found > garbage && (limits.isUrgent || found >= count)) goal = end;
+    const next = live[count];
+    const end = (next?.sequence ?? limits.last + 1) - 1;
+    const found = end - released - copied;
+    if (found > garbage && (limits.isUrgent || found >= copied)) goal = end;
     garbage = Math.max(garbage, found);
+    // Sixteenths add up exactly, and a pack that is almost whole is not worth a copy.
+    copied += next !== undefined && isPack(next) ? Math.ceil((16 * next.liveBytes) / next.bytes) / 16 : 1;
   }
   goal = Math.max(goal, Math.min(limits.erase ?? 0, limits.last));
-  const records: LiveRecord[] = [];
+  const copies: (LiveRecord | Pack)[] = [];
   let room = limits.bytesMax;
   for (const record of live) {
     if (record.sequence > goal) break;
-    room -= record.length;
-    if (room < 0 || records.length === COPIES_MAX) goal = record.sequence - 1;
-    else records.push(record);
+    room -= isPack(record) ? record.liveBytes : record.length;
+    if (room < 0 || copies.length === COPIES_MAX) goal = record.sequence - 1;
+    else copies.push(record);
   }
-  return goal > released ? { upTo: goal, records } : null;
+  const records = copies.filter((each): each is LiveRecord => !isPack(each));
+  return goal > released ? { upTo: goal, records, packs: copies.filter(isPack) } : null;
+}
+
+function isPack(live: LiveRecord | Pack): live is Pack {
+  return 'liveBytes' in live;
 }
 
 /** In the order of the stream. */

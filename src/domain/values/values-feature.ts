@@ -56,7 +56,7 @@ function checkHeld({ values }: FleetState, task: Task | undefined, check: Invari
 }
 
 function checkTable(state: FleetState, check: InvariantCheck): void {
-  const { values, valueStream, liveValueBytes, tasks } = state;
+  const { values, packs, valueStream, liveValueBytes, tasks } = state;
   const others = otherHoldings(state);
   for (const [holder, held] of others)
     for (const { hash } of held)
@@ -64,6 +64,7 @@ function checkTable(state: FleetState, check: InvariantCheck): void {
   const { released = 0, sealed = 0, last = 0 } = valueStream ?? {};
   check(released <= sealed && sealed <= last, 'the value stream is released or sealed too far');
   let live = 0;
+  for (const { liveBytes } of packs.values()) live += liveBytes;
   for (const { hash, bytes, records, holders } of values.values()) {
     live += lengthOf(records);
     check(records.length === 0 || lengthOf(records) === bytes, `value ${hash} is incomplete`);

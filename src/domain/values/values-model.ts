@@ -99,7 +99,8 @@ const valueRow = rowOf<HeldValue>('a large value', {
   holders: { write: (holders) => [...holders], read: (fields) => new Set(fields.texts()) },
 });
 
-function internal<Fields>(text: (fields: Fields) => string, tone: 'plain' | 'bad' = 'plain') {
+/** The row of an event that is not published. */
+export function internal<Fields>(text: (fields: Fields) => string, tone: 'plain' | 'bad' = 'plain') {
   return {
     about: 'values',
     kind: null,

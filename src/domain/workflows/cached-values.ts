@@ -16,8 +16,9 @@ export function isWorthCaching(count: number, bytes: number): boolean {
 }
 
 /** Whether the agent of this ended attempt is likely to have the task's saved values. */
-export function isCachedAfter({ durable }: Task, { end }: Attempt): boolean {
+export function isCachedAfter({ durable, cold }: Task, { end }: Attempt): boolean {
   if (durable === undefined || (end !== 'suspended' && end !== 'failed')) return false;
+  if (cold !== undefined) return cold.isCached === true;
   const count = durable.saved.size;
   let bytes = durable.savedBytes;
   if (!isWorthCaching(count, bytes)) return false;

@@ -7,7 +7,7 @@ import type { TaskError } from '../base/events.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import type { endStatuses } from '../base/statuses.ts';
-import { valueBytes } from '../base/value-bytes.ts';
+import { isMoved, storedBytes, valueBytes } from '../base/value-bytes.ts';
 import type { ProposalOutcome } from '../base/proposal.ts';
 import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
@@ -87,6 +87,8 @@ export interface Totals {
   savedBytes: number;
   /** The part of `savedBytes` that is in unread messages. */
   endBytes: number;
+  /** The part of `savedBytes` that is in segments. */
+  movedBytes: number;
   /** Unread messages that were sent. */
   sent: number;
   sentBytes: number;
@@ -166,6 +168,7 @@ export function emptyWorkflow(): WorkflowState {
     states: none,
     savedBytes: 0,
     endBytes: 0,
+    movedBytes: 0,
     sent: 0,
     sentBytes: 0,
     open: 0,
@@ -275,11 +278,18 @@ export function retireChild(durable: WorkflowState, child: Child): void {
   durable.past = [...durable.past.slice(1 - ENDED_CHILDREN_KEPT), child];
 }
 
+export function setPast(durable: WorkflowState, past: readonly Child[]): void {
+  for (const child of durable.past) countChild(durable, child, -1);
+  durable.past = past;
+  for (const child of past) countChild(durable, child, 1);
+}
+
 /** Recomputes the totals from the collections. */
 export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState, keyof Totals>): Totals {
   const totals = {
     savedBytes: 0,
     endBytes: 0,
+    movedBytes: 0,
     sent: 0,
     sentBytes: 0,
     open: 0,
@@ -297,7 +307,8 @@ export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState,
 type Sign = 1 | -1;
 
 function countValue(totals: Totals, { name, value, journal }: StoredValue, sign: Sign): void {
-  totals.savedBytes += sign * valueBytes(value);
+  totals.savedBytes += sign * storedBytes(value);
+  if (isMoved(value)) totals.movedBytes += sign * value.bytes;
   totals.otherBytes += sign * (bytesInSnapshot.savedValue + valueBytes(name) + journalBytes(journal));
   if (journal !== undefined) totals.journaled += sign;
   countLarge(totals, value, sign, sign);

@@ -182,6 +182,13 @@ export interface WorkflowsState {
   readonly orphans: Set<TaskId | ProposalId>;
 }
 
+export const nameRow = rowOf<NameRecord>('a name', {
+  key: column.text(),
+  latest: column.text(),
+  next: column.textOrNull(),
+  burstAt: column.number,
+});
+
 export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
   format: 3,
   events: {
@@ -193,12 +200,7 @@ export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
   state: {
     names: recordMap({
       keyOf: ({ key }) => key,
-      row: rowOf<NameRecord>('a name', {
-        key: column.text(),
-        latest: column.text(),
-        next: column.textOrNull(),
-        burstAt: column.number,
-      }),
+      row: nameRow,
       copy: 'shared',
     }),
     voteOwners: recordMap({

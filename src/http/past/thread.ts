@@ -115,14 +115,15 @@ function isOurs(data: unknown): data is Role {
 }
 
 if (parentPort !== null && isOurs(workerData)) {
-  const remote = <Name extends Exclude<keyof PastSource, 'log'>>(method: Name): PastSource[Name] =>
-    ((...args: unknown[]) => calls.ask(method, args)) as PastSource[Name];
+  const remote = <Name extends Exclude<keyof PastSource, 'log'>>(method: Name): Required<PastSource>[Name] =>
+    ((...args: unknown[]) => calls.ask(method, args)) as Required<PastSource>[Name];
   const source: PastSource = {
     ends: remote('ends'),
     snapshots: remote('snapshots'),
     snapshot: remote('snapshot'),
     entry: remote('entry'),
     entries: remote('entries'),
+    message: remote('message'),
   };
   const calls = new PortCalls<PastSource>(parentPort, new Past({ source, fleet: workerData.fleet }));
 }

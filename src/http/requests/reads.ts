@@ -71,8 +71,12 @@ export function readsOf(parts: {
     async show({ request, reply }, wanted) {
       const when = whenOf(request.query);
       if (when === null) {
-        const { asOf, queries } = readReplica;
-        return answer(reply, await wanted.bodyOf(look(queries, wanted.look, wanted.asked)), asOf);
+        const { queries } = readReplica;
+        const { asOf, seen } = await queries.cold.completed(() => ({
+          asOf: readReplica.asOf,
+          seen: look(queries, wanted.look, wanted.asked),
+        }));
+        return answer(reply, await wanted.bodyOf(seen), asOf);
       }
       const sight = await past.look(when, wanted.look, wanted.asked);
       if (sight.kind !== 'seen') throw unseen(when, sight);

@@ -104,7 +104,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdo
 
 /** Takes one snapshot at a time from the shared log, so a slow client holds no memory. */
 async function* snapshotEvents(
-  { instances, values, largeBodies }: Backend,
+  { instances, values, largeBodies, queries }: Backend,
   request: FastifyRequest,
   address: InstanceAddress,
   signal: AbortSignal,
@@ -121,10 +121,11 @@ async function* snapshotEvents(
         await once(changes, 'change', { signal });
         continue;
       }
-      const bytes = (largeIn(snapshot.state)?.bytes ?? 0) + (largeIn(snapshot.result)?.bytes ?? 0);
+      const shown = await queries.cold.completed(() => queries.instance(snapshot));
+      const bytes = (largeIn(shown.state)?.bytes ?? 0) + (largeIn(shown.result)?.bytes ?? 0);
       const release = largeBodies.hold(bytes);
       try {
-        const whole = bytes === 0 ? snapshot : await withLargeState(values, snapshot).catch(unlessReplaced);
+        const whole = bytes === 0 ? shown : await withLargeState(values, shown).catch(unlessReplaced);
         const view = whole === null ? null : instanceView(decoded(whole));
         if (view !== null)
           yield eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence);

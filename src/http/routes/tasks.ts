@@ -100,7 +100,10 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
       if ('tasks' in body) return reads.answer(reply, { task_ids: ids });
       const id = ids[0] ?? '';
       void reply.header('Location', `${path}/${id}`);
-      return reads.answer(reply, shapes.task.outward(queries.task(id) ?? { id }));
+      return reads.answer(
+        reply,
+        shapes.task.outward((await queries.cold.completed(() => queries.task(id))) ?? { id }),
+      );
     },
   );
 }
@@ -206,7 +209,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       const force = request.query.force === true && { force: true };
       const answer = await writes.write({ request, reply }, 'cancel', { id, ...force, key: freshKey() });
       const status = 'status' in answer ? answer.status : 'cancelling';
-      const task = queries.task(id, undefined, { latest: true });
+      const task = await latestTask(queries, id);
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
       return reads.answer(reply, shapes.task.outward(task ?? { id }));
     },
@@ -261,8 +264,12 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
       const { task_id: id } = request.params;
       const how = given({ fresh: request.body?.fresh, from: request.body?.from, skip: request.body?.skip });
       const answer = await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
-      const task = shapes.task.outward(queries.task(id, undefined, { latest: true }) ?? { id });
+      const task = shapes.task.outward((await latestTask(queries, id)) ?? { id });
       return reads.answer(reply, 'warnings' in answer ? { ...task, warnings: answer.warnings } : task);
     },
   );
+}
+
+function latestTask(queries: Backend['queries'], id: string): Promise<TaskView | null> {
+  return queries.cold.completed(() => queries.task(id, undefined, { latest: true }));
 }

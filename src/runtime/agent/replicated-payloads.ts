@@ -22,7 +22,7 @@ export function withPayloads(work: WorkMessage, replica: ReplicatedTasks | null)
   if (long.length === 0) return { work };
   // In another term, a deposed leader's uncommitted task might have the same id.
   const tasks = replica?.term === work.term ? replica.tasks : null;
-  const hasPayloads = long.every(({ id }) => tasks?.has(id as TaskId) === true);
+  const hasPayloads = long.every(({ id }) => typeof tasks?.get(id as TaskId)?.spec.payload === 'string');
   if (!long.some((each) => each.isPayloadOmitted === true)) return { work, hasPayloads };
   if (!hasPayloads) return { work: null, hasPayloads };
   const assign = work.assign.map((each) =>

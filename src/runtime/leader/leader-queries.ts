@@ -6,6 +6,7 @@ import type { Liveness } from './watches/liveness.ts';
 import type { LeaderOptions } from './options.ts';
 import type { WorkHealth } from './work-health/work-health.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
+import type { SegmentReader } from '../values/segment-reader.ts';
 
 interface QueriedLeader {
   readonly options: LeaderOptions;
@@ -14,6 +15,7 @@ interface QueriedLeader {
   readonly room: { readonly capacity: Capacity };
   readonly liveness: Liveness;
   readonly workHealth: WorkHealth;
+  readonly values: { readonly keeper: { readonly segments: SegmentReader } };
 }
 
 export function leaderQueries(leader: QueriedLeader): Queries {
@@ -22,6 +24,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     retention: leader.options.settings,
     fleet: subjects.fleet,
     state: () => leader.state,
+    segments: leader.values.keeper.segments,
     memberState: (id) => leader.liveness.stateOf(id),
     suspicionOf: (id) => leader.liveness.suspicionOf(id),
     roster,

@@ -77,8 +77,8 @@ export class Leader {
       onCommitted: (entry, sequence) => this.#committed(entry, sequence),
       onOutcome: options.onOver,
     });
-    this.requestQueue = new RequestQueue(this);
-    this.instancePolls = new InstancePolls({ ...options, state, requestQueue: this.requestQueue });
+    const requestQueue = (this.requestQueue = new RequestQueue(this));
+    this.instancePolls = new InstancePolls({ ...options, state, requestQueue });
     this.room = new LeaderRoom(this);
     this.directives = new Directives({
       ...options,
@@ -89,9 +89,10 @@ export class Leader {
     });
     this.#members = new MemberWatch(this);
     this.liveness = this.#members.liveness;
+    const known = { ...announcementsIn(options.roster), ...this.values.recalls };
     this.placement = new Placement(state, {
       loadOf: (id) => options.roster.setLoadOf(id),
-      ...announcementsIn(options.roster),
+      ...known,
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
     this.workHealth = workHealthOf(this);
@@ -111,18 +112,13 @@ export class Leader {
       state,
       term: options.author.term,
       serverOf: (id) => options.roster.serverOf(id),
-      ...announcementsIn(options.roster),
+      ...known,
       liveness: this.liveness,
       reachableFormat: () => reachableFormat(this.context()),
       onHigherTerm: () => this.verify(),
     });
     this.#feed = new Feed({ ...options, state });
-    this.waits = new OutcomePolls({
-      ...options,
-      state,
-      requestQueue: this.requestQueue,
-      retention: this.retention,
-    });
+    this.waits = new OutcomePolls({ ...options, state, requestQueue, retention: this.retention });
     this.dispatch.flush();
     this.#alarm.set();
     this.committer.poke();
@@ -299,6 +295,7 @@ export class Leader {
     this.waits.flush();
     this.#feed.publish(entry, sequence);
     this.#ledgerWatch.written();
+    this.values.committed();
     this.#alarm.set();
     if (this.state.removed.has(this.options.author.incarnation)) this.#leaveIfRemoved(entry);
   }

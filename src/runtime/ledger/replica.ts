@@ -180,6 +180,7 @@ export class Replica {
 
   /** Records that our own entry was acknowledged. Its events have already been applied. */
   advance(data: Uint8Array, sequence: number): void {
+    this.#state.tasks.pack();
     this.#lastHash = hashOf(data);
     this.#count(data);
     this.#commit(this.#state.genesis, sequence);
@@ -253,8 +254,7 @@ export class Replica {
     this.#following?.close();
     this.#following = null;
     this.#isAdopting = true;
-    const { ledger, log } = this.#options;
-    loadNewest({ ledger, genesis, log }, (loaded) => {
+    loadNewest({ ...this.#options, genesis }, (loaded) => {
       this.#isAdopting = false;
       // The replica is paused during a claim, when nothing may be applied past the claimed sequence.
       if (!this.#isBroken && this.#shouldFollow) use(loaded);

@@ -5,11 +5,15 @@
 import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { restore, type Restored } from '../../domain/fleet/snapshot.ts';
-import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
+import type { Clock, Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
 import { answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/codec.ts';
 import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
+import type { FleetState } from '../../domain/base/state.ts';
+import { pagedSnapshotOf, restorePaged } from '../../domain/fleet/snapshot-pages.ts';
+import { packLarge } from '../../wire/encoding/msgpack.ts';
+import { decodePage, encodePage } from '../../wire/encoding/pages.ts';
 
 export type Loaded =
   /** `newerFormat`: a later snapshot was skipped because a newer release wrote it. */
@@ -22,7 +26,11 @@ export type Loaded =
 interface Wanted {
   readonly genesis: string;
   readonly log: Log;
+  readonly clock: Pick<Clock, 'setTimeout'>;
 }
+
+/** Work that can pause at each `yield`. */
+type Steps<T> = Generator<undefined, T>;
 
 /** No id, name or key is this long. */
 const CHECKED_STRING_BYTES_MAX = 4_096;
@@ -50,7 +58,8 @@ function* newestIn(store: Snapshots, wanted: Wanted): Coroutine<Loaded> {
   let newerFormat: NewerFormat | null = null;
   for (const stored of (yield* listOf(store)).toReversed()) {
     const data = yield* bytesOf(store, stored);
-    const read = data === null ? null : readSnapshot(data, stored, wanted.log);
+    const read =
+      data === null ? null : yield* paced(readSteps(data, stored, wanted.log, false), wanted.clock);
     if (read instanceof NewerFormat) newerFormat ??= read;
     else if (read?.state.genesis === wanted.genesis) return { kind: 'restored', restored: read, newerFormat };
   }
@@ -76,22 +85,44 @@ function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Coroutine<Uint8Ar
 type Named = Pick<StoredSnapshot, 'name' | 'sequence'>;
 
 /**
- * Null if the snapshot is damaged, does not match its name, or has an unknown version. The state lacks its long strings, so it only
+ * Null if the snapshot is damaged, does not match its name, or has an unknown version. The state lacks its long strings and its pages, so it only
  * serves to check the snapshot: no string can fail to decode, and decoding them would double the process's memory.
  */
 export function restoredFrom(data: Uint8Array, stored: Named, log: Log): Restored | null {
-  const read = readSnapshot(withoutLongStrings(data, CHECKED_STRING_BYTES_MAX), stored, log);
+  return atOnce(checkSteps(data, stored, log));
+}
+
+/** `restoredFrom`, in steps. */
+export function* checkSteps(data: Uint8Array, stored: Named, log: Log): Steps<Restored | null> {
+  const read = yield* readSteps(withoutLongStrings(data, CHECKED_STRING_BYTES_MAX), stored, log, true);
   return read instanceof NewerFormat ? null : read;
 }
 
-/** Like `restoredFrom`, but distinguishes a snapshot of a newer release from a damaged one. */
-export function readSnapshot(
+/** Like `restoredFrom`, but returns the whole state, and distinguishes a snapshot of a newer release from a damaged one. */
+export function readSnapshot(data: Uint8Array, stored: Named, log: Log): Restored | NewerFormat | null {
+  return atOnce(readSteps(data, stored, log, false));
+}
+
+/** Lets the process do other work between two steps. */
+export function* paced<T>(steps: Steps<T>, clock: Pick<Clock, 'setTimeout'>): Coroutine<T> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    yield (done) => clock.setTimeout(() => done(null), 0);
+  }
+}
+
+function atOnce<T>(steps: Steps<T>): T {
+  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
+}
+
+function* readSteps(
   data: Uint8Array,
   { name, sequence }: Named,
   log: Log,
-): Restored | NewerFormat | null {
+  isCheck: boolean,
+): Steps<Restored | NewerFormat | null> {
   try {
-    const restored = restoreAnyFormat(decodeTrusted(data));
+    const restored = yield* restoreAnyFormat(decodeTrusted(data), isCheck);
     if (restored.state.sequence === sequence) return restored;
     log.warn({ name, sequence: restored.state.sequence }, "a snapshot's sequence does not match its name");
   } catch (error) {
@@ -101,9 +132,27 @@ export function readSnapshot(
   return null;
 }
 
-function restoreAnyFormat(snapshot: unknown): Restored {
+function* restoreAnyFormat(snapshot: unknown, isCheck: boolean): Steps<Restored> {
+  const { pages } = (snapshot ?? {}) as { readonly pages?: readonly Uint8Array[] };
+  if (pages !== undefined) return yield* restorePaged(snapshot, decoded(pages), isCheck);
   if (!isFormat1Snapshot(snapshot)) return restore(snapshot);
   const restored = restore(fromFormat1Snapshot(snapshot));
   restored.state.format = 1;
   return restored;
+}
+
+function* decoded(pages: readonly Uint8Array[]): Iterable<unknown> {
+  for (const page of pages) yield decodePage(page);
+}
+
+/** Takes the snapshot in its first step, so the state may change from then on. */
+export function* encodeSteps(state: FleetState, point: { readonly lastHash: string }): Steps<Uint8Array> {
+  const { main, pages: plain } = pagedSnapshotOf(state, point);
+  const { kept } = state.bytes;
+  const pages: Uint8Array[] = [];
+  for (const page of plain) {
+    yield;
+    pages.push(encodePage(page));
+  }
+  return packLarge(pages.length === 0 ? main : { ...main, pages }, kept);
 }

@@ -9,16 +9,14 @@
  *   older one is proven to belong to this stream. A valid snapshot is dropped only if two valid ones are newer, by sequence and
  *   name, so the newest two survive concurrent drops by several processes.
  */
-import { snapshotOf } from '../../domain/fleet/snapshot.ts';
 import { erasedBefore } from '../../domain/retention/erasure-feature.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
 import { decodeEntry, hashOf } from '../../wire/encoding/entry.ts';
-import { packLarge } from '../../wire/encoding/msgpack.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
 import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../coroutine.ts';
-import { listOf } from './snapshot-loader.ts';
+import { encodeSteps, listOf, paced } from './snapshot-loader.ts';
 import { SnapshotSchedule, type SnapshotScheduleOptions } from './snapshot-schedule.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';
 
@@ -61,7 +59,7 @@ export class Snapshotter {
 
   constructor(options: SnapshotterOptions) {
     this.#options = options;
-    this.#stored = new StoredSnapshots(options.log);
+    this.#stored = new StoredSnapshots(options);
     this.#schedule = new SnapshotSchedule(options);
   }
 
@@ -174,7 +172,7 @@ export class Snapshotter {
     if (!isSettled() || this.#isClosed) return null;
     const point = pointOf(replica);
     const mark = this.#schedule.markAt(point.sequence);
-    const data = this.#encodeState();
+    const data = yield* this.#encodeState();
     yield* this.#prove(connection, point);
     yield* this.#stored.save(connection.snapshots, point, data);
     log.info({ sequence: point.sequence, bytes: data.length }, 'snapshot saved');
@@ -196,10 +194,10 @@ export class Snapshotter {
     });
   }
 
-  #encodeState(): Uint8Array {
-    const { replica } = this.#options;
+  *#encodeState(): Coroutine<Uint8Array> {
+    const { replica, clock } = this.#options;
     try {
-      return packLarge(snapshotOf(replica.state, replica), replica.state.bytes.kept);
+      return yield* paced(encodeSteps(replica.state, replica), clock);
     } catch (error) {
       throw new Abandoned(`the state could not be written: ${String(error)}`);
     }

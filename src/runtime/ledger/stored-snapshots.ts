@@ -3,9 +3,9 @@
  * Decides which two snapshots to rely on and which to drop.
  */
 import type { Restored } from '../../domain/fleet/snapshot.ts';
-import type { Snapshots, StoredSnapshot } from '../../ports.ts';
+import type { Clock, Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
-import { restoredFrom } from './snapshot-loader.ts';
+import { checkSteps, paced } from './snapshot-loader.ts';
 import { answerTo, available, Abandoned, type Coroutine } from '../../coroutine.ts';
 import { oversizedStateText } from '../../domain/capacity/ledger-size.ts';
 
@@ -31,10 +31,12 @@ export interface Sorted {
 
 export class StoredSnapshots {
   readonly #log: Log;
+  readonly #clock: Clock;
   /** The snapshots that this process has read back, by name. */
   readonly #good = new Map<string, Point>();
 
-  constructor(log: Log) {
+  constructor({ log, clock }: { readonly log: Log; readonly clock: Clock }) {
+    this.#clock = clock;
     this.#log = log;
   }
 
@@ -60,7 +62,7 @@ export class StoredSnapshots {
     // A former stream leader may not have it yet. Keep it, and check it in the next pass.
     if (loaded.kind === 'missing') throw new Abandoned(`snapshot ${name} was saved, but cannot be found`);
     const isWhole = loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data) === 0;
-    if (!isWhole || restoredFrom(data, { name, sequence }, this.#log) === null) {
+    if (!isWhole || (yield* this.#check(data, { name, sequence })) === null) {
       yield* answerTo(store.dropSnapshot.bind(store, name));
       const why = loaded.kind === 'corrupt' ? `: ${loaded.reason}` : '';
       throw new Abandoned(`snapshot ${name} could not be read back intact${why}`);
@@ -106,6 +108,10 @@ export class StoredSnapshots {
     for (const { name } of snapshots) yield* answerTo(store.dropSnapshot.bind(store, name));
   }
 
+  #check(data: Uint8Array, stored: Pick<StoredSnapshot, 'name' | 'sequence'>): Coroutine<Restored | null> {
+    return paced(checkSteps(data, stored, this.#log), this.#clock);
+  }
+
   /** Reads each valid snapshot back only once. */
   *#judge(
     store: Snapshots,
@@ -116,7 +122,7 @@ export class StoredSnapshots {
     if (point === undefined) {
       const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
       if (loaded.kind !== 'snapshot') return loaded.kind === 'corrupt' ? 'useless' : 'unknown';
-      const restored = restoredFrom(loaded.data, stored, this.#log);
+      const restored = yield* this.#check(loaded.data, stored);
       if (restored === null) return 'unknown';
       point = pointOf(restored);
       this.#good.set(stored.name, point);

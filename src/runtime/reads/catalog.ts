@@ -4,11 +4,8 @@
  *
  * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
  */
-import { partitionPoint } from '../../lib/partition-point.ts';
 import {
-  listMatcherOf,
   matcherOf,
-  searchCostOf,
   taskFilterNames,
   type ResolvedChoice,
   type TaskFilterName,
@@ -19,7 +16,6 @@ import { proposalOf } from '../../domain/fleet/event-table.ts';
 import { taskOf, type LedgerEvent } from '../../domain/base/events.ts';
 import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
 import {
-  currentAttempt,
   isEnded,
   type FleetState,
   type Proposal,
@@ -37,6 +33,14 @@ import { RunIndex, type Lane, type RunKey, type RunSort } from './run-index.ts';
 import { sortedPage, type SortedSlice } from './sorted-page.ts';
 import { isInState } from '../../domain/workflows/runs.ts';
 import { groupOf } from '../../domain/limits/scopes.ts';
+import { isResting } from '../../domain/base/bytes.ts';
+import { IdMap } from '../../domain/base/id-map.ts';
+import { PackedTask, type Traits } from '../../domain/base/task-store.ts';
+import { traitsOf } from '../../domain/fleet/packed-tasks.ts';
+import { idOf, readable, type StoredTask } from '../../domain/fleet/task-table.ts';
+import { itself } from './cursor.ts';
+import { ProposalList } from './proposal-list.ts';
+import { mayMatch, scanFor } from './task-scan.ts';
 
 export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
 
@@ -54,20 +58,20 @@ export function ordinalIn(key: string): number | null {
   return /^[0-9]{1,15}$/.test(key) ? Number(key) : null;
 }
 
-/** A proposal's key in a cursor. `Catalog.placeOf` resolves it. */
-export function keyOfProposal({ spec }: Pick<Proposal, 'spec'>): string {
-  return spec.id;
-}
-
 /** Retained tasks of one type, by status. */
 export type TypeCounts = Record<TaskStatus, number>;
 
+/** A task as the indexes have it. A packed task is its own row. */
 interface Row {
-  readonly task: Task;
-  readonly counts: TypeCounts;
-  status: TaskStatus;
-  agent: string | null;
+  readonly id: TaskId;
+  readonly ordinal: number;
+  readonly shape: Traits;
+  /** Absent if it rests. */
+  readonly task?: Task;
 }
+
+const noTasks = (): TypeCounts => zeroFor(taskStatuses);
+const SHAPES_MAX = 10_000;
 
 export class Catalog {
   readonly state: FleetState;
@@ -81,22 +85,36 @@ export class Catalog {
   readonly #byCapability = new Facet();
   readonly #types = new Map<string, TypeCounts>();
   readonly #pendingByGroup = new Map<string, Set<Task>>();
-  readonly #rows = new Map<TaskId, Row>();
-  readonly #byOrdinal = new Map<number, Task>();
+  readonly #rows = new IdMap<TaskId, Row>();
+  readonly #shapes = new Map<string, Traits>();
+  readonly #byOrdinal = new Map<number, TaskId>();
   readonly #times = new TimeRanges();
+  /** The packed tasks that `build` has yet to add, latest first. */
+  readonly #unindexed: StoredTask[];
   #failures: FailureIndex | null = null;
   #proposals: ProposalList;
 
   constructor(state: FleetState) {
     this.state = state;
-    for (const task of state.tasks.values()) this.#add(task);
+    for (const task of state.tasks.unpacked()) this.#add(task);
+    this.#unindexed = state.tasks.heads((each) => each instanceof PackedTask).reverse();
     this.#proposals = new ProposalList(state.proposals.values());
+  }
+
+  /** Adds up to this many packed tasks, and returns whether all are indexed, which every query needs. */
+  build(count = Infinity): boolean {
+    for (const each of this.#unindexed.splice(Math.max(0, this.#unindexed.length - count)).reverse()) {
+      const stored = this.#rows.has(idOf(each)) ? undefined : this.state.tasks.head(idOf(each));
+      if (stored !== undefined) this.#add(stored);
+    }
+    return this.#unindexed.length === 0;
   }
 
   /** Call after the event has been applied. */
   touch(event: LedgerEvent): void {
     if (event.type === 'tasks.dropped') for (const id of event.ids) this.touchTask(id);
     if (event.type === 'proposals.dropped') for (const id of event.ids) this.touchProposal(id);
+    if (event.type === 'segments.written') for (const { id } of event.tasks) this.touchTask(id);
     const task = taskOf(event);
     if (task !== null) this.touchTask(task);
     const proposal = proposalOf(event);
@@ -110,7 +128,7 @@ export class Catalog {
     if (row === undefined) {
       if (task !== undefined) this.#add(task);
     } else if (task === undefined) this.#drop(row);
-    else this.#update(row);
+    else this.#update(row, task);
   }
 
   /** The proposal may be new, decided, or dropped from the state. */
@@ -120,41 +138,45 @@ export class Catalog {
     if (this.#proposals.isMostlyHoles) this.#proposals = new ProposalList(proposals.values());
   }
 
-  tasks(filter: CatalogFilter, slice: Slice): Found<Task> {
+  /** `withPayload` returns a task whose payload has moved as it is to be searched. */
+  tasks(filter: CatalogFilter, slice: Slice, withPayload: (task: Task) => Task = itself): Found<Task> {
     const sets = this.#setsFor(filter);
     if (sets === null) return { items: [], total: 0, next: null };
-    const source = { sets, items: this.#byOrdinal, keyOf: keyOfTask };
-    const matches = listMatcherOf(filter, scanned);
-    if (matches === null) return pageOf(source, slice);
-    const costOf = searchCostOf(filter);
-    return search(
-      source,
-      (each) => matches(this.taskAt(each)),
-      slice,
-      (each) => costOf?.(this.taskAt(each)) ?? 0,
-    );
+    const source = {
+      sets,
+      items: { get: (ordinal: number): Task => this.taskAt(ordinal) },
+      keyOf: keyOfTask,
+    };
+    const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
+    return scan === null ? pageOf(source, slice) : search(source, scan.fits, slice, scan.costOf);
   }
 
   /** The matching runs. `taskAt` gives their tasks. */
-  sorted(filter: CatalogFilter, sort: RunSort, slice: SortedSlice): Found<RunKey> {
+  sorted(
+    filter: CatalogFilter,
+    sort: RunSort,
+    slice: SortedSlice,
+    withPayload: (task: Task) => Task,
+  ): Found<RunKey> {
     const sets = this.#setsFor(filter);
     if (sets === null) return { items: [], total: 0, next: null };
-    const [matches, costOf] = [listMatcherOf(filter, scanned), searchCostOf(filter)];
+    const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
     const isCandidate = (ordinal: number): boolean => sets.every((set) => set.has(ordinal));
     const step = slice.order === 'oldest' ? 1 : -1;
     return sortedPage(
       {
         from: (after) => this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
         candidates: countOf(sets),
-        fits: (ordinal) => isCandidate(ordinal) && matches?.(this.taskAt(ordinal)) !== false,
-        costOf: (ordinal) => (costOf !== null && isCandidate(ordinal) ? costOf(this.taskAt(ordinal)) : 0),
+        fits: (ordinal) => isCandidate(ordinal) && scan?.fits(ordinal) !== false,
+        costOf: (ordinal) => (scan !== null && isCandidate(ordinal) ? scan.costOf(ordinal) : 0),
       },
       slice,
     );
   }
 
+  /** For reading only. */
   taskAt(ordinal: number): Task {
-    return this.#byOrdinal.get(ordinal) as Task;
+    return readable(this.#stored(ordinal));
   }
 
   /** Built on first use, from the failed tasks only. */
@@ -177,7 +199,7 @@ export class Catalog {
   oldest(type: string, status: TaskStatus): Task | undefined {
     const sets = this.#setsFor({ type, status });
     const [ordinal] = sets === null ? [] : select(sets, { skip: 0, take: 1, order: 'ascending' });
-    return ordinal === undefined ? undefined : this.#byOrdinal.get(ordinal);
+    return ordinal === undefined ? undefined : this.taskAt(ordinal);
   }
 
   /** All matching tasks, oldest first. The state must not change during iteration. */
@@ -185,7 +207,9 @@ export class Catalog {
     const sets = this.#setsFor(filter) ?? [];
     const matches = matcherOf(filter, scanned);
     for (const ordinal of positionsIn(sets)) {
-      const task = this.#byOrdinal.get(ordinal) as Task;
+      const stored = this.#stored(ordinal);
+      if (!mayMatch(stored, filter)) continue;
+      const task = readable(stored);
       if (matches?.(task) !== false) yield task;
     }
   }
@@ -199,70 +223,79 @@ export class Catalog {
     return this.#proposals.placeOf(id);
   }
 
-  #add(task: Task): void {
-    const { ordinal, spec, status } = task;
-    const agent = currentAttempt(task)?.agent ?? null;
-    const counts = getOrMake(this.#types, spec.type, () => zeroFor(taskStatuses));
-    counts[status] += 1;
-    this.#rows.set(spec.id, { task, counts, status, agent });
-    this.#byOrdinal.set(ordinal, task);
-    this.runs.touch(ordinal, task);
+  #add(stored: StoredTask): void {
+    const row = stored instanceof PackedTask ? stored : this.#rowOf(stored);
+    const { id, ordinal, shape } = row;
+    const { type, status, agent } = shape;
+    getOrMake(this.#types, type, noTasks)[status] += 1;
+    this.#rows.set(id, row);
+    this.#byOrdinal.set(ordinal, id);
     this.#tasks.set(ordinal);
-    if (!isEnded(task)) this.#open.set(ordinal);
-    this.#times.add(ordinal, task.submittedAt);
-    this.#noteEnd(task, status);
+    this.#times.add(ordinal, stored.submittedAt);
+    if (stored.endedAt === null) this.#open.set(ordinal);
+    else this.#times.add(ordinal, stored.endedAt);
     this.#byStatus.add(status, ordinal);
-    this.#byType.add(spec.type, ordinal);
-    this.#setPending(task, status === 'pending');
+    this.#byType.add(type, ordinal);
     if (agent !== null) this.#byAgent.add(agent, ordinal);
-    for (const capability of spec.requiredCapabilities) this.#byCapability.add(capability, ordinal);
+    for (const capability of shape.capabilities) this.#byCapability.add(capability, ordinal);
+    this.runs.touch(ordinal, stored);
+    if (stored instanceof PackedTask) return;
+    if (status === 'failed') this.#failures?.update(stored);
+    this.#setPending(stored, status === 'pending');
   }
 
-  #update(row: Row): void {
-    const { task, counts, status, agent } = row;
-    const { ordinal } = task;
+  #update({ shape: before }: Row, task: Task): void {
+    const row = this.#rowOf(task);
+    const { id, ordinal, shape } = row;
+    const { type, status, agent } = shape;
+    this.#rows.set(id, row);
+    if (task.endedAt !== null) this.#times.add(ordinal, task.endedAt);
+    if (before.status === 'failed' || status === 'failed') this.#failures?.update(task);
     this.runs.touch(ordinal, task);
-    this.#noteEnd(task, status);
-    if (status !== task.status) {
-      this.#byStatus.remove(status, ordinal);
-      this.#byStatus.add(task.status, ordinal);
+    if (before.status !== status) {
+      this.#byStatus.remove(before.status, ordinal);
+      this.#byStatus.add(status, ordinal);
       if (isEnded(task)) this.#open.clear(ordinal);
       else this.#open.set(ordinal);
-      counts[status] -= 1;
-      counts[task.status] += 1;
-      row.status = task.status;
-      this.#setPending(task, task.status === 'pending');
+      const counts = getOrMake(this.#types, type, noTasks);
+      counts[before.status] -= 1;
+      counts[status] += 1;
+      this.#setPending(task, status === 'pending');
     }
-    const holder = currentAttempt(task)?.agent ?? null;
-    if (holder === agent) return;
-    if (agent !== null) this.#byAgent.remove(agent, ordinal);
-    if (holder !== null) this.#byAgent.add(holder, ordinal);
-    row.agent = holder;
+    if (before.agent === agent) return;
+    if (before.agent !== null) this.#byAgent.remove(before.agent, ordinal);
+    if (agent !== null) this.#byAgent.add(agent, ordinal);
   }
 
-  /** `before`: the status that the indexes have. */
-  #noteEnd(task: Task, before: TaskStatus): void {
-    if (task.endedAt !== null) this.#times.add(task.ordinal, task.endedAt);
-    if (before === 'failed' || task.status === 'failed') this.#failures?.update(task);
-  }
-
-  #drop({ task, counts, status, agent }: Row): void {
-    const { ordinal, spec } = task;
-    counts[status] -= 1;
-    this.#rows.delete(spec.id);
+  #drop({ id, ordinal, shape, task }: Row): void {
+    const { type, status, agent } = shape;
+    getOrMake(this.#types, type, noTasks)[status] -= 1;
+    this.#rows.delete(id);
     this.#byOrdinal.delete(ordinal);
-    this.runs.touch(ordinal, undefined);
     this.#tasks.clear(ordinal);
     this.#open.clear(ordinal);
     this.#times.drop(ordinal, this.#tasks);
-    if (status === 'failed') this.#failures?.remove(task);
     this.#byStatus.remove(status, ordinal);
-    this.#byType.remove(spec.type, ordinal);
-    this.#setPending(task, false);
-    if (this.#byType.get(spec.type) === undefined) this.#types.delete(spec.type);
+    this.#byType.remove(type, ordinal);
+    if (this.#byType.get(type) === undefined) this.#types.delete(type);
     if (agent !== null) this.#byAgent.remove(agent, ordinal);
-    for (const capability of spec.requiredCapabilities) this.#byCapability.remove(capability, ordinal);
+    for (const capability of shape.capabilities) this.#byCapability.remove(capability, ordinal);
+    this.runs.touch(ordinal, undefined);
+    if (task === undefined) return;
+    if (status === 'failed') this.#failures?.remove(task);
+    this.#setPending(task, false);
   }
+
+  /** The row of a resting task shares its shape, and does not keep the task's object alive. */
+  #rowOf(task: Task): Row {
+    const [{ id }, { ordinal }, shape] = [task.spec, task, traitsOf(task)];
+    if (!isResting(task)) return { id, ordinal, shape, task };
+    if (this.#shapes.size >= SHAPES_MAX) this.#shapes.clear();
+    return { id, ordinal, shape: getOrMake(this.#shapes, JSON.stringify(shape), () => shape) };
+  }
+
+  readonly #stored = (ordinal: number): StoredTask =>
+    this.state.tasks.head(this.#byOrdinal.get(ordinal) as TaskId) as StoredTask;
 
   #setPending(task: Task, isPending: boolean): void {
     const group = groupOf(task.spec);
@@ -300,63 +333,3 @@ function mayHold(lane: Lane, { type = lane.type, status, state }: CatalogFilter)
   if (type !== lane.type || (status !== undefined && group !== lane.group)) return false;
   return state === undefined || lane.group === 'cancelled' || isInState(lane.states, state);
 }
-
-/** Proposals in order of opening, which is also the order of their ids. */
-class ProposalList {
-  readonly #places = new Map<ProposalId, { readonly place: number; status: ProposalStatus }>();
-  /** By position, including dropped proposals. */
-  readonly #ids: ProposalId[] = [];
-  readonly #byPlace = new Map<number, Proposal>();
-  readonly #all = new Bitmap();
-  readonly #byStatus = new Facet();
-
-  constructor(proposals: Iterable<Proposal>) {
-    for (const proposal of proposals) this.touch(proposal.spec.id, proposal);
-  }
-
-  get isMostlyHoles(): boolean {
-    return this.#ids.length > HOLES_MIN && this.#ids.length > 2 * this.#places.size;
-  }
-
-  touch(id: ProposalId, proposal: Proposal | undefined): void {
-    const row = this.#places.get(id);
-    if (row === undefined) {
-      if (proposal !== undefined) this.#add(id, proposal);
-      return;
-    }
-    if (proposal?.status === row.status) return;
-    this.#byStatus.remove(row.status, row.place);
-    if (proposal !== undefined) {
-      row.status = proposal.status;
-      this.#byStatus.add(row.status, row.place);
-      return;
-    }
-    this.#places.delete(id);
-    this.#byPlace.delete(row.place);
-    this.#all.clear(row.place);
-  }
-
-  page({ status }: { readonly status?: ProposalStatus }, slice: Slice): Found<Proposal> {
-    const set = status === undefined ? this.#all : this.#byStatus.get(status);
-    return set === undefined
-      ? { items: [], total: 0, next: null }
-      : pageOf({ sets: [set], items: this.#byPlace, keyOf: keyOfProposal }, slice);
-  }
-
-  /** An id's position. An unknown id gets a fractional position between its neighbours. */
-  placeOf(id: string): number {
-    const low = partitionPoint(0, this.#ids.length, (i) => (this.#ids[i] as string) <= id);
-    return this.#ids[low - 1] === id ? low - 1 : low - 0.5;
-  }
-
-  #add(id: ProposalId, proposal: Proposal): void {
-    const place = this.#ids.push(id) - 1;
-    this.#places.set(id, { place, status: proposal.status });
-    this.#byPlace.set(place, proposal);
-    this.#all.set(place);
-    this.#byStatus.add(proposal.status, place);
-  }
-}
-
-/** The list is not rebuilt until it has this many positions. */
-const HOLES_MIN = 1_024;

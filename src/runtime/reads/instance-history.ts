@@ -12,7 +12,7 @@ import {
   type InstanceHistoryQuery,
   type InstanceHistory,
 } from '../../wire/messages/instance-history.ts';
-import type { LogReader } from './log-reader.ts';
+import type { ColdReader } from '../values/cold-reader.ts';
 import type { Cut } from './cursor.ts';
 import { previewOf } from './previews.ts';
 
@@ -25,7 +25,7 @@ const READ_COUNT = 50;
 export function historyPage(
   task: Task,
   query: InstanceHistoryQuery,
-  cold: LogReader,
+  cold: ColdReader,
   cut: Cut,
 ): InstanceHistory {
   const { order = 'newest', limit = HISTORY_PAGE_DEFAULT, cursor, preview } = query;

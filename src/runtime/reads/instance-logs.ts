@@ -6,8 +6,7 @@
 import type { WorkflowState } from '../../domain/workflows/workflow-state.ts';
 import { latestNamed, nameKeyOf } from '../../domain/workflows/names.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import type { EventOf, LedgerEvent } from '../../domain/base/events.ts';
-import { given } from '../../domain/base/fields.ts';
+import type { LedgerEvent } from '../../domain/base/events.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
@@ -17,8 +16,9 @@ import { firstEntry } from '../../lib/first-entry.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { partitionPoint } from '../../lib/partition-point.ts';
 import type { Clock } from '../../ports.ts';
-import { MACHINE, type MessageDelivery, type InstanceRecord } from '../../wire/messages/instances.ts';
+import { type MessageDelivery, type InstanceRecord } from '../../wire/messages/instances.ts';
 import { isLargeValue } from '../../domain/values/references.ts';
+import { isChange, snapshotAfter, snapshotOf, stateOf, type InstanceChange } from './instance-records.ts';
 
 /** How long a snapshot stays in its log. */
 const SNAPSHOTS_KEPT_MS = 30_000;
@@ -70,10 +70,6 @@ interface Log {
   readonly entries: Logged[];
   readonly listeners: Set<{ readonly onChange: () => void }>;
 }
-
-type Change = EventOf<
-  'task.saved' | 'task.suspended' | 'task.retried' | 'task.completed' | 'task.failed' | 'task.cancelled'
->;
 
 export class InstanceLogs {
   readonly #clock: Pick<Clock, 'now'>;
@@ -169,7 +165,7 @@ export class InstanceLogs {
     this.#byTask.set(id, Object.assign(log, { address: id, hasTask: true }));
   }
 
-  #record(log: Log, event: Change): void {
+  #record(log: Log, event: InstanceChange): void {
     const { sequence } = this.#state();
     const last = log.entries.at(-1);
     // A save and the suspension or end that follows it are one snapshot.
@@ -272,65 +268,6 @@ export class InstanceLogs {
       this.#ages.delete(position);
       this.#bytes -= bytes;
     }
-  }
-}
-
-const changeTypes: ReadonlySet<string> = new Set<Change['type']>([
-  'task.saved',
-  'task.suspended',
-  'task.retried',
-  'task.completed',
-  'task.failed',
-  'task.cancelled',
-]);
-
-function isChange(event: LedgerEvent): event is Change {
-  return changeTypes.has(event.type);
-}
-
-function stateOf(task: Task | undefined): unknown {
-  return task?.durable?.saved.get(MACHINE)?.value;
-}
-
-function snapshotOf(task: Task, { sequence }: FleetState): InstanceRecord {
-  const { spec, status, durable, result, error } = task;
-  return {
-    id: spec.id,
-    sequence,
-    status,
-    unread: durable?.mailbox.size ?? 0,
-    ...given({ state: stateOf(task) }),
-    ...(status === 'completed' && { result }),
-    ...(status === 'failed' && error !== null && { error }),
-  };
-}
-
-/** Null if the event shows nothing new. A replica's state is at the end of the entry, where the task may be dropped already. */
-function snapshotAfter(
-  event: Change,
-  { tasks, sequence }: FleetState,
-  saved?: InstanceRecord,
-): InstanceRecord | null {
-  const task = tasks.get(event.id);
-  const values = event.type === 'task.saved' ? event.values : undefined;
-  const logged = values?.find(({ name }) => name === MACHINE);
-  // An edit comes only with a suspension, so it is the task's last save in its entry.
-  const stored = logged?.copies === undefined ? logged?.value : stateOf(task);
-  const state = stored ?? saved?.state ?? stateOf(task);
-  const common = { id: event.id, sequence, unread: task?.durable?.mailbox.size ?? 0, ...given({ state }) };
-  switch (event.type) {
-    case 'task.saved':
-      return stored === undefined && event.read === undefined ? null : { ...common, status: 'running' };
-    case 'task.suspended':
-      return saved === undefined ? null : { ...common, status: 'suspended' };
-    case 'task.retried':
-      return { ...common, status: 'pending' };
-    case 'task.completed':
-      return { ...common, status: 'completed', result: event.result };
-    case 'task.failed':
-      return { ...common, status: 'failed', error: event.error };
-    case 'task.cancelled':
-      return { ...common, status: 'cancelled' };
   }
 }
 

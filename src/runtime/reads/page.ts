@@ -35,7 +35,7 @@ const directions = { oldest: 'ascending', newest: 'descending' } as const;
 
 export interface PageSource<T> {
   readonly sets: readonly Bitmap[];
-  readonly items: ReadonlyMap<number, T>;
+  readonly items: Pick<ReadonlyMap<number, T>, 'get'>;
   readonly keyOf: (item: T) => string;
 }
 

@@ -1,8 +1,9 @@
 /** Queries over a historical state: there are no heartbeats or suspects, and time is frozen. */
 import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from './queries.ts';
+import type { SegmentReader } from '../values/segment-reader.ts';
 
-export function pastStateQueries(state: FleetState, fleet: string): Queries {
+export function pastStateQueries(state: FleetState, fleet: string, segments?: SegmentReader): Queries {
   return new Queries({
     fleet,
     state: () => state,
@@ -14,6 +15,7 @@ export function pastStateQueries(state: FleetState, fleet: string): Queries {
     hasLeader: () => state.leader !== null && state.handover === null,
     broker: () => null,
     fault: () => null,
+    segments,
     isPast: true,
   });
 }

@@ -8,6 +8,7 @@ import type { Suspicion } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { OverviewSources } from './overview/overview.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
+import type { SegmentReader } from '../values/segment-reader.ts';
 
 export interface QueriesSource {
   readonly fleet: string;
@@ -35,6 +36,8 @@ export interface QueriesSource {
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
   /** The retention in force, which only the leader knows. */
   readonly retention?: TaskRetentionSettings;
+  /** Default: cold tasks are shown without what has moved to the value stream. */
+  readonly segments?: SegmentReader | undefined;
   /** The state is historical. */
   readonly isPast?: true;
 }

@@ -4,7 +4,6 @@
  * nothing.
  */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { withTimes } from '../../domain/tasks/filters.ts';
 import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 import { explain } from '../../domain/placement/explain.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
@@ -30,12 +29,12 @@ import type {
   TaskView,
 } from '../../wire/views/views.ts';
 import { agentsPage } from './agent-list.ts';
-import { Catalog, keyOfProposal, keyOfTask, ordinalIn } from './catalog.ts';
+import { Catalog } from './catalog.ts';
 import { itself, shownPage, sliceOf, type Cut } from './cursor.ts';
 import { explanationIn } from './explanation-view.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
-import { progressOf, runningStepsOf } from '../heartbeats/progress.ts';
+import { progressOf } from '../heartbeats/progress.ts';
 import type { FailuresQuery, FailuresView } from '../../wire/views/failures.ts';
 import type { TypesQuery, TypesView } from '../../wire/views/task-types.ts';
 import { failuresView } from './failures/failure-groups.ts';
@@ -44,21 +43,10 @@ import { TypeStatistics } from './type-statistics.ts';
 import { Flows } from './overview/flows.ts';
 import { isSmall, overviewOf } from './overview/overview.ts';
 import { selectedTasks, type SelectedTasks, type Selection } from './selection.ts';
-import type { Found, Slice } from './page.ts';
-import { keyOfRun, runKeyIn } from './sorted-page.ts';
 import { statechartViews } from './statechart-views.ts';
 import type { Lane } from './run-index.ts';
 import { Statistics } from './statistics.ts';
-import {
-  agentView,
-  proposalView,
-  statusView,
-  taskView,
-  termViews,
-  type Seen,
-  proposalPreview,
-  taskPreview,
-} from './views.ts';
+import { agentView, proposalView, statusView, termViews, type Seen, proposalPreview } from './views.ts';
 import { announcementsIn } from '../heartbeats/announcements.ts';
 import type { LimitsView } from '../../wire/messages/limits.ts';
 import { LimitViews } from './limit-views.ts';
@@ -73,12 +61,18 @@ import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/
 import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
 import { historyPage } from './instance-history.ts';
 import { storedOutputPage } from './stored-output.ts';
-import { tailReader } from './log-reader.ts';
+import { ColdReader } from '../values/cold-reader.ts';
+import type { InstanceRecord } from '../../wire/messages/instances.ts';
+import { withMoved } from './instance-records.ts';
+import { keyOfProposal } from './proposal-list.ts';
+import { shownTask, tasksPage } from './task-pages.ts';
 
 /** Maximum pending tasks examined for one explanation. */
 const EXPLAINED_MAX = 10_000;
 
 export class Queries {
+  /** Run a query about tasks through `cold.complete`. */
+  readonly cold: ColdReader;
   readonly #source: QueriesSource;
   #catalog: Catalog | null = null;
   #statistics: Statistics | null = null;
@@ -89,6 +83,7 @@ export class Queries {
 
   constructor(source: QueriesSource) {
     this.#source = source;
+    this.cold = new ColdReader(source.state, source.segments);
   }
 
   /** Call after an entry is applied. */
@@ -111,6 +106,12 @@ export class Queries {
     this.#statisticsNow();
   }
 
+  /** Indexes this many more packed tasks, so that the first list need not index them all. Returns whether it is done. */
+  prepareSome(count: number): boolean {
+    const state = this.#stateNow();
+    return (this.#catalog ??= new Catalog(state)).build(count);
+  }
+
   /** Starts counting by type now, so that the counts include tasks that are dropped before the first query. */
   countTypes(): TypeStatistics {
     const state = this.#stateNow();
@@ -119,7 +120,9 @@ export class Queries {
 
   task(id: string, preview?: number, { latest = false } = {}): TaskView | null {
     const task = (latest ? latestOf : keptOrLatest)(this.#stateNow(), id as TaskId);
-    return task === undefined ? null : withAdvice(this.#taskView(task, preview), task, this.#stateNow());
+    return task === undefined
+      ? null
+      : withAdvice(shownTask(task, this.#source, this.cold, preview), task, this.#stateNow());
   }
 
   /** The message for an id that names no task. It says whether the task was dropped. */
@@ -148,18 +151,23 @@ export class Queries {
 
   /** Throws `INVALID` or `NOT_FOUND`. */
   workflow(query: WorkflowQuery, cut: Cut = itself): WorkflowView {
-    return workflowView(this.#stateNow(), query, cut);
+    return workflowView(this.#stateNow(), query, cut, this.cold);
+  }
+
+  /** A snapshot from `InstanceLogs`, with what has moved to the value stream. */
+  instance(snapshot: InstanceRecord): InstanceRecord {
+    return withMoved(snapshot, this.#stateNow(), this.cold);
   }
 
   /** Throws `INVALID` or `NOT_FOUND`. */
   history(query: InstanceHistoryQuery, cut: Cut = itself): InstanceHistory {
-    return historyPage(addressedTask(this.#stateNow(), query), query, tailReader, cut);
+    return historyPage(addressedTask(this.#stateNow(), query), query, this.cold, cut);
   }
 
   /** Null if the task is not kept. */
   storedOutput(query: StoredOutputQuery, lengthMax?: number): StoredOutputPage | null {
     const task = this.#stateNow().tasks.get(query.id as TaskId);
-    return task === undefined ? null : storedOutputPage(task, query, tailReader, lengthMax);
+    return task === undefined ? null : storedOutputPage(task, query, this.cold, lengthMax);
   }
 
   proposal(id: string): ProposalView | null {
@@ -176,26 +184,7 @@ export class Queries {
 
   /** Throws `INVALID` for a `cursor` that is not from this list, or for `skip` combined with a cursor. */
   tasks(query: TasksQuery = {}, cut: Cut = itself): TasksPage {
-    const catalog = this.#catalogNow();
-    const { preview, sort } = query;
-    const filter = withTimes(query, this.#source.ledgerNow());
-    const page = <T extends { readonly ordinal: number }>(
-      found: Found<T>,
-      { order }: Pick<Slice, 'order'>,
-      keyOf: (item: T) => string,
-    ): TasksPage => {
-      const view = ({ ordinal }: T): TaskView => this.#taskView(catalog.taskAt(ordinal), preview);
-      const { items, next } = shownPage(found, { order, cut, view, keyOf });
-      const { tasks, tasksByType } = catalog.state.counts;
-      const byType = Object.fromEntries(tasksByType);
-      return { tasks: items, total: found.total, next, byStatus: { ...tasks }, byType };
-    };
-    if (sort === undefined) {
-      const slice = sliceOf(query, ordinalIn);
-      return page(catalog.tasks(filter, slice), slice, keyOfTask);
-    }
-    const slice = sliceOf(query, runKeyIn);
-    return page(catalog.sorted(filter, sort, slice), slice, keyOfRun);
+    return tasksPage(this.#catalogNow(), { source: this.#source, cold: this.cold }, query, cut);
   }
 
   failures(query: FailuresQuery = {}, cut: Cut = itself): FailuresView {
@@ -324,6 +313,7 @@ export class Queries {
   #catalogNow(): Catalog {
     const state = this.#stateNow();
     this.#catalog ??= new Catalog(state);
+    this.#catalog.build();
     return this.#catalog;
   }
 
@@ -352,13 +342,6 @@ export class Queries {
     const suspicion = state === 'suspect' ? suspicionOf(member.id) : null;
     const isItsOwn = heartbeat?.incarnation === member.incarnation;
     return { member, state, suspicion, heartbeat: isItsOwn ? heartbeat : undefined };
-  }
-
-  #taskView(task: Task, preview?: number): TaskView {
-    const progress = this.#progressOf(task);
-    const view = preview === undefined ? taskView(task, progress) : taskPreview(task, progress, preview);
-    const runningSteps = runningStepsOf(task, this.#source.roster);
-    return runningSteps === null ? view : { ...view, runningSteps };
   }
 
   #progressOf(task: Task): ProgressView | null {

@@ -24,6 +24,8 @@ import { Queries } from './queries.ts';
 import { SequenceWaiters } from './sequence-waiters.ts';
 import { Replica } from '../ledger/replica.ts';
 import { Roster } from '../heartbeats/roster.ts';
+import { LedgerSource } from './past/ledger-source.ts';
+import { segmentsFrom } from './past/source.ts';
 
 export interface ReadReplicaOptions {
   readonly clock: Clock;
@@ -49,6 +51,8 @@ export class ReadReplica {
   readonly #options: ReadReplicaOptions;
   readonly #replica: Replica;
   readonly #time: LedgerTime;
+  /** Connects when a cold task is first read. */
+  readonly #values: LedgerSource;
   /** The ledger fault that agents report. */
   readonly #fault: LedgerFault;
   readonly #listeners = new Set<(entry: Entry, sequence: number) => void>();
@@ -71,6 +75,7 @@ export class ReadReplica {
     const { clock, random, ledger, log } = options;
     this.#measuring = new Timeout(clock);
     this.#heeding = new Timeout(clock);
+    this.#values = new LedgerSource(ledger, log);
     this.#time = new LedgerTime(clock);
     this.#waiters = new SequenceWaiters(clock);
     this.#fault = new LedgerFault(options);
@@ -98,6 +103,7 @@ export class ReadReplica {
     this.queries = new Queries({
       fleet: options.subjects.fleet,
       state: () => this.state,
+      segments: segmentsFrom(this.#values),
       memberState: (id) => this.memberState(id),
       suspicionOf: (id) => (this.#isUnresponsive(id) ? 'inbox' : 'beats'),
       roster: this.roster,
@@ -225,6 +231,7 @@ export class ReadReplica {
 
   close(): void {
     this.#isClosed = true;
+    this.#values.close();
     this.#replica.pause();
     this.#online?.close();
     this.roster.close();

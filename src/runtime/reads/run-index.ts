@@ -2,7 +2,10 @@
  * The runs by type and state, each lane in the order in which they entered it. It gives counts by state, the longest wait, and
  * sorted lists, without a scan. It references no task.
  */
-import { isEnded, type Task } from '../../domain/base/state.ts';
+import { endStatuses } from '../../domain/base/statuses.ts';
+import { PackedTask, type Traits } from '../../domain/base/task-store.ts';
+import { traitsOf } from '../../domain/fleet/packed-tasks.ts';
+import type { StoredTask } from '../../domain/fleet/task-table.ts';
 import { FILTER_TEXT_MAX } from '../../domain/tasks/filters.ts';
 import { areSameStates, enteredAtOf, isRun } from '../../domain/workflows/runs.ts';
 import { Bitmap } from '../../lib/bitmap.ts';
@@ -70,20 +73,26 @@ export class RunIndex {
   readonly #types = new Map<string, Map<string, Lane>>();
   /** Built by the first list that is sorted by name. */
   #names: SortedList<Named, Named> | null = null;
+  /** Neighbouring packed tasks mostly share their lane. */
+  #last: { readonly traits: Traits; readonly lane: Lane } | null = null;
 
   /** `task` is undefined if it was dropped. */
-  touch(ordinal: number, task: Task | undefined): void {
-    if (task !== undefined && !isRun(task)) return;
+  touch(ordinal: number, task: StoredTask | undefined): void {
+    const isPacked = task instanceof PackedTask;
+    if (task !== undefined && !(isPacked ? task.shape.isRun : isRun(task))) return;
     const before = this.#runs.get(ordinal);
     if (task === undefined) {
       if (before !== undefined) this.#drop(before);
       return;
     }
-    const since = enteredAtOf(task);
-    if (before?.since === since && isLaneOf(task, before.lane)) return;
+    const since = isPacked ? task.enteredAt : enteredAtOf(task);
+    const traits = isPacked ? task.shape : traitsOf(task);
+    if (before?.since === since && isLaneOf(traits, before.lane)) return;
     if (before !== undefined) this.#leave(before);
-    const lane = this.#laneOf(task);
-    const run = { ordinal, since, name: task.spec.options?.name, lane };
+    const isAsLast = this.#last?.traits === traits && this.#last.lane.runs.size > 0;
+    const lane = isAsLast && this.#last !== null ? this.#last.lane : this.#laneOf(traits);
+    if (isPacked && !isAsLast) this.#last = { traits, lane };
+    const run = { ordinal, since, name: isPacked ? (task.name ?? undefined) : task.spec.options?.name, lane };
     this.#runs.set(ordinal, run);
     lane.runs.add(run);
     if (before === undefined && run.name !== undefined) this.#names?.add({ text: run.name, ordinal });
@@ -156,8 +165,8 @@ export class RunIndex {
     return this.#names;
   }
 
-  #laneOf(task: Task): Lane {
-    const { type } = task.spec;
+  #laneOf(task: Traits): Lane {
+    const { type } = task;
     const [group, states] = [groupOf(task), statesOf(task)];
     const text = states.length === 0 ? task.status : states.join(', ');
     const lanes = getOrMake(this.#types, type, () => new Map<string, Lane>());
@@ -194,16 +203,16 @@ function keyOfLane({ group, states, label }: Pick<Lane, 'group' | 'states' | 'la
   return states.length === 0 ? label : `${group} ${JSON.stringify(states)}`;
 }
 
-function groupOf(task: Task): Lane['group'] {
-  return isEnded(task) ? (task.status as Lane['group']) : 'open';
+function groupOf({ status }: Traits): Lane['group'] {
+  return endStatuses.find((each) => each === status) ?? 'open';
 }
 
 /** A cancelled instance is no longer in any state. */
-function statesOf({ status, durable }: Task): readonly string[] {
-  return status === 'cancelled' ? [] : (durable?.states ?? []);
+function statesOf({ status, states }: Traits): readonly string[] {
+  return status === 'cancelled' ? [] : states;
 }
 
-function isLaneOf(task: Task, lane: Lane | null): boolean {
+function isLaneOf(task: Traits, lane: Lane | null): boolean {
   if (lane?.group !== groupOf(task) || !areSameStates(lane.states, statesOf(task))) return false;
   return lane.states.length > 0 || lane.label === task.status;
 }

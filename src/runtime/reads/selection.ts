@@ -8,6 +8,7 @@ import { searchCostOf, type Resolved } from '../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from './page.ts';
 import { latestOf } from '../../domain/workflows/chains.ts';
+import { isMoved } from '../../domain/base/value-bytes.ts';
 
 export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
 
@@ -59,6 +60,10 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
   const { search, error: _error, ...rest } = selection;
   let [tasks, characters] = [0, 0];
   for (const task of candidates(catalog, rest, change)) {
+    if (search !== undefined && isMoved(task.spec.payload)) {
+      const message = `cannot select for a change, since the payload of task ${task.spec.id} is in the value stream; list the tasks with this search, and give their ids`;
+      return invalid([{ field: 'search', message }]);
+    }
     tasks += 1;
     characters += costOf(task);
     if (tasks <= SEARCHED_IN_VAIN_MAX && characters <= BULK_CHARACTERS_MAX) continue;

@@ -62,7 +62,7 @@ export class Statistics {
   constructor(state: FleetState, announcements: Announcements = {}) {
     this.#announcements = announcements;
     this.#state = state;
-    for (const task of state.tasks.values()) {
+    for (const task of state.tasks.recent(state.at - lastMinute.windowMs)) {
       this.#weigh(task);
       const { endedAt, status } = task;
       if (status === 'completed' && endedAt !== null) this.#minute.at(endedAt).completed += 1;

@@ -9,7 +9,7 @@ import {
 } from '../../domain/output/stored-output.ts';
 import { logRangeOf } from '../../domain/values/logs.ts';
 import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
-import type { LogReader } from './log-reader.ts';
+import type { ColdReader } from '../values/cold-reader.ts';
 
 /** Characters of chunks in a page, unless it has only one. Each attempt counts as `RECORD_LENGTH`. */
 const PAGE_LENGTH_MAX = 131_072;
@@ -23,9 +23,9 @@ class Items {
   readonly first: number;
   readonly end: number;
   readonly #task: Task;
-  readonly #cold: LogReader;
+  readonly #cold: ColdReader;
 
-  constructor(task: Task, cold: LogReader) {
+  constructor(task: Task, cold: ColdReader) {
     ({ first: this.first, end: this.end } = logRangeOf(task, 'output'));
     this.#task = task;
     this.#cold = cold;
@@ -63,7 +63,7 @@ class Items {
 export function storedOutputPage(
   task: Task,
   { outputAfter: position }: StoredOutputQuery,
-  cold: LogReader,
+  cold: ColdReader,
   lengthMax = PAGE_LENGTH_MAX,
 ): StoredOutputPage {
   const items = new Items(task, cold);

@@ -58,7 +58,7 @@ export class TypeStatistics {
     this.#state = state;
     this.#completeFrom = completeFrom(state, retention);
     this.#types.advance(state.at);
-    for (const task of state.tasks.values()) {
+    for (const task of state.tasks.recent(state.at - TYPES_WINDOW_MS_MAX)) {
       this.#assigned(task);
       this.#ended(task);
     }

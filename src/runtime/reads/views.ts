@@ -45,6 +45,7 @@ import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../domain/tasks/cleanup.ts';
 import { given } from '../../domain/base/fields.ts';
 import { isLargeValue, largePreview } from '../../domain/values/references.ts';
+import { isMoved } from '../../domain/base/value-bytes.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -80,6 +81,7 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
     attempts: task.attempts.map(attemptView),
   });
   if (isLargeValue(spec.payload)) Object.assign(view, { payloadPreview: largePreview(spec.payload) });
+  if (isMoved(spec.payload)) Object.assign(view, { payloadPreview: previewOf(spec.payload, 0) });
   if (task.output !== undefined) Object.assign(view, outputView(view.attempts, task.output));
   if (task.storedOutput !== undefined) {
     const { attempt, number, discarded } = task.storedOutput;
@@ -128,6 +130,7 @@ function withOutcome<T extends object>(
 ): T {
   if (task.status === 'completed') view.result = safelyEncodedFor(format, task.result) ?? null;
   if (isLargeValue(task.result)) Object.assign(view, { resultPreview: largePreview(task.result) });
+  if (isMoved(task.result)) Object.assign(view, { resultPreview: previewOf(task.result, 0) });
   if (task.error !== null) view.error = task.error;
   if (task.endedAt !== null && unreadOf(task.durable) > 0) view.unread = unreadOf(task.durable);
   return view;

@@ -26,6 +26,8 @@ import type { Cut } from './cursor.ts';
 import { previewOf } from './previews.ts';
 import { keptOrLatest } from '../../domain/workflows/chains.ts';
 import { isLargeValue, PREVIEW_LENGTH } from '../../domain/values/references.ts';
+import { isMoved } from '../../domain/base/value-bytes.ts';
+import { READ_BYTES_MAX, type ColdReader } from '../values/cold-reader.ts';
 
 type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
 
@@ -58,18 +60,28 @@ export function withAdvice(view: TaskView, task: Task, state: FleetState): TaskV
 }
 
 /** A name finds its holder or, if it is free, the last task that had it. Throws `INVALID` or `NOT_FOUND`. */
-export function workflowView(state: FleetState, query: WorkflowQuery, cut: Cut): WorkflowView {
-  const { spec, status, durable } = addressedTask(state, query);
+export function workflowView(
+  state: FleetState,
+  query: WorkflowQuery,
+  cut: Cut,
+  cold: ColdReader,
+): WorkflowView {
+  const task = cold.whole(addressedTask(state, query));
+  const { spec, status, durable } = task;
   const { preview, limit = PAGE_ITEMS_MAX, cursor = '0' } = query;
   if (!/^\d{1,9}$/.test(cursor)) throw invalidField('cursor', 'is not a cursor of this list');
   const { saved, messages, children } = listsOf(durable, query);
   const items = [
-    ...saved.map((each) => () => ({ saved: savedView(each, preview) })),
+    ...saved.map((each) => () => ({ saved: savedView({ ...each, value: cold.saved(task, each) }, preview) })),
     ...messages.map((each) => () => ({ message: messageView(each, preview) })),
     ...children.map((each) => () => ({ child: childView(state, each) })),
   ];
   const from = Number(cursor);
-  const page = cut(items.slice(from, from + limit).map((view) => view()));
+  let bytes = 0;
+  const far = saved
+    .slice(from)
+    .findIndex(({ value }) => (bytes += isMoved(value) ? value.bytes : 0) > READ_BYTES_MAX);
+  const page = cut(items.slice(from, from + Math.min(limit, far > 0 ? far : limit)).map((view) => view()));
   return {
     id: spec.id,
     type: spec.type,

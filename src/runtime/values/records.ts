@@ -1,7 +1,8 @@
 /** Reads records from the value stream, for the leader and for `conclave verify`. */
 import type { Reference } from '../../domain/values/references.ts';
 import { liveRecords, mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
-import type { ValueState } from '../../domain/values/values-model.ts';
+import type { FleetState } from '../../domain/base/state.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
 import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
 import { answerTo, available, type Coroutine } from '../../coroutine.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
@@ -10,7 +11,7 @@ import { digestOf } from '../../wire/encoding/digest.ts';
 export function* readRecord(
   stream: ValueStream,
   id: string,
-  { sequence, offset, length }: Reference,
+  { sequence, offset, length }: Omit<Reference, 'hash'>,
 ): Coroutine<Uint8Array | null> {
   const read = available(yield* answerTo<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
   return read.kind === 'message' ? read.data.subarray(offset, offset + length) : null;
@@ -29,7 +30,7 @@ export interface ValuesReport {
 /** Compares the stream with the state. `isThorough` also reads every live record. Throws `Abandoned`. */
 export function* inspectValues(
   stream: ValueStream,
-  state: ValueState,
+  state: FleetState,
   isThorough: boolean,
 ): Coroutine<ValuesReport> {
   const known = state.valueStream;
@@ -43,11 +44,33 @@ export function* inspectValues(
     const data = yield* readRecord(stream, known.id, record);
     if (data !== null && isIntact(data, record)) continue;
     const [task = ''] = state.values.get(record.value)?.holders ?? [];
-    const how = data === null ? 'is missing' : 'is damaged';
-    damaged.set(
-      record.value,
-      `message ${record.sequence} of the value stream, which task ${task} needs, ${how}`,
-    );
+    damaged.set(record.value, damageText(record.sequence, task, data));
   }
-  return { stream: found, problems: [...damaged.values()] };
+  const segments = isThorough ? yield* damagedSegments(stream, known.id, state) : [];
+  return { stream: found, problems: [...damaged.values(), ...segments] };
+}
+
+/** Reads each pack once, and reports the first task that it fails. */
+function* damagedSegments(
+  stream: ValueStream,
+  id: string,
+  { tasks, packs }: FleetState,
+): Coroutine<string[]> {
+  const byPack = new Map<number, { readonly task: string; readonly part: Reference }[]>();
+  for (const { spec, segments = [] } of packs.size === 0 ? [] : tasks.values())
+    for (const part of segments.flatMap(({ parts }) => parts))
+      getOrMake(byPack, part.sequence, () => []).push({ task: spec.id, part });
+  const problems: string[] = [];
+  for (const [sequence, needed] of byPack) {
+    const data = yield* readRecord(stream, id, { sequence, offset: 0, length: Infinity });
+    const failed = needed.find(
+      ({ part }) => data === null || !isIntact(data.subarray(part.offset, part.offset + part.length), part),
+    );
+    if (failed !== undefined) problems.push(damageText(sequence, failed.task, data));
+  }
+  return problems;
+}
+
+function damageText(sequence: number, task: string, data: Uint8Array | null): string {
+  return `message ${sequence} of the value stream, which task ${task} needs, is ${data === null ? 'missing' : 'damaged'}`;
 }

@@ -9,6 +9,7 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
 import { isLargeValue, type LargeValue } from '../../domain/values/references.ts';
+import { isMoved } from '../../domain/base/value-bytes.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
@@ -64,9 +65,9 @@ function numbersIn(value: unknown): number {
   return count;
 }
 
-/** Converts a stored value to its form in a message of this format. A large value becomes null, beside its preview. */
+/** Converts a stored value to its form in a message of this format. A large or moved value becomes null, beside its preview. */
 export function encodedFor(format: Encoding, stored: unknown): unknown {
-  if (isLargeValue(stored)) return format === 'columns' ? 'null' : null;
+  if (isLargeValue(stored) || isMoved(stored)) return format === 'columns' ? 'null' : null;
   return format === 'columns' ? stored : unpacked(stored);
 }
 

@@ -30,7 +30,6 @@ export const closed = { additionalProperties: false };
 export const described = (description: string) => ({ description });
 /** An object schema that allows no additional fields. */
 export const Closed = <Fields extends TProperties>(fields: Fields) => Type.Object(fields, closed);
-/** The same, with a description. */
 export const Described = <Fields extends TProperties>(description: string, fields: Fields) =>
   Type.Object(fields, { ...closed, description });
 export const Flag = (description: string) => Type.Boolean({ description });
@@ -230,6 +229,7 @@ const taskFields = {
     }),
   ),
   payloadPreview: Type.Optional(PreviewSchema),
+  incomplete: Type.Optional(Text('why parts in the value stream are left out')),
   isShortened: Type.Optional(Flag('attempt errors were truncated and logs omitted to fit a NATS message')),
   traceparent: Type.Optional(Text('W3C traceparent of the task')),
 };

@@ -6,11 +6,14 @@ import { violations } from '../../../src/domain/checks/invariants.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
-import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
-import type { JoinOptions, Handler } from '../../../src/index.ts';
+import { restore, snapshotOf, type Restored } from '../../../src/domain/fleet/snapshot.ts';
+import { defineTask, type JoinOptions, type Handler, type TaskHandler } from '../../../src/index.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
+import type { FleetState } from '../../../src/domain/base/state.ts';
+import { encodeSteps, readSnapshot } from '../../../src/runtime/ledger/snapshot-loader.ts';
+import { silentLog } from '../../../src/runtime/messaging/log.ts';
 
 export const [SECOND, MINUTE] = [1_000, 60_000];
 /** With this `max_payload`, a record has 32 KiB. */
@@ -37,8 +40,17 @@ const handlers: Record<string, Handler> = {
   make: ({ payload }) => textOf(Number(payload), 'made'),
 };
 
+/** The state as a process would save and load it. */
+export function throughPages(state: FleetState): FleetState {
+  const steps = encodeSteps(state, { lastHash: '' });
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  return (readSnapshot(step.value, { name: '', sequence: state.sequence }, silentLog) as Restored).state;
+}
+
 interface Options extends Pick<JoinOptions, 'settings' | 'slots'> {
   readonly tasks?: Record<string, Handler>;
+  readonly machines?: readonly TaskHandler[];
   readonly ids?: readonly string[];
   readonly seed?: number;
 }
@@ -53,6 +65,8 @@ export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...option
   const checkReferences = (): void => {
     for (const { hash, records } of checks.isDamaged ? [] : state.values.values())
       if (records.some(({ sequence }) => shelf.contents?.messages.has(sequence) !== true)) dangling.add(hash);
+    for (const sequence of checks.isDamaged ? [] : state.packs.keys())
+      if (shelf.contents?.messages.has(sequence) !== true) dangling.add(`pack ${sequence}`);
   };
   ledger.stream.consume(1, {
     hear: ({ data, sequence }) => {
@@ -65,7 +79,9 @@ export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...option
     gone: () => undefined,
   });
   const settings = { ...smallSettings, ...options.settings };
-  const tasks = { ...handlers, ...options.tasks };
+  const tasks = Object.entries({ ...handlers, ...options.tasks })
+    .map(([type, handler]) => defineTask(type).handle(handler))
+    .concat(options.machines ?? []);
   const join = (id: string, more: Partial<JoinOptions> = {}) =>
     simulation.joinFleet({ id, slots, tasks, settings, ...more });
   for (const id of ids) await join(id);
@@ -76,6 +92,7 @@ export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...option
     expect(violations(state)).toEqual([]);
     const stored = encode(snapshotOf(state, { lastHash: '' }), 'msgpack');
     expect(canonical(restore(decodeTrusted(stored)).state)).toBe(canonical(state));
+    expect(canonical(throughPages(state))).toBe(canonical(state));
   });
   const events = <T extends EventType>(type: T): EventOf<T>[] =>
     entries.flatMap((entry) => entry.events.filter((each): each is EventOf<T> => each.type === type));

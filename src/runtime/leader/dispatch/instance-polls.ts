@@ -27,12 +27,13 @@ import { InstanceLogs, type InstanceAddress, type InstanceWatch } from '../../re
 import { wrongAddress } from '../../reads/workflow-views.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
 import { given } from '../../../domain/base/fields.ts';
+import { withMoved } from '../../reads/instance-records.ts';
 
 export interface InstancePollsOptions {
   readonly clock: Clock;
   readonly state: FleetState;
   readonly author: { readonly term: number };
-  readonly requestQueue: Pick<RequestQueue, 'answer' | 'limitFor' | 'read' | 'refuse' | 'refuseLater'>;
+  readonly requestQueue: Pick<RequestQueue, 'answer' | 'limitFor' | 'readCold' | 'refuse' | 'refuseLater'>;
 }
 
 interface Question {
@@ -43,7 +44,8 @@ interface Question {
 }
 
 interface Reply {
-  readonly body: object;
+  /** `shown` prepares a snapshot for the client. */
+  readonly body: (shown: (snapshot: InstanceRecord) => InstanceRecord) => object;
   /** The client will ask again, and must miss nothing until then. */
   readonly continues: boolean;
 }
@@ -118,9 +120,11 @@ export class InstancePolls {
       const { snapshots, isCurrent, position: next } = watch.after(position, bytesMax);
       position = next;
       if (snapshots.length === 0 && !isLast) return null;
-      const encoded = snapshots.map((each) => encodedIn(message, each));
-      const body: SnapshotBatch = { snapshots: encoded, isCurrent, cursor: `${author.term}.${next}` };
-      return { body, continues: true };
+      const cursor = `${author.term}.${next}`;
+      return {
+        body: (shown): SnapshotBatch => ({ snapshots: snapshots.map(shown), isCurrent, cursor }),
+        continues: true,
+      };
     };
   }
 
@@ -138,15 +142,15 @@ export class InstancePolls {
       }
       const continues = delivery.status === 'waiting';
       if (continues && !isLast) return null;
-      const body =
-        snapshot === undefined ? delivery : { ...delivery, snapshot: encodedIn(message, snapshot) };
+      const body: Reply['body'] = (shown) =>
+        snapshot === undefined ? delivery : { ...delivery, snapshot: shown(snapshot) };
       return { body, continues };
     };
     this.#hold(message, waitMs, { address: { id }, look, onRefusal });
   }
 
   #hold(message: Incoming, waitMs: number, { address, look, onRefusal }: Question): void {
-    const { clock, requestQueue } = this.#options;
+    const { clock } = this.#options;
     const timeout = new Timeout(clock);
     let watch: InstanceWatch | undefined;
     const release = (): void => {
@@ -161,7 +165,7 @@ export class InstancePolls {
         if (reply === null) return;
         if (reply.continues) this.#lease(watch);
         release();
-        if (reply !== passedOn) requestQueue.read(message, () => reply.body, false);
+        if (reply !== passedOn) this.#answer(message, reply);
       } catch (error) {
         if (!(error instanceof ConclaveError)) throw error;
         release();
@@ -171,6 +175,13 @@ export class InstancePolls {
     this.#held.add(timeout);
     timeout.set(waitMs, () => check(true));
     check(waitMs === 0);
+  }
+
+  #answer(message: Incoming, { body }: Reply): void {
+    const { state, requestQueue } = this.#options;
+    requestQueue.readCold(message, (cold) =>
+      body((each) => encodedIn(message, withMoved(each, state, cold))),
+    );
   }
 
   #lease(watch: InstanceWatch): void {
@@ -193,7 +204,7 @@ function besideSent(poll: InstancePoll): FieldProblem[] {
 }
 
 /** No reply: the request now waits for another task. */
-const passedOn: Reply = { body: {}, continues: false };
+const passedOn: Reply = { body: () => ({}), continues: false };
 
 function encodedIn(message: Incoming, snapshot: InstanceRecord): InstanceRecord {
   const format = answerFormat(message);

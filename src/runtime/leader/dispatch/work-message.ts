@@ -39,6 +39,8 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly featuresOf?: FeaturesOf;
   /** Default: the fleet's format. */
   readonly reachableFormat?: () => number;
+  /** Whether the task's recall from the value stream is not committed yet. */
+  readonly isRecalling?: (id: TaskId) => boolean;
 }
 
 interface Composed extends Encoded {
@@ -91,7 +93,7 @@ function compose(
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );
   const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
-    const assignment = currentAssignment(id, task, attempt, draft);
+    const assignment = currentAssignment(id, task, attempt, draft, options.isRecalling?.(task) === true);
     return assignment !== null && mustWait(task) ? 'later' : assignment;
   });
   const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
@@ -122,10 +124,11 @@ function currentAssignment(
   id: TaskId,
   attemptNumber: number,
   draft: Draft,
+  isRecalling: boolean,
 ): Assignment | 'later' | null {
   const task = draft.state.tasks.get(id);
   const attempt = task === undefined ? undefined : currentAttempt(task);
   if (task?.status !== 'assigned' || attempt?.agent !== agent || attempt.attempt !== attemptNumber)
     return null;
-  return assignmentOf(task, attempt, draft);
+  return isRecalling || task.cold !== undefined ? 'later' : assignmentOf(task, attempt, draft);
 }

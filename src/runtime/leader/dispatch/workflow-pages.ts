@@ -10,7 +10,7 @@ import {
   type StoredValue,
   type StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
-import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { isMoved, storedBytes, valueBytes } from '../../../domain/base/value-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor, largeIn } from '../../../wire/encoding/packed.ts';
@@ -23,11 +23,13 @@ export interface PageOptions {
   readonly from?: number;
   /** The page starts after the saved values, which the agent has. */
   readonly skipsSaved?: boolean;
+  /** Returns a saved value that is in the value stream. Without it, the page ends before the first of those. */
+  readonly read?: (value: StoredValue) => unknown;
 }
 
 export function pageOf(
   durable: WorkflowState,
-  { format, bytesMax, from, skipsSaved = false }: PageOptions,
+  { format, bytesMax, from, read, skipsSaved = false }: PageOptions,
 ): { readonly page: WorkflowPage; readonly bytes: number } {
   const page = {
     saved: [] as WorkflowPage['saved'][number][],
@@ -38,7 +40,8 @@ export function pageOf(
   for (const item of itemsOf(durable, skipsSaved)) {
     if (position >= (from ?? 0)) {
       const size = bytesInMessage.inputItem + sizeOf(item);
-      if (bytes + size > bytesMax && position !== from)
+      const isAway = read === undefined && typeof item === 'object' && 'value' in item && isMoved(item.value);
+      if (isAway || (bytes + size > bytesMax && position !== from))
         return { page: { ...page, next: String(position) }, bytes };
       bytes += size;
       if (typeof item === 'string') page.open.push(item);
@@ -46,7 +49,7 @@ export function pageOf(
       else
         page.saved.push({
           name: item.name,
-          value: encodedFor(format, item.value),
+          value: encodedFor(format, read?.(item) ?? item.value),
           ...largeField(item.value),
           ...(item.kind !== undefined && { kind: item.kind }),
           ...(item.journal !== undefined && { journal: item.journal }),
@@ -60,7 +63,7 @@ export function pageOf(
 /** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that its agent cannot take. */
 export function newsOf(
   durable: WorkflowState | undefined,
-  { format, bytesMax, from }: Required<Omit<PageOptions, 'skipsSaved'>>,
+  { format, bytesMax, from }: PageOptions & { readonly from: number },
   { version, readsLarge }: { readonly version: number; readonly readsLarge: boolean },
 ): WorkflowPage {
   const page = { saved: [], messages: [] as MailboxMessage[], open: [] };
@@ -92,7 +95,8 @@ function* itemsOf({ saved, mailbox, children, shown }: WorkflowState, skipsSaved
 
 function sizeOf(item: Item): number {
   if (typeof item === 'string') return valueBytes(item);
-  if (!('number' in item)) return valueBytes(item.name) + valueBytes(item.value) + journalBytes(item.journal);
+  if (!('number' in item))
+    return valueBytes(item.name) + storedBytes(item.value) + journalBytes(item.journal);
   return item.kind === 'sent'
     ? valueBytes(item.type) + valueBytes(item.data)
     : valueBytes(item.key) + contentBytes(item);

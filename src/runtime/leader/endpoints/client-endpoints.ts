@@ -15,12 +15,12 @@ import {
 import { decideDelete } from '../../../domain/retention/erasure-feature.ts';
 import { decideRetry } from '../../../domain/tasks/decide-retry.ts';
 import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts';
-import { ConclaveError, invalid, problem, problemOf } from '../../../domain/base/errors.ts';
+import { ConclaveError, invalid, problem } from '../../../domain/base/errors.ts';
 import { ledgerFaultText } from '../../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
-import { noTask, wasDropped } from '../../../domain/tasks/missing-task.ts';
-import { isEnded, type FleetState } from '../../../domain/base/state.ts';
+import { noTask } from '../../../domain/tasks/missing-task.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { adminCommands, type AdminCommandName } from '../../../wire/admin-commands.ts';
 import type { Endpoint, Incoming } from '../../../ports.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
@@ -38,26 +38,16 @@ import { changeMany } from './bulk.ts';
 import { wrongDeciders } from '../requests/deciders.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from '../leader.ts';
-import {
-  fitting,
-  fittingOutcomes,
-  fittingProposal,
-  fittingTask,
-  type Limit,
-  isWhole,
-  readableBy,
-} from '../requests/fitting.ts';
+import { fitting, fittingProposal, fittingTask, type Limit } from '../requests/fitting.ts';
 import { bytesOfProposals } from '../requests/request-bytes.ts';
 import { nameOf, proposalRequest } from '../requests/submission.ts';
-import { answerFormat } from '../../messaging/respond.ts';
-import { outcomeView } from '../../reads/views.ts';
+import { outcomes } from './outcomes-endpoint.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
 import { changeLimit, listLimits } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
 import { runSchedule, setSchedule } from './schedule-requests.ts';
 import { send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
-import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
 import type { StoredOutputQuery } from '../../../wire/messages/output.ts';
 import { unlessUnreadable } from '../values/places.ts';
 
@@ -72,7 +62,6 @@ const nobody = problem(
 const CLIENTS_MS_MAX = 800;
 /** A larger request is refused before it is decoded, unless `entryBytesMax` allows it. */
 const REQUEST_BYTES_MAX = 1_048_576;
-const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
 
 /** JSON escapes the stored text once more, and a character takes up to three bytes. */
 const storedOutput = one<StoredOutputQuery>(
@@ -246,7 +235,14 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
       if (verdict.kind === 'refused') return verdict;
       return accepted(verdict.value.length === 0 ? null : { warnings: verdict.value });
     };
-    change(leader, message, body, { tasks: [id], decide, again: () => null });
+    leader.values.recaller?.forRetry(
+      () => latestIdOf(leader.state, id),
+      body,
+      (refusal) => {
+        if (refusal === null) change(leader, message, body, { tasks: [id], decide, again: () => null });
+        else leader.requestQueue.refuse(message, refusal);
+      },
+    );
   } else changeMany(leader, body, message, 'retry');
 }
 
@@ -312,60 +308,22 @@ function vote(
   });
 }
 
-/** With `waitMs`, waits up to that long for one of the tasks to end. Without it, returns their current status. */
-function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
-  const ids = body.ids as TaskId[];
-  const { waitMs = null } = body;
-  const { state, waits, requestQueue, retention } = leader;
-  if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
-  const asked = ids.map((id) => ({ id, task: latestOf(state, id) }));
-  // Reporting a task as unknown requires a consistent read, which confirms that this leader still leads.
-  const areAllShown = waitMs === null || asked.some(({ task }) => task === undefined);
-  const shown = areAllShown ? asked : asked.filter(({ task }) => task !== undefined && isEnded(task));
-  if (waitMs === null || shown.length > 0 || ids.length === 0) {
-    const view = (): object => {
-      const format = answerFormat(message);
-      // The read may have been held back, and the task continued meanwhile.
-      const views = shown.map(({ id, task }) =>
-        task === undefined ? null : Object.assign(outcomeView(latestOf(state, id) ?? task, format), { id }),
-      );
-      const sent = fittingOutcomes(readableBy(message, views), requestQueue.limitFor(message), format);
-      const ended = shown
-        .slice(0, sent.length)
-        .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') && isWhole(sent[i]) ? id : []));
-      retention.awaited.delivered(message, ended);
-      if (!sent.includes(null)) return { outcomes: sent };
-      return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
-    };
-    requestQueue.read(message, view, areAllShown);
-  } else if (waits.isFull) requestQueue.refuse(message, tooManyWait);
-  else waits.add(message, [...new Set(ids)], waitMs);
-}
-
 /** A handler that looks up one item by id, or replies `NOT_FOUND`. */
 function one<Body extends { readonly id: string }>(
   find: (leader: Leader, id: string, limit: Limit, body: Body) => object | null,
   missing: (id: string, state: FleetState) => string,
 ): Handler<Body> {
-  return (leader, body, message) => {
-    const { id } = body;
-    const { requestQueue } = leader;
-    const value = find(leader, id, requestQueue.limitFor(message), body);
-    if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id, leader.state)));
-    else requestQueue.read(message, () => value, false);
-  };
+  return list((leader, body, limit) => {
+    const value = find(leader, body.id, limit, body);
+    if (value === null) throw new ConclaveError('NOT_FOUND', missing(body.id, leader.state));
+    return value;
+  });
 }
 
 /** A handler that replies with a page, or with the error that `page` throws. */
 function list<Filter>(page: (leader: Leader, filter: Filter, limit: Limit) => object): Handler<Filter> {
   return (leader, filter, message) => {
-    try {
-      const value = page(leader, filter, leader.requestQueue.limitFor(message));
-      leader.requestQueue.read(message, () => value, false);
-    } catch (error) {
-      if (!(error instanceof ConclaveError)) throw error;
-      if (error.code === 'NOT_FOUND') leader.requestQueue.refuseLater(message, problemOf(error));
-      else leader.requestQueue.refuse(message, problemOf(error));
-    }
+    const { requestQueue } = leader;
+    requestQueue.readCold(message, () => page(leader, filter, requestQueue.limitFor(message)));
   };
 }

@@ -38,6 +38,7 @@ import type { UploadedValue } from '../../../domain/values/references.ts';
 import { bytesOfValue } from '../requests/request-bytes.ts';
 import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domain/output/stored-output.ts';
 import { announcedFeatures } from '../../heartbeats/announcements.ts';
+import type { ColdReader } from '../../values/cold-reader.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -247,9 +248,11 @@ export function fetchPage(
     requestQueue.read(message, news, false);
     return;
   }
-  const view = (): FetchReply => ({
-    term,
-    page: durable === undefined ? null : pageOf(durable, wanted).page,
-  });
-  requestQueue.read(message, view, durable === undefined);
+  const view = (cold: ColdReader): FetchReply => {
+    // The attempt may end while its values are read.
+    const isGone = task === undefined || task.cold !== undefined || task.attempt !== fetch.attempt;
+    if (isGone || durable === undefined) return { term, page: null };
+    return { term, page: pageOf(durable, { ...wanted, read: (value) => cold.saved(task, value) }).page };
+  };
+  requestQueue.readCold(message, view, durable === undefined);
 }

@@ -13,6 +13,7 @@ import type { Committer } from '../committer.ts';
 import { answerTo, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
 import type { Dependencies } from '../../messaging/dependencies.ts';
 import { isOlderClient, withoutSuspended } from '../../../compat/older-client.ts';
+import type { ColdReader } from '../../values/cold-reader.ts';
 
 export interface Request<T> {
   readonly decide: (context: DecisionContext) => Verdict<T>;
@@ -34,6 +35,7 @@ export type Phase = 'leading' | 'resigning' | 'over';
 export interface AnsweringLeader {
   readonly options: Pick<Dependencies, 'bus' | 'rejections'>;
   readonly committer: Committer;
+  readonly queries: { readonly cold: ColdReader };
   readonly phase: Phase;
   readonly position: ReplyPosition;
   /** The context for deciding this request. */
@@ -122,6 +124,20 @@ export class RequestQueue {
     const value = isOlderClient(message.headers) ? withoutSuspended(view()) : view();
     const encoded = answerTo(message, value, this.limitFor(message).answerBytesMax);
     this.#wait(message.data.length + encoded.data.length, isConsistent, () => this.#send(message, encoded));
+  }
+
+  /** Like `read`, for a query that may need the value stream. It is refused with the `ConclaveError` that the query throws. */
+  readCold(message: Incoming, query: (cold: ColdReader) => unknown, isConsistent = false): void {
+    const { cold } = this.#leader.queries;
+    cold.complete(
+      () => query(cold),
+      (outcome) => {
+        if (this.#leader.phase === 'over') return;
+        if ('value' in outcome) this.read(message, () => outcome.value, isConsistent);
+        else if (outcome.problem.code === 'NOT_FOUND') this.refuseLater(message, outcome.problem);
+        else this.refuse(message, outcome.problem);
+      },
+    );
   }
 
   /** Refuses after confirming leadership with an append. Use it for refusals that may make the caller give up. */

@@ -8,11 +8,17 @@ import {
   purgeableUpTo,
 } from '../../../domain/values/decide-values.ts';
 import { planCompaction, streamShares } from '../../../domain/values/stream-room.ts';
-import type { Move } from '../../../domain/values/values-model.ts';
+import type { Move, Pack } from '../../../domain/values/values-model.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
-import type { Uploads } from './uploads.ts';
+import { PackWriter, tasksInPack } from './packs.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { Task } from '../../../domain/base/state.ts';
+import type { PartMove } from '../../../domain/cold/cold-model.ts';
+import { decidePartMoves } from '../../../domain/cold/departures.ts';
+import type { Reference } from '../../../domain/values/references.ts';
+import { sumOf } from '../../../lib/sum.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 8;
@@ -22,15 +28,16 @@ const ERASING = { share: 0.55, stepShare: 0.05 };
 export class Collector {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
-  readonly #uploads: Uploads;
+  /** The lowest message that is written and may yet be referred to. */
+  readonly #lowestUnrecorded: () => number;
   /** Null until the fleet has a value stream. */
   #timer: Timeout | null = null;
   #erasingBytesMax = 0;
 
-  constructor(leader: ValuesLeader, keeper: StreamKeeper, uploads: Uploads) {
+  constructor(leader: ValuesLeader, keeper: StreamKeeper, lowestUnrecorded: () => number) {
     this.#leader = leader;
     this.#keeper = keeper;
-    this.#uploads = uploads;
+    this.#lowestUnrecorded = lowestUnrecorded;
   }
 
   /** Call once the fleet has a value stream. */
@@ -86,25 +93,58 @@ export class Collector {
     const hasRoom = facts.bytes < Math.max(this.#erasingBytesMax, ERASING.share * facts.bytesMax);
     const plan = planCompaction(state, {
       erase: hasRoom ? valuesToErase(state) : 0,
-      last: Math.min(facts.last, this.#uploads.lowestSequence - 1),
+      last: Math.min(facts.last, this.#lowestUnrecorded() - 1),
       bytesMax: streamShares.compaction * facts.bytesMax - facts.bytes,
       isUrgent: keeper.isFull && isIdle,
     });
     if (plan === null) return false;
     yield* keeper.commit((context) => decideSeal(context, plan.upTo));
     const copies: Move[] = [];
+    let parts: readonly PartMove[] = [];
     try {
       for (const record of plan.records) {
         // A damaged record is copied as it is. Its readers find that out, and it must not block the others.
         const to = yield* keeper.write(yield* keeper.read(record));
         copies.push({ hash: record.value, index: record.index, from: record.sequence, to });
       }
+      parts = yield* this.#copyPacks(plan.packs);
     } finally {
       yield* keeper.commit((context) => {
         decideMoves(context, copies);
+        decidePartMoves(context, parts, keeper.eventBytes);
         decideRelease(context);
       });
     }
     return true;
+  }
+
+  /** Copies only the live parts, into new packs. */
+  *#copyPacks(packs: readonly Pack[]): Coroutine<PartMove[]> {
+    const writer = new PackWriter(this.#keeper);
+    const copies: { id: TaskId; from: Reference; to: Reference }[] = [];
+    for (const { sequence } of packs) {
+      // The readers of a missing or damaged part find that out.
+      const message = (yield* this.#keeper.message(sequence)) ?? new Uint8Array();
+      for (const { id, part } of this.#partsIn(sequence, tasksInPack(message))) {
+        const data = new Uint8Array(part.length);
+        data.set(message.subarray(part.offset, part.offset + part.length));
+        copies.push({ id, from: part, to: writer.addPart(id, data) });
+      }
+    }
+    yield* writer.write();
+    const placeOf = ({ sequence, offset }: Reference): PartMove['to'] => ({ sequence, offset });
+    return copies.map(({ id, from, to }) => ({ id, from: placeOf(from), to: placeOf(to) }));
+  }
+
+  /** The live parts of a pack. If its list does not account for them all, every task is searched. */
+  #partsIn(sequence: number, listed: readonly TaskId[]): { id: TaskId; part: Reference }[] {
+    const { tasks, packs } = this.#leader.state;
+    const partsOf = ({ spec: { id }, segments = [] }: Task): { id: TaskId; part: Reference }[] =>
+      segments
+        .flatMap(({ parts }) => parts)
+        .flatMap((part) => (part.sequence === sequence ? { id, part } : []));
+    const found = listed.flatMap((id) => tasks.get(id) ?? []).flatMap(partsOf);
+    if (sumOf(found, ({ part }) => part.length) === (packs.get(sequence)?.liveBytes ?? 0)) return found;
+    return Array.from(tasks.values(), partsOf).flat();
   }
 }

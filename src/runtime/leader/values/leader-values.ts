@@ -24,6 +24,9 @@ import { Collector } from './collector.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
 import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
 import { Uploads, type Uploader } from './uploads.ts';
+import { Mover } from './mover.ts';
+import { Recaller } from './recaller.ts';
+import { Timeout } from '../../messaging/timeout.ts';
 
 /** Records that are being read at once. */
 const READS_MAX = 64;
@@ -31,6 +34,7 @@ const READS_MAX = 64;
 const STATES_KEPT = 1_000;
 /** A client's transfers go to the subject of the request that names the value or shows it, and so need the same permission. */
 const uploadOperations: ReadonlySet<string> = new Set(['submit', 'send', 'schedule']);
+const INDEXED_AT_ONCE = 10_000;
 const busy = problem('LIMIT_REACHED', 'too many large values are being read; retry later');
 const notAssigned = problem('CONFLICT', 'the attempt is not assigned to this agent any more');
 const uploadValidator = validatorFor(UploadSchema);
@@ -43,24 +47,56 @@ export class LeaderValues {
   readonly #collector: Collector;
   /** By task and hash, oldest first. */
   readonly #states = new Map<string, readonly Reference[]>();
+  /** Both are null until the term has begun, and the mover also if it is turned off. */
+  #mover: Mover | null = null;
+  recaller: Recaller | null = null;
+  /** What placement and dispatch ask about cold tasks. */
+  readonly recalls = {
+    canRecall: (): boolean => this.recaller?.canRecall !== false,
+    isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
+  };
+  #indexing: Timeout | null = null;
   #reads = 0;
 
   constructor(leader: ValuesLeader) {
     this.#leader = leader;
     this.keeper = new StreamKeeper(leader);
     this.uploads = new Uploads(leader, this.keeper);
-    this.#collector = new Collector(leader, this.keeper, this.uploads);
+    this.#collector = new Collector(leader, this.keeper, () =>
+      Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
+    );
   }
 
   start(): void {
-    if (this.#leader.state.valueStream !== null) this.#collector.start();
+    const leader = this.#leader;
+    if (leader.options.settings.coldAfterMs > 0) this.#mover = new Mover(leader, this.keeper);
+    this.recaller = new Recaller(leader, this.keeper);
+    if (leader.state.valueStream !== null) this.#collector.start();
+    this.committed();
+  }
+
+  /** Call after each commit. */
+  committed(): void {
+    this.#mover?.schedule();
+    if (this.#indexing === null && this.#leader.state.tasks.packedSize >= INDEXED_AT_ONCE) this.#index();
+  }
+
+  /** The first list would otherwise block the leader for as long as it takes to index all cold tasks. */
+  #index(): void {
+    const { options, queries } = this.#leader;
+    this.#indexing ??= new Timeout(options.clock);
+    this.#indexing.set(1, () => {
+      if (!queries.prepareSome(INDEXED_AT_ONCE)) this.#index();
+    });
   }
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const { type } = event;
     if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
-    if (type === 'values.opened') this.start();
+    this.#mover?.observe(event);
+    this.recaller?.observe(event);
+    if (type === 'values.opened') this.#collector.start();
     if (type !== 'values.lost') return;
     this.keeper.reset();
     this.uploads.clear();
@@ -68,6 +104,9 @@ export class LeaderValues {
   }
 
   close(): void {
+    this.#indexing?.clear();
+    this.#mover?.close();
+    this.recaller?.close();
     this.#collector.close();
     this.keeper.close();
   }

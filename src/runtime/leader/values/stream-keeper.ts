@@ -17,6 +17,7 @@ import type {
   Unavailable,
   ValueCreateOutcome,
   ValuePurgeOutcome,
+  ValueReadOutcome,
   ValueStream,
   ValueStreamInfo,
   ValueWriteOutcome,
@@ -25,8 +26,11 @@ import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '..
 import { readRecord } from '../../values/records.ts';
 import type { Committer } from '../committer.ts';
 import type { LeaderOptions } from '../options.ts';
-import type { Phase, RequestQueue } from '../requests/request-queue.ts';
+import { entryBytesMaxOf, type Phase, type RequestQueue } from '../requests/request-queue.ts';
 import type { LeaderRetention } from '../watches/retention.ts';
+import { SegmentReader } from '../../values/segment-reader.ts';
+import type { Queries } from '../../reads/queries.ts';
+import type { Dispatch } from '../dispatch/dispatch.ts';
 
 /** What the parts that handle large values need of the leader. */
 export interface ValuesLeader {
@@ -35,6 +39,8 @@ export interface ValuesLeader {
   readonly committer: Committer;
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
+  readonly dispatch: Pick<Dispatch, 'release' | 'flush'>;
+  readonly queries: Pick<Queries, 'cold' | 'prepareSome'>;
   readonly phase: Phase;
   context(): DecisionContext;
   whileLeading(what: string, run: () => void): void;
@@ -57,6 +63,7 @@ const REMEMBERED_MS = 30_000;
 const FAULT_MS = 5_000;
 
 export class StreamKeeper {
+  readonly segments = new SegmentReader((_, sequence) => this.message(sequence));
   readonly #leader: ValuesLeader;
   #connection: LedgerConnection | null = null;
   readonly #connecting: ((outcome: OpenOutcome) => void)[] = [];
@@ -88,6 +95,12 @@ export class StreamKeeper {
     return Math.min(262_144, Math.floor(this.#leader.options.bus.payloadBytesMax / 2));
   }
 
+  /** The size of one event about many tasks or pieces. */
+  get eventBytes(): number {
+    const { settings, bus } = this.#leader.options;
+    return entryBytesMaxOf(settings, bus) / 4;
+  }
+
   get problem(): WorkProblem | null {
     const { fleet, valueStream: name } = this.#leader.options.subjects;
     const about = (text: string, remedy: string): WorkProblem => ({
@@ -100,7 +113,7 @@ export class StreamKeeper {
     if (this.#leader.state.valueStream === null) return null;
     if (this.#mismatch !== null)
       return about(
-        `${this.#mismatch}, so tasks with large values wait`,
+        `${this.#mismatch}, so cold tasks and those with large values wait`,
         `restore it from a backup, or give up those values with ${commandText(fleet, 'accept-loss')}`,
       );
     const fault = [...this.#faults.values()].find(
@@ -111,7 +124,7 @@ export class StreamKeeper {
     const { bytes = 0, bytesMax = Infinity } = this.#facts ?? {};
     if (!this.isFull && bytes < streamShares.payload * bytesMax) return null;
     return about(
-      `holds ${bytes} of ${bytesMax} bytes, and refuses large values`,
+      `holds ${bytes} of ${bytesMax} bytes, and ${bytes < streamShares.segments * bytesMax ? 'refuses large values' : 'takes neither large values nor idle tasks'}`,
       `enlarge it with \`nats stream edit ${name} --max-bytes\`, or wait until ended tasks have been collected`,
     );
   }
@@ -188,6 +201,19 @@ export class StreamKeeper {
     return yield* this.#watched('read', this.#record(id, record));
   }
 
+  /** A whole message, or null if the stream matches the ledger and still lacks it. */
+  *message(sequence: number): Coroutine<Uint8Array | null> {
+    const { id } = yield* this.#usable();
+    const read = yield* this.#watched(
+      'read',
+      this.#ask<ValueReadOutcome>((stream, done) => stream.read({ id, sequence }, done)),
+    );
+    if (read.kind === 'message') return read.data;
+    yield* this.inspect();
+    yield* this.#usable();
+    return null;
+  }
+
   *purge(upTo: number): Coroutine<void> {
     const { id } = yield* this.#usable();
     yield* this.#watched(
@@ -223,12 +249,12 @@ export class StreamKeeper {
       // Values are written only to a stream that the ledger knows, so these belong to another ledger.
       if (created.kind === 'refused' || created.last > 0) {
         const name = options.subjects.valueStream;
-        const refusal = notOffered(
+        const why =
           created.kind === 'refused'
             ? `the value stream ${name} cannot be created: ${created.reason}`
-            : `the value stream ${name} belongs to another ledger; delete it with \`nats stream rm\``,
-        );
-        options.log.warn({}, refusal.message);
+            : `the value stream ${name} belongs to another ledger; delete it with \`nats stream rm\``;
+        const refusal = notOffered(why);
+        options.log.warn({}, `${why}; large values are refused, and idle tasks stay in memory`);
         this.#refusal = { problem: refusal, until: this.#now + REFUSED_MS };
         return refusal;
       }

@@ -1,10 +1,11 @@
 /** Finds task types of which most tasks have failed lately. A task counts once, by its latest end; attempts that are retried do not. */
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import type { FleetState, Task } from '../../../domain/base/state.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { commandText, nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { WindowedCounter } from '../../../lib/windowed-counter.ts';
+import { idOf, typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
 
 const WINDOW_MS = 300_000;
 /** Fewer failures in the window say nothing about a type. */
@@ -26,7 +27,7 @@ export class FailingTypes {
     this.#state = state;
     if (state.counts.tasks.completed + state.counts.tasks.failed === 0) return;
     const since = Math.max(state.at - WINDOW_MS, successesKeptSince(state));
-    for (const task of state.tasks.values()) if ((task.endedAt ?? -1) >= since) this.#count(task);
+    for (const task of state.tasks.heads(({ endedAt }) => (endedAt ?? -1) >= since)) this.#count(task);
   }
 
   /** Call after the event has been applied. */
@@ -63,10 +64,11 @@ export class FailingTypes {
     };
   }
 
-  #count({ spec, status, endedAt }: Task): void {
+  #count(task: StoredTask): void {
+    const { status, endedAt } = task;
     if (endedAt === null || (status !== 'completed' && status !== 'failed')) return;
-    const outcomes = this.#types.at(endedAt, spec.type);
-    if (status === 'failed') outcomes.failed.add(spec.id);
+    const outcomes = this.#types.at(endedAt, typeOf(task));
+    if (status === 'failed') outcomes.failed.add(idOf(task));
     else outcomes.completed += 1;
   }
 }
@@ -78,7 +80,7 @@ export class FailingTypes {
 function successesKeptSince({ counts, tasks }: FleetState): number {
   if (counts.outcomes.completed === counts.tasks.completed) return 0;
   let oldest = Infinity;
-  for (const { status, endedAt } of tasks.values())
-    if (status === 'completed') oldest = Math.min(oldest, endedAt ?? Infinity);
+  for (const { endedAt } of tasks.heads(({ status }) => status === 'completed'))
+    oldest = Math.min(oldest, endedAt ?? Infinity);
   return oldest;
 }

@@ -33,7 +33,7 @@ export class Flows {
     this.isByKind = isByKind;
     this.#state = state;
     const since = state.at - MINUTE_MS;
-    for (const task of state.tasks.values())
+    for (const task of state.tasks.recent(since))
       for (const { attempt, agent, assignedAt } of task.attempts)
         if (attempt === 1 && assignedAt > since) this.#count(task, agent, assignedAt);
   }

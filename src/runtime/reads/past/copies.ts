@@ -12,6 +12,9 @@ import { IdMap, IdSet } from '../../../domain/base/id-map.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import { copyOfWorkflow } from '../../../domain/workflows/workflow-state.ts';
+import { tasksMovedBy } from '../../../domain/cold/cold-feature.ts';
+import { PackedTask } from '../../../domain/base/task-store.ts';
+import { TaskTable } from '../../../domain/fleet/task-table.ts';
 
 /** The fields whose values `apply` replaces and never changes in place. Any other field without a copy does not compile. */
 type ImmutableField =
@@ -25,8 +28,11 @@ type ImmutableField =
 
 /** Either the copy or the original can then be advanced with `applyShared` without affecting the other. */
 export function copyOf(state: FleetState): FleetState {
-  const tasks = new IdMap<TaskId, Task>();
-  for (const task of state.tasks.values()) tasks.set(task.spec.id, isShared(task) ? task : copyOfTask(task));
+  const tasks = new TaskTable(
+    state.tasks
+      .heads()
+      .map((task) => (task instanceof PackedTask || isShared(task) ? task : copyOfTask(task))),
+  );
   const copies: Omit<FleetState, ImmutableField> = {
     ...copyFeatureState(state),
     members: mapped(state.members, copyOfMember),
@@ -49,13 +55,14 @@ export function copyOf(state: FleetState): FleetState {
 
 /** Like `applyEntry`, for a state that shares tasks with a copy. */
 export function applyShared(state: FleetState, entry: Entry, sequence: number): void {
-  for (const event of entry.events) for (const id of revivedBy(event)) own(state, id);
+  for (const event of entry.events) for (const id of revivedBy(state, event)) own(state, id);
   applyEntry(state, entry, sequence, charts);
 }
 
 /** The tasks that this event may change even though they have ended. */
-function revivedBy(event: LedgerEvent): readonly TaskId[] {
+function revivedBy({ tasks }: FleetState, event: LedgerEvent): readonly TaskId[] {
   const { type } = event;
+  if (type === 'values.lost') return tasks.unpacked().map(({ spec }) => spec.id);
   if (
     type === 'task.retried' ||
     type === 'task.lowered' ||
@@ -63,7 +70,7 @@ function revivedBy(event: LedgerEvent): readonly TaskId[] {
     type === 'attempt.wrote'
   )
     return [event.id];
-  if (type !== 'member.joined' || event.survived === undefined) return [];
+  if (type !== 'member.joined' || event.survived === undefined) return tasksMovedBy(event);
   return event.survived.map((key) => partsOfKey(key).id);
 }
 

@@ -1,10 +1,16 @@
 /** Read-only access to a ledger's bounds, snapshots and entries. Failures throw `NO_NATS`, or the error of a broken stream. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import type { Ledger, LedgerConnection, StoredSnapshot, Unavailable } from '../../../ports.ts';
+import type {
+  Ledger,
+  LedgerConnection,
+  StoredSnapshot,
+  Unavailable,
+  ValueReadOutcome,
+} from '../../../ports.ts';
 import { silentLog, type Log } from '../../messaging/log.ts';
 import { Shortened, type Ends, type PastSource, type Sequences } from './source.ts';
 import { attempt, run } from '../../../coroutine.ts';
-import type { ValueState } from '../../../domain/values/values-model.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { inspectValues, type ValuesReport } from '../../values/records.ts';
 
 /**
@@ -67,7 +73,7 @@ export class LedgerSource implements PastSource {
   }
 
   /** Compares the value stream with this state. `isThorough` also reads every live record. */
-  async inspectValues(state: ValueState, isThorough: boolean): Promise<ValuesReport> {
+  async inspectValues(state: FleetState, isThorough: boolean): Promise<ValuesReport> {
     const stream = (await this.#open())?.values;
     if (stream === undefined) return { stream: null, problems: [] };
     const report = await answerOf<ValuesReport | Unavailable>((done) =>
@@ -75,6 +81,14 @@ export class LedgerSource implements PastSource {
     );
     if ('problems' in report) return report;
     throw new ConclaveError('NO_NATS', `the value stream cannot be read: ${report.reason}`);
+  }
+
+  async message(id: string, sequence: number): Promise<Uint8Array | null> {
+    const stream = (await this.#open())?.values;
+    const read = stream && (await answerOf<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
+    if (read?.kind === 'unavailable') throw new ConclaveError('NO_NATS', read.reason);
+    // A view into a network buffer would be cloned whole for the worker.
+    return read?.kind === 'message' ? new Uint8Array(read.data) : null;
   }
 
   async entry(sequence: number): Promise<Uint8Array | null> {

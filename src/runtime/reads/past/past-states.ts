@@ -11,7 +11,8 @@ import { newestBase, snapshotsWithin } from './base-states.ts';
 import { applyShared, copyOf } from './copies.ts';
 import { EntryCache } from './entry-cache.ts';
 import type { Milestones } from './milestones.ts';
-import { unshortened, type Ends, type PastSource, type Sequences } from './source.ts';
+import { segmentsFrom, unshortened, type Ends, type PastSource, type Sequences } from './source.ts';
+import type { SegmentReader } from '../../values/segment-reader.ts';
 
 /** The fleet's state after an entry. */
 export interface PastState {
@@ -47,6 +48,7 @@ export interface PastStatesOptions {
 export class PastStates {
   readonly #source: PastSource;
   readonly #fleet: string;
+  readonly #segments: SegmentReader;
   readonly #entries: EntryCache;
   readonly #milestones: Milestones;
   /** By sequence, least recently used first. */
@@ -56,6 +58,7 @@ export class PastStates {
   constructor({ source, fleet, milestones }: PastStatesOptions) {
     this.#source = source;
     this.#fleet = fleet;
+    this.#segments = segmentsFrom(source);
     this.#milestones = milestones;
     this.#entries = new EntryCache(source);
   }
@@ -128,7 +131,7 @@ export class PastStates {
   }
 
   #pastStateOf(state: FleetState): PastState {
-    return { state, queries: pastStateQueries(state, this.#fleet) };
+    return { state, queries: pastStateQueries(state, this.#fleet, this.#segments) };
   }
 
   /** Stores the state as the most recently used. */

@@ -46,7 +46,8 @@ export class Past {
     if (found.kind !== 'still') return found;
     const { queries, state } = found.pastState;
     const { sequence, term } = state;
-    return { kind: 'seen', answer: look(queries, name, asked), asOf: { sequence, term } };
+    const answer = await queries.cold.completed(() => look(queries, name, asked));
+    return { kind: 'seen', answer, asOf: { sequence, term } };
   }
 
   history(query: HistoryQuery): Promise<HistoryView> {

@@ -5,6 +5,8 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import type { Log } from '../../messaging/log.ts';
+import { Abandoned, answerTo } from '../../../coroutine.ts';
+import { SegmentReader } from '../../values/segment-reader.ts';
 
 /** Where a ledger begins and ends. */
 export interface Ends {
@@ -28,6 +30,18 @@ export interface PastSource {
   entry(sequence: number): Promise<Uint8Array | null>;
   /** Entries in order starting at `from`: at least one, but not necessarily all up to `to`. Null if `from` was purged. */
   entries(range: Sequences): Promise<readonly Uint8Array[] | null>;
+  /** A message of the value stream with this id, or null if it is not kept. Default: none is. */
+  message?(stream: string, sequence: number): Promise<Uint8Array | null>;
+}
+
+export function segmentsFrom(source: Pick<PastSource, 'message'>): SegmentReader {
+  return new SegmentReader(function* (stream, sequence) {
+    const read = yield* answerTo<Uint8Array | null | Error>((done) => {
+      (source.message?.(stream, sequence) ?? Promise.resolve(null)).then(done, done);
+    });
+    if (read instanceof Error) throw new Abandoned(read.message);
+    return read;
+  });
 }
 
 /** The ledger was purged during the read, which must start over. */

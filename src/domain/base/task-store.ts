@@ -1,0 +1,93 @@
+/**
+ * How the state holds its tasks. A cold task rests in packed form: the text of its snapshot row, beside the few fields that scans need. The
+ * form is local to a process, and no decision depends on it.
+ */
+import type { TaskId } from './ids.ts';
+import type { taskStatuses } from './statuses.ts';
+
+type TaskStatus = (typeof taskStatuses)[number];
+
+/**
+ * The tasks in the order of their submission. `get` unpacks a task in place, and `pack` packs it again, so nobody may keep the object of a
+ * suspended, completed or cancelled task from one entry to the next. Only those are ever packed.
+ */
+export interface Tasks<Task> extends Iterable<[TaskId, Task]> {
+  readonly size: number;
+  readonly packedSize: number;
+  has(id: TaskId): boolean;
+  isPacked(id: TaskId): boolean;
+  get(id: TaskId): Task | undefined;
+  /** The task as it is stored. */
+  head(id: TaskId): Task | PackedTask | undefined;
+  set(id: TaskId, task: Task | PackedTask): void;
+  delete(id: TaskId): boolean;
+  /** Call when a task may have come to rest. */
+  mayPack(task: Task): void;
+  /** Call between entries, when no decision holds a task. */
+  pack(): void;
+  keys(): IterableIterator<TaskId>;
+  /** All tasks as they are stored, or those that pass the test. This is the cheap scan. */
+  heads(test?: (stored: Task | PackedTask) => boolean): (Task | PackedTask)[];
+  unpacked(): Task[];
+  /** The tasks that are not packed, and copies of the packed ones that pass the test. */
+  where(test: (packed: PackedTask) => boolean): IterableIterator<Task>;
+  /** For statistics: `where` a task was submitted or has ended since this time, but only so many of the packed ones. */
+  recent(since: number): Iterable<Task>;
+  /** Slow if many tasks are packed. */
+  values(): IterableIterator<Task>;
+}
+
+export const restingTimers = ['task.due', 'task.expiry', 'task.drop'] as const;
+
+/** What lists index a task by. */
+export interface Traits {
+  readonly type: string;
+  readonly status: TaskStatus;
+  readonly agent: string | null;
+  readonly states: readonly string[];
+  readonly capabilities: readonly string[];
+}
+
+/** What many packed tasks have in common. */
+export interface TaskShape extends Traits {
+  readonly isRun: boolean;
+  /** It has a parent, or a schedule submitted it. */
+  readonly hasOrigin: boolean;
+  /** It may need a version above the first. */
+  readonly isVersioned: boolean;
+  /** What happens at `timerAt`. */
+  readonly timer: (typeof restingTimers)[number];
+  /** A similar row, cut at its commas. */
+  readonly model: readonly string[];
+}
+
+export class PackedTask {
+  readonly id: TaskId;
+  readonly shape: TaskShape;
+  /** For each token that differs from the model: how many equal ones precede it, how many characters agree, the rest, and a comma. */
+  readonly difference: string;
+  readonly name: string | null;
+  readonly ordinal: number;
+  readonly submittedAt: number;
+  readonly enteredAt: number;
+  readonly timerAt: number | null;
+
+  constructor(fields: Omit<PackedTask, 'status' | 'endedAt'>) {
+    this.id = fields.id;
+    this.shape = fields.shape;
+    this.difference = fields.difference;
+    this.name = fields.name;
+    this.ordinal = fields.ordinal;
+    this.submittedAt = fields.submittedAt;
+    this.enteredAt = fields.enteredAt;
+    this.timerAt = fields.timerAt;
+  }
+
+  get status(): TaskStatus {
+    return this.shape.status;
+  }
+
+  get endedAt(): number | null {
+    return this.shape.status === 'suspended' ? null : this.enteredAt;
+  }
+}

@@ -1,0 +1,56 @@
+/** The events by which parts of tasks move to the value stream and come back. The table of packs belongs to `values-model.ts`. */
+import { counted } from '../../lib/counted.ts';
+import { defineModel } from '../base/feature-model.ts';
+import type { TaskId } from '../base/ids.ts';
+import { VALUES_FORMAT, type Reference } from '../values/references.ts';
+import type { Segment } from '../values/segments.ts';
+import { internal } from '../values/values-model.ts';
+
+/** What a task keeps while its core is in the value stream. Replaced, never changed in place. */
+export interface Cold {
+  /** How many saved values it has. */
+  readonly values: number;
+  /** How many pieces of the core are back already. */
+  readonly recalled: number;
+  /** Some of its saved values have a journal entry. */
+  readonly isJournaled?: true;
+  /** Its latest agent is likely to have its saved values. */
+  readonly isCached?: true;
+}
+
+/** What leaves the memory of one task. */
+export interface Departure {
+  readonly id: TaskId;
+  /** A log's segment takes its items from the tail, and a core makes the task cold. */
+  readonly add: readonly Segment[];
+  /** The ids of segments of logs that were merged into a new one, or are too old. */
+  readonly drop: readonly number[];
+  /** The saved values that are in the new `saved` segment. */
+  readonly stubs: readonly string[];
+}
+
+/** A part of one of the task's segments was copied to an offset in the message `to`. */
+export interface PartMove {
+  readonly id: TaskId;
+  readonly from: Pick<Reference, 'sequence' | 'offset'>;
+  readonly to: Pick<Reference, 'sequence' | 'offset'>;
+}
+
+export interface ColdEvents {
+  'segments.written': { readonly tasks: readonly Departure[] };
+  /** The next pieces of a cold task's core or, if it is not cold, saved values that replace their stubs. Each is a `Piece`. */
+  'segments.recalled': { readonly id: TaskId; readonly pieces: readonly unknown[] };
+  'segments.moved': { readonly moves: readonly PartMove[] };
+}
+
+export const coldModel = defineModel<ColdEvents, object>()({
+  format: VALUES_FORMAT,
+  events: {
+    'segments.written': internal(
+      ({ tasks }) => `parts of ${counted(tasks.length, 'task')} moved to the value stream`,
+    ),
+    'segments.recalled': internal(({ id }) => `task ${id} was read from the value stream`),
+    'segments.moved': internal(() => 'the value stream was compacted'),
+  },
+  state: {},
+});

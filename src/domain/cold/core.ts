@@ -1,0 +1,122 @@
+/**
+ * A task's core: its payload, result, saved values, ended children, and old attempts with their records of output, which it does not need while it waits. The core is a
+ * list of pieces, so that it can come back through several entries.
+ */
+import { hasReservedKey } from '../../lib/reserved-keys.ts';
+import { utf8Length } from '../../lib/utf8-length.ts';
+import { valuesIn } from '../base/bytes.ts';
+import { currentAttempt, type Attempt, type Task } from '../base/state.ts';
+import { valueBytes, type Stub } from '../base/value-bytes.ts';
+import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
+import { given } from '../base/fields.ts';
+import { isLargeValue } from '../values/references.ts';
+import {
+  copyOfWorkflow,
+  removeValue,
+  setPast,
+  setValue,
+  type Child,
+  type StoredValue,
+} from '../workflows/workflow-state.ts';
+import { isCachedAfter } from '../workflows/cached-values.ts';
+
+export type Piece =
+  | { readonly payload: string }
+  | { readonly result: string }
+  | { readonly attempt: Attempt }
+  | { readonly output: NonNullable<Task['output']>[number] }
+  | { readonly child: Child }
+  | { readonly value: StoredValue };
+
+/** A shorter value takes less memory than its stub. */
+const MOVED_LENGTH_MIN = 64;
+
+export function isMovable(stored: unknown): stored is string {
+  return typeof stored === 'string' && stored.length >= MOVED_LENGTH_MIN;
+}
+
+/** Attempts, records of output and children come latest first, because each is put before those that the task has. */
+export function piecesOf(task: Task): Piece[] {
+  const { spec, result, attempts, durable } = task;
+  return [
+    ...(isMovable(spec.payload) ? [{ payload: spec.payload }] : []),
+    ...(isMovable(result) ? [{ result }] : []),
+    ...attempts
+      .slice(0, oldAttemptsOf(task))
+      .map((attempt) => ({ attempt }))
+      .reverse(),
+    ...(task.output ?? [])
+      .slice(0, -1)
+      .map((output) => ({ output }))
+      .reverse(),
+    ...(durable?.past ?? []).map((child) => ({ child })).reverse(),
+    ...Array.from(durable?.saved.values() ?? [], (value) => ({ value })),
+  ];
+}
+
+/** No decision looks at the attempts before the latest one that suspended. */
+function oldAttemptsOf({ attempts }: Task): number {
+  return Math.max(
+    0,
+    attempts.findLastIndex(({ end }) => end === 'suspended'),
+  );
+}
+
+/** Removes what `piecesOf` returns. Large values stay, since the task holds them, and so does a stub of a machine's state. */
+export function removeCore(task: Task, segment: number): void {
+  const { spec, result, durable } = task;
+  const stubOf = (text: string): Stub => ({ segment, bytes: utf8Length(text) });
+  if (isMovable(spec.payload)) {
+    const keys = given({ hasReservedKey: hasReservedKey(spec.payload) || undefined });
+    task.spec = { ...spec, payload: Object.assign(stubOf(spec.payload), keys) };
+  }
+  if (isMovable(result)) task.result = stubOf(result);
+  task.valueBytes = valuesIn(task);
+  if (task.attempts.length > 1) task.attempts = task.attempts.slice(oldAttemptsOf(task));
+  if (task.output !== undefined) task.output = task.output.slice(-1);
+  const last = currentAttempt(task);
+  const hints = given({
+    isJournaled: (durable?.journaled ?? 0) > 0 || undefined,
+    isCached: (last !== undefined && isCachedAfter(task, last)) || undefined,
+  });
+  task.cold = { values: durable?.saved.size ?? 0, recalled: 0, ...hints };
+  if (durable === undefined) return;
+  setPast(durable, []);
+  for (const each of durable.saved.values()) {
+    if (isLargeValue(each.value)) continue;
+    if (each.kind !== 'machine') removeValue(durable, each);
+    else setValue(durable, { ...each, value: { segment, bytes: valueBytes(each.value) } satisfies Stub });
+  }
+}
+
+export function restorePiece(task: Task, piece: Piece): void {
+  const { durable } = task;
+  if ('payload' in piece) task.spec = { ...task.spec, payload: piece.payload };
+  else if ('result' in piece) task.result = piece.result;
+  else if ('attempt' in piece) {
+    // The task may have had so many attempts since that it has dropped the next one.
+    if (task.attempts[0]?.attempt === piece.attempt.attempt + 1)
+      task.attempts = [{ ...piece.attempt }, ...task.attempts];
+  } else if ('output' in piece) {
+    const { output = [] } = task;
+    if (piece.output.attempt < (output[0]?.attempt ?? 0)) task.output = [piece.output, ...output];
+  } else if (durable === undefined) return;
+  else if ('child' in piece) {
+    if (durable.past.length < ENDED_CHILDREN_KEPT) setPast(durable, [piece.child, ...durable.past]);
+  } else {
+    // The values that stayed take their places in the order again.
+    const kept = task.cold === undefined ? undefined : durable.saved.get(piece.value.name);
+    if (kept !== undefined) removeValue(durable, kept);
+    setValue(durable, piece.value);
+  }
+  task.valueBytes = valuesIn(task);
+}
+
+/** A copy of a cold task as it would be after its recall, for a reader. */
+export function withCore(task: Task, pieces: readonly Piece[]): Task {
+  const copy = { ...task };
+  if (task.durable !== undefined) copy.durable = copyOfWorkflow(task.durable);
+  for (const piece of pieces.slice(task.cold?.recalled)) restorePiece(copy, piece);
+  delete copy.cold;
+  return copy;
+}

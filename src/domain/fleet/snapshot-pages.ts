@@ -1,0 +1,134 @@
+/**
+ * The snapshot of a state with packed tasks. What grows with their number is immutable, so it is only listed when the snapshot is taken, and
+ * goes into pages. A process writes and reads one page at a time, and does other work in between.
+ */
+import { broken, Fields } from '../base/fields.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, KeptBytes } from '../base/state.ts';
+import { taskStatuses } from '../base/statuses.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { sumOf } from '../../lib/sum.ts';
+import { nameRow } from '../workflows/workflows-model.ts';
+import { PackedTask, restingTimers, type TaskShape } from '../base/task-store.ts';
+import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
+import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
+import { idOf, TaskTable } from './task-table.ts';
+
+const PAGE_ITEMS = 5_000;
+
+export interface PagedSnapshot {
+  /** Plain data, like the pages. Without pages, it is what `snapshotOf` returns. */
+  readonly main: object;
+  /** Each is made when it is asked for, even if the state has changed since. */
+  readonly pages: Iterable<object>;
+}
+
+/** `state` must be between two entries. */
+export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: string }): PagedSnapshot {
+  if (state.tasks.packedSize === 0) return { main: snapshotOf(state, point), pages: [] };
+  const packed = state.tasks.heads((each) => each instanceof PackedTask) as PackedTask[];
+  const lists = { names: [...state.names.values()], requests: [...state.requests], keys: [...state.keys] };
+  const tasks = new TaskTable(state.tasks.unpacked());
+  const rest = { ...state, tasks, names: new Map(), requests: new Map(), keys: new Map() };
+  function* pages(): Iterable<object> {
+    for (const some of slicesOf(packed)) yield pageOfTasks(some);
+    for (const some of slicesOf(lists.names)) yield { names: some.map((each) => nameRow.write(each)) };
+    for (const some of slicesOf(lists.requests)) yield { requests: some.map(rememberedRow) };
+    for (const some of slicesOf(lists.keys)) yield { keys: some.map(rememberedRow) };
+  }
+  return { main: { ...snapshotOf(rest, point), bytes: { ...state.bytes } }, pages: pages() };
+}
+
+/**
+ * Like `restore`, and yields after each page. With `isCheck`, the records in the pages are read and counted but not kept, so the state only
+ * says where the snapshot belongs.
+ */
+export function* restorePaged(
+  main: unknown,
+  pages: Iterable<unknown>,
+  isCheck: boolean,
+): Generator<undefined, Restored> {
+  const { records, lastHash } = recordsIn(main);
+  const others = records.tasks.unpacked().reverse();
+  const tasks = new TaskTable();
+  let count = others.length;
+  const addOthers = (below: number): void => {
+    for (let next = others.at(-1); next !== undefined && next.ordinal < below; next = others.at(-1))
+      tasks.set(idOf(next), others.pop() ?? next);
+  };
+  for (const page of pages) {
+    const { packed, names, requests, keys } = pageIn(page);
+    count += packed.length;
+    if (!isCheck) {
+      for (const task of packed) {
+        addOthers(task.ordinal);
+        tasks.set(task.id, task);
+      }
+      for (const name of names) {
+        // One string serves as the id in both places.
+        const holder = tasks.head(name.latest);
+        records.names.set(
+          name.key,
+          holder === undefined ? name : Object.assign(name, { latest: idOf(holder) }),
+        );
+      }
+      for (const [key, remembered] of requests) records.requests.set(key, remembered);
+      for (const [key, remembered] of keys) records.keys.set(key, remembered);
+    }
+    yield;
+  }
+  addOthers(Infinity);
+  if (count !== sumOf(Object.values(records.counts.tasks), (each) => each))
+    throw broken('its pages lack tasks');
+  const totals = Fields.named(main, 'it')('bytes');
+  const bytes = totals.entries((value, name) => Fields.row([value], 1, name).count()) as unknown as KeptBytes;
+  return { state: isCheck ? { ...records, bytes } : completed({ ...records, tasks }, bytes), lastHash };
+}
+
+function* slicesOf<T>(items: readonly T[]): Iterable<readonly T[]> {
+  for (let from = 0; from < items.length; from += PAGE_ITEMS) yield items.slice(from, from + PAGE_ITEMS);
+}
+
+const shapeRow = rowOf<TaskShape>('the shape of a task', {
+  type: column.text(),
+  status: column.oneOf(taskStatuses),
+  agent: column.textOrNull(),
+  states: column.texts,
+  capabilities: column.texts,
+  isRun: column.flag,
+  hasOrigin: column.flag,
+  isVersioned: column.flag,
+  timer: column.oneOf(restingTimers),
+  model: { write: (tokens) => tokens.join(','), read: (fields) => fields.text().split(',') },
+});
+
+function pageOfTasks(tasks: readonly PackedTask[]): object {
+  const places = new Map<TaskShape, number>();
+  const rows = tasks.map(({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt }) => {
+    const place = getOrMake(places, shape, () => places.size);
+    return [id, place, difference, name, ordinal, submittedAt, enteredAt, timerAt];
+  });
+  return { shapes: Array.from(places.keys(), (shape) => shapeRow.write(shape)), tasks: rows };
+}
+
+function pageIn(page: unknown) {
+  const field = Fields.named(page, 'a page');
+  const list = <T>(name: string, read: (row: unknown) => T): T[] =>
+    name in (page as object) ? field(name).list(read) : [];
+  const shapes = list('shapes', shapeRow.read);
+  const packedIn = (row: unknown): PackedTask => {
+    const fields = Fields.row(row, 8, 'a packed task');
+    const [id, shape] = [fields.text() as TaskId, shapes[fields.count()]];
+    if (shape === undefined) throw broken(`task ${id} has no shape`);
+    const [difference, name, ordinal] = [fields.text(), fields.textOrNull(), fields.count()];
+    const [submittedAt, enteredAt, timerAt] = [fields.number(), fields.number(), fields.numberOrNull()];
+    return new PackedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
+  };
+  return {
+    packed: list('tasks', packedIn),
+    names: list('names', nameRow.read),
+    requests: list('requests', rememberedIn),
+    keys: list('keys', rememberedIn),
+  };
+}

@@ -1,0 +1,71 @@
+/** Answers a client that asks for the outcomes of tasks, at once or when one of them ends. */
+import { errorKinds, errorOf, problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { isEnded, type Task } from '../../../domain/base/state.ts';
+import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
+import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { wasDropped } from '../../../domain/tasks/missing-task.ts';
+import { latestOf } from '../../../domain/workflows/chains.ts';
+import type { Incoming } from '../../../ports.ts';
+import type { RequestOf } from '../../../wire/operations.ts';
+import type { OutcomeView } from '../../../wire/views/views.ts';
+import { answerFormat } from '../../messaging/respond.ts';
+import { outcomeView } from '../../reads/views.ts';
+import type { Leader } from '../leader.ts';
+import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
+
+const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
+
+/** With `waitMs`, waits up to that long for one of the tasks to end. Without it, returns their current status. */
+export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
+  const ids = body.ids as TaskId[];
+  const { waitMs = null } = body;
+  const { state, waits, requestQueue, retention, queries } = leader;
+  if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
+  const asked = ids.map((id) => ({ id, task: latestOf(state, id) }));
+  // Reporting a task as unknown requires a consistent read, which confirms that this leader still leads.
+  const areAllShown = waitMs === null || asked.some(({ task }) => task === undefined);
+  const shown = areAllShown ? asked : asked.filter(({ task }) => task !== undefined && isEnded(task));
+  if (waitMs !== null && shown.length === 0 && ids.length > 0) {
+    if (waits.isFull) requestQueue.refuse(message, tooManyWait);
+    else waits.add(message, [...new Set(ids)], waitMs);
+    return;
+  }
+  const format = answerFormat(message);
+  const reply = (views: readonly (OutcomeView | null)[]): object => {
+    const sent = fittingOutcomes(readableBy(message, views), requestQueue.limitFor(message), format);
+    const ended = shown
+      .slice(0, sent.length)
+      .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') && isWhole(sent[i]) ? id : []));
+    retention.awaited.delivered(message, ended);
+    if (!sent.includes(null)) return { outcomes: sent };
+    return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
+  };
+  const look = (): (OutcomeView | null)[] => {
+    const views: (OutcomeView | null)[] = [];
+    let room = requestQueue.limitFor(message).answerBytesMax;
+    for (const { id, task } of shown) {
+      // The task may have continued while a result was being read.
+      const latest = task === undefined ? undefined : (latestOf(state, id) ?? task);
+      views.push(
+        latest === undefined ? null : Object.assign(outcomeView(withResult(leader, latest), format), { id }),
+      );
+      if (isMoved(latest?.result)) room -= latest.result.bytes;
+      if (room < 0) break;
+    }
+    return views;
+  };
+  queries.cold.complete(look, (outcome) => {
+    if ('value' in outcome) requestQueue.read(message, () => reply(outcome.value), areAllShown);
+    else requestQueue.refuse(message, outcome.problem);
+  });
+}
+
+/** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. */
+function withResult({ queries }: Leader, stored: Task): Task {
+  if (!isMoved(stored.result)) return stored;
+  const { task, problem: why } = queries.cold.shown(stored);
+  if (why === undefined) return task;
+  if (errorKinds[why.code].isRetryable) throw errorOf(why);
+  return { ...task, status: 'failed', result: undefined, error: { message: why.message, code: why.code } };
+}

@@ -1,0 +1,157 @@
+/** Which tasks should move to the value stream, and when. It follows from the state, so a new leader starts with one scan. */
+import { logBytes } from '../../../domain/base/bytes.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { currentAttempt, isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
+import { isHeavy } from '../../../domain/cold/departures.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
+import { firstEntry } from '../../../lib/first-entry.ts';
+
+interface Idle {
+  /** Ledger time. */
+  readonly since: number;
+  readonly bytes: number;
+}
+
+export interface Leaver {
+  readonly id: TaskId;
+  readonly isCooling: boolean;
+}
+
+/** What the objects of an idle task weigh beside its values, so that many tiny tasks move too. */
+const IDLE_TASK_BYTES = 2_000;
+/** Above this, idle tasks move at once. A snapshot encodes them without a pause. */
+const IDLE_BYTES_MAX = 33_554_432;
+/** Shares of `keptBytesMax`. */
+const IDLE_SHARE = 1 / 8;
+const BACKLOG_SHARE = 1 / 4;
+const TIGHT_SHARE = 0.6;
+/** While memory is tight, all thresholds are this much lower. */
+const TIGHT_DIVISOR = 8;
+const ACTIVE_BYTES = 2_097_152;
+/** A smaller payload in a backlog is not worth a second way through the ledger. */
+const PAYLOAD_BYTES_MIN = 512;
+
+export class Candidates {
+  readonly #state: FleetState;
+  readonly #settings: Pick<Settings, 'coldAfterMs' | 'warmBytes' | 'keptBytesMax'>;
+  /** Suspended tasks and ended runs, longest idle first. */
+  readonly #idle = new Map<TaskId, Idle>();
+  #idleBytes = 0;
+  /** The payload bytes of the tasks at the front of the backlog, which stay. */
+  readonly #front = new Map<TaskId, number>();
+  #frontBytes = 0;
+  /** The tasks behind those (true), and tasks with much to move that may be active (false). */
+  readonly #urgent = new Map<TaskId, boolean>();
+
+  constructor(state: FleetState, settings: Settings) {
+    this.#state = state;
+    this.#settings = settings;
+    const sinceOf = (task: Task): number => task.endedAt ?? currentAttempt(task)?.endedAt ?? task.submittedAt;
+    const tasks = state.tasks.unpacked();
+    for (const task of tasks) this.#queued(task);
+    for (const task of tasks.filter(mayIdle).sort((a, b) => sinceOf(a) - sinceOf(b)))
+      this.look(task, sinceOf(task));
+  }
+
+  /** The saved values that an active task may keep in memory. */
+  get activeBytes(): number {
+    return Math.min(ACTIVE_BYTES, IDLE_SHARE * this.#settings.keptBytesMax) / this.#divisor;
+  }
+
+  /** Whether something must move to save memory, and not only because it has been idle. */
+  get isUrgent(): boolean {
+    return this.#urgent.size > 0 || this.#idleBytes > this.#idleBytesMax;
+  }
+
+  /** Ledger time at which the longest idle task is to move, or null. */
+  get nextAt(): number | null {
+    if (this.#idleBytes <= this.#settings.warmBytes) return null;
+    return (firstEntry(this.#idle)?.[1].since ?? 0) + this.#settings.coldAfterMs;
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    if (event.type === 'task.submitted') {
+      const { payload, id } = event.task;
+      if (typeof payload === 'string' && 3 * payload.length >= PAYLOAD_BYTES_MIN)
+        this.#queued(this.#state.tasks.get(id));
+    } else if (event.type === 'task.assigned') this.#dequeued(event.id);
+    else if (event.type === 'tasks.dropped') {
+      if (this.#idle.size > 0) for (const id of event.ids) this.#wake(id);
+    } else if ('id' in event) {
+      if (event.type === 'task.cancelled' || event.type === 'task.failed') this.#dequeued(event.id);
+      const task = this.#state.tasks.get(event.id as TaskId);
+      if (task !== undefined && mayIdle(task)) this.look(task, this.#state.at);
+    }
+  }
+
+  /** Call when the task may have changed. A task that is idle already keeps its place. */
+  look(task: Task, since: number): void {
+    const { spec, status, durable, cold } = task;
+    if (isHeavy(task, this.activeBytes) && !this.#urgent.has(spec.id)) this.#urgent.set(spec.id, false);
+    const isIdle = (status === 'suspended' || isEnded(task)) && (cold === undefined || logBytes(task) > 0);
+    if (!isIdle) this.#wake(spec.id);
+    else if (!this.#idle.has(spec.id)) {
+      const saved = durable === undefined ? 0 : durable.savedBytes - durable.movedBytes;
+      const bytes = IDLE_TASK_BYTES + task.valueBytes + saved + logBytes(task);
+      this.#idle.set(spec.id, { since, bytes });
+      this.#idleBytes += bytes;
+    }
+  }
+
+  /** Removes and returns the tasks that are to move now. Under pressure it goes below the threshold, so that batches are full. */
+  *take(now: number): Iterable<Leaver> {
+    for (const [id, isCooling] of this.#urgent) {
+      this.#urgent.delete(id);
+      yield { id, isCooling };
+    }
+    const goal = this.#idleBytes > this.#idleBytesMax ? 0.75 * this.#idleBytesMax : Infinity;
+    for (const id of this.#idle.keys()) {
+      if (this.#idleBytes <= goal && (this.nextAt ?? Infinity) > now) return;
+      this.#wake(id);
+      yield { id, isCooling: true };
+    }
+  }
+
+  /** Call if a task that was taken has more to move. */
+  giveBack({ id, isCooling }: Leaver): void {
+    this.#urgent.set(id, isCooling || this.#urgent.get(id) === true);
+  }
+
+  get #divisor(): number {
+    return this.#state.bytes.kept > TIGHT_SHARE * this.#settings.keptBytesMax ? TIGHT_DIVISOR : 1;
+  }
+
+  get #idleBytesMax(): number {
+    return Math.min(IDLE_BYTES_MAX, IDLE_SHARE * this.#settings.keptBytesMax) / this.#divisor;
+  }
+
+  #queued(task: Task | undefined): void {
+    if (task === undefined || task.attempt > 0 || isEnded(task) || task.valueBytes < PAYLOAD_BYTES_MIN)
+      return;
+    if (this.#frontBytes > (BACKLOG_SHARE * this.#settings.keptBytesMax) / this.#divisor)
+      this.#urgent.set(task.spec.id, true);
+    else {
+      this.#front.set(task.spec.id, task.valueBytes);
+      this.#frontBytes += task.valueBytes;
+    }
+  }
+
+  #dequeued(id: TaskId): void {
+    if (this.#front.size + this.#urgent.size === 0) return;
+    this.#frontBytes -= this.#front.get(id) ?? 0;
+    this.#front.delete(id);
+    if (this.#urgent.get(id) === true) this.#urgent.delete(id);
+  }
+
+  #wake(id: TaskId): void {
+    this.#idleBytes -= this.#idle.get(id)?.bytes ?? 0;
+    this.#idle.delete(id);
+  }
+}
+
+/** A plain task that has ended stays as it is, unless it has logs. */
+function mayIdle({ spec, durable, logs }: Task): boolean {
+  return (durable ?? logs ?? spec.options?.name) !== undefined;
+}

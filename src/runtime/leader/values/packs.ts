@@ -1,0 +1,74 @@
+/**
+ * Writes the bytes of many tasks into few messages. A pack ends with a line that lists its tasks, so that compaction finds them without a
+ * scan of the state.
+ */
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { Reference } from '../../../domain/values/references.ts';
+import { inLanes, type Coroutine } from '../../../coroutine.ts';
+import { digestOf } from '../../../wire/encoding/digest.ts';
+import type { StreamKeeper } from './stream-keeper.ts';
+
+interface OpenPack {
+  readonly chunks: Uint8Array[];
+  readonly tasks: Set<TaskId>;
+  /** Its references, whose sequence is set when it has been written. */
+  readonly parts: { sequence: number }[];
+  bytes: number;
+}
+
+/** A read fetches a whole pack, so one is filled only up to this size. */
+const PACK_BYTES = 65_536;
+/** An id in the list of tasks. */
+const LISTED_BYTES = 32;
+const LANES = 4;
+
+export class PackWriter {
+  readonly #keeper: Pick<StreamKeeper, 'recordBytes' | 'write'>;
+  readonly #packs: OpenPack[] = [];
+  bytes = 0;
+
+  constructor(keeper: Pick<StreamKeeper, 'recordBytes' | 'write'>) {
+    this.#keeper = keeper;
+  }
+
+  /** Cuts the data into parts that fit into a message. The references are complete after `write`. */
+  add(task: TaskId, data: Uint8Array): Reference[] {
+    const { recordBytes } = this.#keeper;
+    const parts: Reference[] = [];
+    for (let from = 0; from < data.length; from += recordBytes)
+      parts.push(this.addPart(task, data.subarray(from, from + recordBytes)));
+    return parts;
+  }
+
+  addPart(task: TaskId, chunk: Uint8Array): Reference {
+    const room = Math.min(PACK_BYTES, this.#keeper.recordBytes);
+    let pack = this.#packs.at(-1);
+    if (pack === undefined || pack.bytes + LISTED_BYTES * pack.tasks.size + chunk.length > room) {
+      pack = { chunks: [], tasks: new Set(), parts: [], bytes: 0 };
+      this.#packs.push(pack);
+    }
+    const part = { sequence: 0, offset: pack.bytes, length: chunk.length, hash: digestOf(chunk) };
+    pack.chunks.push(chunk);
+    pack.tasks.add(task);
+    pack.parts.push(part);
+    pack.bytes += chunk.length;
+    this.bytes += chunk.length;
+    return part;
+  }
+
+  /** Throws `Abandoned`. */
+  *write(): Coroutine<void> {
+    const keeper = this.#keeper;
+    yield* inLanes(this.#packs.values(), LANES, function* ({ chunks, tasks, parts }) {
+      const list = Buffer.from(`\n${[...tasks].join(' ')}`);
+      const sequence = yield* keeper.write(Buffer.concat([...chunks, list]));
+      for (const part of parts) part.sequence = sequence;
+    });
+  }
+}
+
+/** The tasks that were written into this pack. A damaged list names others. */
+export function tasksInPack(message: Uint8Array): TaskId[] {
+  const bytes = Buffer.from(message.buffer, message.byteOffset, message.length);
+  return [...new Set(bytes.toString('utf8', bytes.lastIndexOf('\n') + 1).split(' '))] as TaskId[];
+}

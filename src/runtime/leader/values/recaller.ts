@@ -1,0 +1,147 @@
+/**
+ * Brings cold tasks back through the ledger: when they are assigned, and before a retry that discards saved values. An assignment is sent
+ * only when its recall is committed, so no report ever meets a cold task.
+ */
+import type { DecisionContext } from '../../../domain/base/decision.ts';
+import { errorKinds, type Problem } from '../../../domain/base/errors.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { currentAttempt, type Task } from '../../../domain/base/state.ts';
+import type { Piece } from '../../../domain/cold/core.ts';
+import { decideRecall } from '../../../domain/cold/departures.ts';
+import { fail, takeBack } from '../../../domain/tasks/decide-attempts.ts';
+import { lackedByRetry, type RetryRequest } from '../../../domain/tasks/decide-retry.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import type { ColdReader, ColdOutcome } from '../../values/cold-reader.ts';
+import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+
+/** How often a stream that could not be read is tried again. */
+const PROBE_MS = 1_000;
+
+export class Recaller {
+  readonly #leader: ValuesLeader;
+  readonly #keeper: StreamKeeper;
+  readonly #cold: ColdReader;
+  /** Assigned tasks, from their assignment until their recall is committed or given up. */
+  readonly #recalling = new Set<TaskId>();
+  readonly #unread: TaskId[] = [];
+  readonly #soon: Timeout;
+  readonly #flush: Timeout;
+  readonly #probe: Timeout;
+  /** False from a failed read until one succeeds. */
+  canRecall = true;
+
+  constructor(leader: ValuesLeader, keeper: StreamKeeper) {
+    this.#leader = leader;
+    this.#keeper = keeper;
+    this.#cold = leader.queries.cold;
+    this.#soon = new Timeout(leader.options.clock);
+    this.#flush = new Timeout(leader.options.clock);
+    this.#probe = new Timeout(leader.options.clock);
+    for (const { held } of leader.state.members.values()) for (const id of held) this.#want(id);
+  }
+
+  isRecalling(id: TaskId): boolean {
+    return this.#recalling.has(id);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    if (event.type === 'task.assigned') this.#want(event.id);
+  }
+
+  /** Calls `done` once the state has what this retry needs. It need not be committed, since the retry follows it. */
+  forRetry(id: () => TaskId, request: RetryRequest, done: (refusal: Problem | null) => void): void {
+    const lacking = (): { task: Task; pieces: readonly Piece[] } | null => {
+      const task = this.#leader.state.tasks.get(id());
+      const lacked = task === undefined ? null : lackedByRetry(task, request);
+      if (task === undefined || lacked === null) return null;
+      if (lacked === 'core') return { task, pieces: this.#cold.pieces(task) ?? [] };
+      return {
+        task,
+        pieces: lacked.map((each) => ({ value: { ...each, value: this.#cold.saved(task, each) } })),
+      };
+    };
+    this.#cold.complete(lacking, (outcome) => {
+      if ('problem' in outcome) done(outcome.problem);
+      else if (outcome.value === null) done(null);
+      else {
+        const { task, pieces } = outcome.value;
+        this.#decide((context) => decideRecall(context, task, pieces, this.#keeper.eventBytes));
+        if (this.#leader.phase === 'leading') this.forRetry(id, request, done);
+      }
+    });
+  }
+
+  close(): void {
+    this.#soon.clear();
+    this.#flush.clear();
+    this.#probe.clear();
+  }
+
+  #want(id: TaskId): void {
+    if (this.#leader.state.tasks.get(id)?.cold === undefined || this.#recalling.has(id)) return;
+    this.#recalling.add(id);
+    // A cached message would be recalled in the middle of the decision that assigned the task.
+    if (this.#unread.push(id) > 1) return;
+    this.#soon.set(0, () => {
+      for (const each of this.#unread.splice(0)) this.#read(each, (outcome) => this.#recall(each, outcome));
+    });
+  }
+
+  /** The value is null if the task is no longer cold. */
+  #read(id: TaskId, done: (outcome: ColdOutcome<readonly Piece[] | null>) => void): void {
+    this.#cold.complete(() => {
+      const task = this.#leader.state.tasks.get(id);
+      return task === undefined ? null : this.#cold.pieces(task);
+    }, done);
+  }
+
+  #recall(id: TaskId, outcome: ColdOutcome<readonly Piece[] | null>): void {
+    const { state, committer, dispatch } = this.#leader;
+    const task = state.tasks.get(id);
+    if (task?.status !== 'assigned' || 'problem' in outcome) this.#recalling.delete(id);
+    if (task?.status !== 'assigned') return;
+    this.#decide((context) => {
+      if ('value' in outcome) {
+        if (outcome.value !== null) decideRecall(context, task, outcome.value, this.#keeper.eventBytes);
+        return;
+      }
+      const { code, message } = outcome.problem;
+      context.mayBreak?.();
+      if (errorKinds[code].isRetryable) {
+        takeBack(context, task);
+        if (this.canRecall) this.#awaitStream(id);
+      } else fail(context, task, { end: 'failed', error: { message, code }, isFinal: true });
+    });
+    if ('problem' in outcome || this.#leader.phase !== 'leading') return;
+    committer.afterCommit(() => {
+      this.#recalling.delete(id);
+      const now = state.tasks.get(id);
+      const attempt = now?.status === 'assigned' ? currentAttempt(now) : undefined;
+      if (attempt === undefined) return;
+      // It may have gone cold again meanwhile.
+      this.#want(id);
+      dispatch.release(attempt.agent);
+      // One message carries all that this entry has recalled.
+      if (!this.#flush.isSet) this.#flush.set(0, () => dispatch.flush());
+    });
+  }
+
+  /** Cold tasks stay pending until this one can be read, or no longer needs it. */
+  #awaitStream(id: TaskId): void {
+    this.canRecall = false;
+    if (this.#leader.phase === 'over') return;
+    this.#probe.set(PROBE_MS, () => {
+      this.#read(id, (outcome) => {
+        this.canRecall = 'value' in outcome || !errorKinds[outcome.problem.code].isRetryable;
+        if (this.canRecall) this.#leader.committer.poke();
+        else this.#awaitStream(id);
+      });
+    });
+  }
+
+  #decide(decide: (context: DecisionContext) => void): void {
+    this.#leader.whileLeading('a recall', () => decide(this.#leader.context()));
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Lets a synchronous query use what is in the value stream. The query runs once to name the segments that it lacks, and again when they
+ * have been read, so its answer is still of one state. A query that meets no segment runs once.
+ */
+import { ConclaveError, errorOf, problem, problemOf, type Problem } from '../../domain/base/errors.ts';
+import type { FleetState, Task } from '../../domain/base/state.ts';
+import { isMoved } from '../../domain/base/value-bytes.ts';
+import { withCore, type Piece } from '../../domain/cold/core.ts';
+import { tailOf } from '../../domain/values/logs.ts';
+import { segmentsOf, type LogKind, type Segment } from '../../domain/values/segments.ts';
+import type { StoredValue } from '../../domain/workflows/workflow-state.ts';
+import { attempt, inLanes, run, type Coroutine } from '../../coroutine.ts';
+import { isReadable, type SegmentContent, type SegmentReader } from './segment-reader.ts';
+
+export type ColdOutcome<T> = { readonly value: T } | { readonly problem: Problem };
+
+/** The items of a `saved` segment. */
+export type SavedItem = readonly [name: string, value: string];
+
+interface Call {
+  readonly read: Map<string, SegmentContent>;
+  readonly missed: Map<string, Segment>;
+}
+
+/** What one page of a list should read. */
+export const READ_BYTES_MAX = 16_777_216;
+/** A query of a log may find out only one segment at a time what it needs, and tasks may move again while it waits. */
+const ROUNDS_MAX = 256;
+const LANES = 8;
+const keepsMoving = problem('LIMIT_REACHED', 'keeps moving in the value stream; retry later');
+
+export class ColdReader {
+  readonly #state: () => FleetState;
+  readonly #segments: SegmentReader | undefined;
+  /** Set while a query runs. */
+  #call: Call | null = null;
+
+  /** Without `segments`, and outside of `complete`, cold tasks are shown as they are in memory. */
+  constructor(state: () => FleetState, segments?: SegmentReader) {
+    this.#state = state;
+    this.#segments = segments;
+  }
+
+  /** The running query has asked for something that is yet to be read, so its answer will be discarded. */
+  get hasMissed(): boolean {
+    return this.#segments !== undefined && (this.#call?.missed.size ?? 0) > 0;
+  }
+
+  /** `query` must be repeatable. `done` is called at once if it needs nothing, and gets the `ConclaveError` that it throws. */
+  complete<T>(query: () => T, done: (completed: ColdOutcome<T>) => void): void {
+    run(this.#complete(query), done);
+  }
+
+  /** Like `complete`, as a promise. */
+  completed<T>(query: () => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.complete(query, (outcome) => {
+        if ('value' in outcome) resolve(outcome.value);
+        else reject(errorOf(outcome.problem));
+      });
+    });
+  }
+
+  /** The task with its core. Its saved values may still be stubs. Throws if the core cannot be read. */
+  whole(task: Task): Task {
+    const pieces = this.pieces(task);
+    return pieces === null ? task : withCore(task, pieces);
+  }
+
+  /** The task's core, or null if it is not cold. Throws like `whole`. */
+  pieces(task: Task): readonly Piece[] | null {
+    return task.cold === undefined
+      ? null
+      : (this.#items(task, segmentsOf(task, 'core')[0]) as Piece[] | null);
+  }
+
+  /** Like `whole`, but returns the task as it is, with the reason, if the core cannot be read. */
+  shown(task: Task): { readonly task: Task; readonly problem?: Problem } {
+    try {
+      return { task: this.whole(task) };
+    } catch (error) {
+      if (!(error instanceof ConclaveError)) throw error;
+      return { task, problem: problemOf(error) };
+    }
+  }
+
+  /** The stored form of one of the saved values of a `whole` task. Throws if it cannot be read. */
+  saved(task: Task, { name, value }: StoredValue): unknown {
+    if (!isMoved(value)) return value;
+    const segment = segmentsOf(task, 'saved').find(({ id }) => id === value.segment);
+    const items = this.#items(task, segment) as readonly SavedItem[] | null;
+    return items?.find(([each]) => each === name)?.[1] ?? value;
+  }
+
+  /** The items of a log with the numbers from `from` to below `from + count`, oldest first. Throws if they cannot be read. */
+  log(task: Task, kind: LogKind, from = 0, count = Infinity): { number: number; text: string }[] {
+    const runs = segmentsOf(task, kind)
+      .filter((each) => each.parts.length > 0 && each.first < from + count && each.first + each.count > from)
+      .map((each) => ({ first: each.first, items: (this.#items(task, each) ?? []) as readonly string[] }));
+    return [...runs, tailOf(task, kind)].flatMap(({ first, items }) => {
+      const start = Math.max(0, from - first);
+      const wanted = items.slice(start, Math.max(0, from + count - first));
+      return wanted.map((text, i) => ({ number: first + start + i, text }));
+    });
+  }
+
+  /** Null if the segment has not been read yet. */
+  #items({ spec }: Task, segment: Segment | undefined): readonly unknown[] | null {
+    if (this.#call === null || segment === undefined) return null;
+    const key = segment.parts.map(({ sequence, hash }) => `${sequence} ${hash}`).join();
+    const content = this.#call.read.get(key);
+    if (content === undefined) this.#call.missed.set(key, segment);
+    else if (!isReadable(content))
+      throw new ConclaveError(content.code, `a part of task ${spec.id} ${content.message}`);
+    return content ?? null;
+  }
+
+  *#complete<T>(query: () => T): Coroutine<ColdOutcome<T>> {
+    const call: Call = { read: new Map(), missed: new Map() };
+    for (let round = 1; ; round += 1) {
+      const outcome = this.#run(call, query);
+      const [segments, missed] = [this.#segments, [...call.missed]];
+      if (missed.length === 0 || segments === undefined) return outcome;
+      call.missed.clear();
+      const stream = this.#state().valueStream?.id ?? '';
+      let fault = round < ROUNDS_MAX ? null : keepsMoving;
+      yield* inLanes(missed.values(), LANES, function* ([key, segment]) {
+        const content = fault ?? (yield* attempt(segments.read(stream, segment)));
+        if ('reason' in content)
+          fault = problem(
+            'LIMIT_REACHED',
+            `is in the value stream, which cannot be used now: ${content.reason}`,
+          );
+        call.read.set(key, 'reason' in content ? (fault ?? keepsMoving) : content);
+      });
+    }
+  }
+
+  #run<T>(call: Call, query: () => T): ColdOutcome<T> {
+    const outer = this.#call;
+    this.#call = call;
+    try {
+      return { value: query() };
+    } catch (error) {
+      if (!(error instanceof ConclaveError)) throw error;
+      return { problem: problemOf(error) };
+    } finally {
+      this.#call = outer;
+    }
+  }
+}

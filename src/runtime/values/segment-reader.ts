@@ -1,0 +1,84 @@
+/** Reads and decodes segments. Neighbouring tasks share a message, so the latest messages are kept. */
+import { problem, type Problem } from '../../domain/base/errors.ts';
+import type { Reference } from '../../domain/values/references.ts';
+import type { Segment } from '../../domain/values/segments.ts';
+import { firstEntry } from '../../lib/first-entry.ts';
+import type { Unavailable } from '../../ports.ts';
+import { Abandoned, answerTo, attempt, run, type Coroutine } from '../../coroutine.ts';
+import { decodeTrusted } from '../../wire/encoding/msgpack.ts';
+import { isIntact } from './records.ts';
+import { present } from '../../lib/assert.ts';
+
+/** Returns a message of the stream with this id, or null if it is missing. Throws `Abandoned`. */
+export type MessageSource = (stream: string, sequence: number) => Coroutine<Uint8Array | null>;
+
+/** The items of a segment, or why reading it again will not help. */
+export type SegmentContent = readonly unknown[] | Problem;
+
+type Fetched = Uint8Array | null | Unavailable;
+
+const CACHED_BYTES_MAX = 8_388_608;
+
+export function isReadable(content: SegmentContent): content is readonly unknown[] {
+  return Array.isArray(content);
+}
+
+export class SegmentReader {
+  readonly #source: MessageSource;
+  /** Oldest first. */
+  readonly #cached = new Map<string, Uint8Array>();
+  readonly #reading = new Map<string, ((fetched: Fetched) => void)[]>();
+  #bytes = 0;
+
+  constructor(source: MessageSource) {
+    this.#source = source;
+  }
+
+  /** Throws `Abandoned`. */
+  *read(stream: string, { parts }: Segment): Coroutine<SegmentContent> {
+    if (parts.length === 0) return problem('LEDGER_BROKEN', 'was lost with the value stream');
+    const chunks: Uint8Array[] = [];
+    for (const part of parts) {
+      const chunk = yield* this.#part(stream, part);
+      if (typeof chunk === 'string')
+        return problem('LEDGER_BROKEN', `is in message ${part.sequence} of the value stream, which ${chunk}`);
+      chunks.push(chunk);
+    }
+    return decodeTrusted(Buffer.concat(chunks)) as readonly unknown[];
+  }
+
+  *#part(stream: string, part: Reference): Coroutine<Uint8Array | 'is no longer kept' | 'is damaged'> {
+    const key = `${stream} ${part.sequence}`;
+    const cut = (message: Uint8Array): Uint8Array => message.subarray(part.offset, part.offset + part.length);
+    const cached = this.#cached.get(key);
+    // A stream that has lost its end uses those sequences again.
+    if (cached !== undefined && isIntact(cut(cached), part)) return cut(cached);
+    const message = yield* answerTo<Fetched>((done) =>
+      this.#fetch(key, this.#source(stream, part.sequence), done),
+    );
+    if (message === null) return 'is no longer kept';
+    if (!(message instanceof Uint8Array)) throw new Abandoned(message.reason);
+    return isIntact(cut(message), part) ? cut(message) : 'is damaged';
+  }
+
+  #fetch(key: string, steps: Coroutine<Uint8Array | null>, done: (fetched: Fetched) => void): void {
+    if (this.#reading.get(key)?.push(done) !== undefined) return;
+    const waiting = [done];
+    this.#reading.set(key, waiting);
+    run(attempt(steps), (fetched) => {
+      this.#reading.delete(key);
+      if (fetched instanceof Uint8Array) this.#keep(key, fetched);
+      for (const each of waiting) each(fetched);
+    });
+  }
+
+  #keep(key: string, message: Uint8Array): void {
+    this.#bytes += message.length - (this.#cached.get(key)?.length ?? 0);
+    this.#cached.set(key, message);
+    while (this.#bytes > CACHED_BYTES_MAX) {
+      const [oldest, { length }] = present(firstEntry(this.#cached), 'a cached message');
+      this.#cached.delete(oldest);
+      this.#bytes -= length;
+    }
+  }
+}
