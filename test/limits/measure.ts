@@ -40,7 +40,7 @@ async function takeCalls(): Promise<number> {
 async function run({ exceed }: Excess, times: number): Promise<Run> {
   const simulation = simulateFleet({ seed: 1 });
   const log = { debug() {}, info() {}, warn() {}, error() {} };
-  const settings = { keptBytesMax: 24 * 2 ** 20 };
+  const settings = { keptBytesMax: 24 * 2 ** 20, coldAfterMs: 0 };
   await simulation.joinFleet({ id: 'leader', priority: 1, settings, log });
   await simulation.joinFleet({ id: 'standby', settings, log });
   const fleet = await simulation.connectFleet({ log });

@@ -6,7 +6,7 @@ import { DAY, HOUR, MINUTE, stage, type StageOptions } from './support/workflow-
 import { read, remaining } from './support/output.ts';
 
 const keptBytesMax = 1_200_000;
-const settings = { keptBytesMax, entryBytesMax: 100_000, payloadBytesMax: 50_000 };
+const settings = { keptBytesMax, coldAfterMs: 0, entryBytesMax: 100_000, payloadBytesMax: 50_000 };
 /** Seventy of these fill the fleet. */
 const large = 'x'.repeat(17_000);
 const list = (length: number, type: string) => Array.from({ length }, () => ({ type, maxRetries: 0 }));

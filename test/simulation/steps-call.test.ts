@@ -154,7 +154,7 @@ test('parents that fill the fleet all end, and leave the slots to their children
   };
   const { fleet } = await stage(
     { parent, child: () => 1 },
-    { slots: 2, settings: { keptBytesMax: 6_000_000 }, patienceMs: 6 * HOUR },
+    { slots: 2, settings: { keptBytesMax: 6_000_000, coldAfterMs: 0 }, patienceMs: 6 * HOUR },
   );
   const tasks = await fleet.submitMany(Array.from({ length: 45 }, () => ({ type: 'parent', maxRetries: 0 })));
   const outcomes = await Promise.all(tasks.map((task) => task.outcome()));

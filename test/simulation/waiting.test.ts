@@ -287,7 +287,7 @@ describe('suspending', () => {
         },
         echo: (_, { payload }) => payload,
       },
-      { settings: { keptBytesMax: 6_000_000 } },
+      { settings: { keptBytesMax: 6_000_000, coldAfterMs: 0 } },
     );
     let count = 0;
     const submitted = () =>
