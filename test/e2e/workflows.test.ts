@@ -88,6 +88,18 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     await panel.getByText('in step transfer-money').waitFor({ state: 'detached' });
   });
 
+  test('deletes an ended run after asking', async () => {
+    await join({ id: 'clerk', capabilities: ['note'], tasks: { note: () => 'noted' } });
+    const task = { task_type: 'note', name: 'n-1', required_capabilities: ['note'] };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    const page = await open(`#/tasks/${id}`);
+    const panel = page.getByRole('complementary');
+    await panel.getByRole('button', { name: 'Delete' }).click();
+    await page.getByRole('alertdialog').getByRole('button', { name: 'Delete the task' }).click();
+    await panel.waitFor({ state: 'detached' });
+    expect(await call('tasks?name=n-1')).toMatchObject({ total: 0 });
+  });
+
   test('links a task to its successor, and forces the end of a cleanup', async () => {
     await join({ id: 'keeper', capabilities: ['keep'], tasks: lifetimeHandlers });
     const submit = async (task: object): Promise<string> =>

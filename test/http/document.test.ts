@@ -108,6 +108,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/tasks/messages',
     'POST /coordination/tasks/requests',
     'POST /coordination/tasks/retry',
+    'POST /coordination/tasks/{task_id}/delete',
     'POST /coordination/tasks/{task_id}/messages',
     'POST /coordination/tasks/{task_id}/requests',
     'POST /coordination/tasks/{task_id}/retry',

@@ -71,3 +71,19 @@ test('a bulk retry skips a child whose parent has ended, and retrying the child 
   await fleet.handle(id).outcome();
   expect((await run('retry', id)).stderr).toMatch(/warning: .* is completed/);
 });
+
+test('an ended task is deleted over HTTP and by the command, and an open one is not', async () => {
+  const { call, fleet, run, ended } = await start();
+  const [first, second, open] = [
+    await ended('saga'),
+    await ended('saga'),
+    await fleet.submit({ type: 'unhandled' }),
+  ];
+  const remove = (id: string) => call(`${root}/tasks/${id}/delete`, { method: 'POST' });
+  expect(await remove(first)).toMatchObject({ status: 200, body: { task_id: first } });
+  const answers = [await call(`${root}/tasks/${first}`), await remove(first), await remove(open.id)];
+  expect(answers.map(({ status }) => status)).toEqual([404, 404, 409]);
+  expect((await run('delete', second)).stdout).toContain(`task ${second} is deleted`);
+  expect((await run('delete', open.id)).stderr).toContain('cancel it first');
+  expect((await fleet.tasks()).tasks).toMatchObject([{ id: open.id }]);
+});

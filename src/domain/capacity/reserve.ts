@@ -19,8 +19,9 @@ const FIRST_TURNS_SHARE = 0.125;
 /** The least patience with a task that is running, has child tasks, or sleeps no longer than this. */
 const ACTIVE_PATIENCE_MS = 120_000;
 
+/** It names its task by id, since the object of a task that goes cold is replaced. */
 interface Turn {
-  readonly task: Task;
+  readonly id: TaskId;
   readonly at: number;
 }
 
@@ -40,9 +41,7 @@ export class Reserve {
   /** Whether the task's turn lets it grow now. */
   allows({ spec }: Task): boolean {
     if (!this.#holders.has(spec.id)) return false;
-    return this.#latest?.task.spec.id === spec.id
-      ? reserveUseOf(this.#fleet) < 1
-      : !isReserveLow(this.#fleet);
+    return this.#latest?.id === spec.id ? reserveUseOf(this.#fleet) < 1 : !isReserveLow(this.#fleet);
   }
 
   /** The ledger time from which this task may have the next turn. */
@@ -50,32 +49,33 @@ export class Reserve {
     const { state } = this.#fleet;
     const use = reserveUseOf(this.#fleet);
     if (hasBegun(task) ? use >= 1 : isReserveLow(this.#fleet)) return Infinity;
-    if (this.#latest === null) return 0;
+    const holder = this.#latest === null ? undefined : state.tasks.get(this.#latest.id);
+    if (this.#latest === null || holder === undefined) return 0;
     if (use >= FIRST_TURNS_SHARE && !hasBegun(task)) return Infinity;
     // A parent needs its children to end. They come after older workflows, so those must not wait either.
-    const isParent = hasChildTasks(this.#latest.task);
-    if (isParent && rootOf(state, task).ordinal <= rootOf(state, this.#latest.task).ordinal) return 0;
-    return this.#overdueAt(this.#latest, isParent);
+    const isParent = hasChildTasks(holder);
+    if (isParent && rootOf(state, task).ordinal <= rootOf(state, holder).ordinal) return 0;
+    return this.#overdueAt(holder, this.#latest.at, isParent);
   }
 
   /** Whether the task descends from the one with the latest turn. */
   isInherited(task: Task): boolean {
     const parent = parentOf(this.#fleet.state, task);
-    return parent !== undefined && (parent === this.#latest?.task || this.isInherited(parent));
+    return parent !== undefined && (parent.spec.id === this.#latest?.id || this.isInherited(parent));
   }
 
   give(task: Task, at: number): void {
     this.#holders.add(task.spec.id);
-    this.#latest = { task, at };
+    this.#latest = { id: task.spec.id, at };
   }
 
   /** Call when a task has ended. A child's turn goes back to its parent. */
   ended(task: Task): void {
-    if (!this.#holders.delete(task.spec.id) || this.#latest?.task !== task) return;
+    if (!this.#holders.delete(task.spec.id) || this.#latest?.id !== task.spec.id) return;
     const { state } = this.#fleet;
     const parent = parentOf(state, task);
     this.#latest =
-      parent !== undefined && this.#holders.has(parent.spec.id) ? { task: parent, at: state.at } : null;
+      parent !== undefined && this.#holders.has(parent.spec.id) ? { id: parent.spec.id, at: state.at } : null;
   }
 
   /** Call when the shortage is over. */
@@ -84,7 +84,7 @@ export class Reserve {
     this.#latest = null;
   }
 
-  #overdueAt({ task, at }: Turn, isParent: boolean): number {
+  #overdueAt(task: Task, at: number, isParent: boolean): number {
     const patientUntil = at + this.#patienceMs();
     const activeUntil = Math.max(patientUntil, at + ACTIVE_PATIENCE_MS);
     const wake = task.durable?.wake ?? null;
