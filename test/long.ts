@@ -50,6 +50,7 @@ export const longFiles: readonly string[] = [
   'test/e2e/versions.test.ts',
   'test/e2e/order-page.test.ts',
   'test/http/browser-client.test.ts',
+  'test/e2e/finding-runs.test.ts',
   'test/e2e/large-values.test.ts',
   'test/compat/older-leader-versions.test.ts',
   'test/compat/output-0-3.test.ts',

@@ -41,7 +41,7 @@ function Row({ concern }: { readonly concern: Concern }) {
         <a href={hrefOf({ view, id, filter })}>
           <Sentence text={text.startsWith('and ') ? text : asSentence(text)} />
         </a>
-        {detail !== undefined && <span>{detail}</span>}
+        {detail !== undefined && <span title={detail}>{detail}</span>}
       </p>
       <span>{whenText(concern)}</span>
     </li>

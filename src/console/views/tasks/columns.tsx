@@ -56,7 +56,7 @@ function columnsOf({ hasRuns, hasGroups, hasPriorities, isWide }: Shape): readon
     hasRuns && {
       area: 'state',
       head: <SortHead name="State" sort="state" />,
-      width: isWide ? 200 : 120,
+      width: isWide ? 280 : 120,
       cell: ({ waiting }) => <Titled text={waiting?.states.join(', ')} />,
     },
     hasRuns && {

@@ -70,9 +70,10 @@ export function lifetimeText({ cleanup, successor }: Task, now: number): string 
 }
 
 function suspendedText({ waiting }: Task, now: number): string {
-  const { note = null, wake_at: wakeAt = null } = waiting ?? {};
+  const { note = null, states = [], wake_at: wakeAt = null } = waiting ?? {};
   const until = wakeAt === null ? '' : `until ${clock(wakeAt, now)}`;
-  return [note ?? '', until].filter((part) => part !== '').join(', ');
+  // An instance's note repeats its states, which have a column of their own.
+  return [states.length > 0 ? '' : (note ?? ''), until].filter((part) => part !== '').join(', ');
 }
 
 function pendingText(task: Task, { overview, limits = [], now }: FleetFacts): string {

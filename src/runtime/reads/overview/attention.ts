@@ -71,7 +71,9 @@ function failingTypes({ catalog, problems, at }: Sources): Concern[] {
     const summary = catalog.failures.scope({ type })?.timeline.summary({ since: at - DAY_MS });
     if (summary === undefined || summary === null) return [];
     const { count, last } = summary;
-    const text = `${counted(count, 'task')} of \`${type}\` failed`;
+    const name = count === 1 ? last.task.spec.options?.name : undefined;
+    const which = name === undefined ? `${counted(count, 'task')} of \`${type}\`` : `\`${name}\``;
+    const text = `${which} failed`;
     const link =
       count === 1 ? { view: 'tasks', id: last.task.spec.id } : { view: 'failures', filter: { type } };
     return {
