@@ -133,11 +133,10 @@ export function defineMachine<
   const companions = chart.sources.hasActorTasks ? { [actorType]: withCode(actorHandler, code) } : {};
   const definition: MachineType<Machine, Input, Event, Output> = {
     ...taskType,
-    task: (sent, more) => ({
-      ...versionFieldsOf(definition),
-      ...taskType.task(sent, more),
-      [taskTypeKey]: definition,
-    }),
+    task: (sent, more) =>
+      Object.assign({}, versionFieldsOf(definition), taskType.task(sent, more), {
+        [taskTypeKey]: definition,
+      }),
     machine,
     version,
     events,

@@ -228,7 +228,7 @@ class Batch implements StepSite {
         this.#isCleaningUp = true;
         stored = this.#add(step);
       } else if (message !== undefined) {
-        stored = this.#add({ ...(await this.#read(stored, message)), read: message.number });
+        stored = this.#add(Object.assign({ read: message.number }, await this.#read(stored, message)));
         next += 1;
       }
     }

@@ -225,7 +225,7 @@ export function instanceOf(
       const sentTo = sent !== null && session.clock.now() - sent.at < JUST_SENT_MS ? sent.id : undefined;
       sent = null;
       const paths = pathsOf(chart.paths, state);
-      await untilInState(session, { ...options, type, name, paths, mayBeDone, sentTo });
+      await untilInState(session, { type, name, paths, mayBeDone, sentTo, ...options });
     },
   };
   // On Node 20, a spread with added fields takes several times as long.

@@ -6,7 +6,7 @@
  */
 import { sumOf } from '../../lib/sum.ts';
 import { bytesInPage, bytesInSnapshot } from './sizes.ts';
-import type { FleetState, Remembered, Task } from './state.ts';
+import type { Attempt, FleetState, Remembered, Task } from './state.ts';
 import { isMoved, valueBytes } from './value-bytes.ts';
 
 export { valueBytes };
@@ -23,13 +23,7 @@ export function taskBytes(task: Task): number {
   const { spec, valueBytes: values, attempts, error, output, durable } = task;
   let bytes = bytesInSnapshot.task + values + spec.type.length + (spec.target?.length ?? 0);
   for (const each of spec.requiredCapabilities) bytes += each.length;
-  bytes += attempts.length * bytesInSnapshot.attempt;
-  // This runs twice for every event of a task, and an instance has many attempts, nearly all without an error.
-  for (const attempt of attempts) {
-    bytes += attempt.agent.length;
-    if (attempt.error !== null) bytes += valueBytes(attempt.error);
-    if (attempt.blame !== undefined) bytes += valueBytes(attempt.blame);
-  }
+  for (const attempt of attempts) bytes += attemptBytes(attempt);
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += workflowBytes(durable);
@@ -64,6 +58,21 @@ function savedByPacking({ spec, attempts, result, durable }: Task): number {
   );
 }
 
+function attemptBytes({ agent, error, blame }: Attempt): number {
+  const bytes = bytesInSnapshot.attempt + agent.length;
+  return error === null && blame === undefined ? bytes : bytes + valueBytes(error) + valueBytes(blame);
+}
+
+/** For a list that has lost attempts at its start and gained some at its end. The others must be unchanged. */
+export function attemptsGrowth(before: readonly Attempt[], after: readonly Attempt[]): number {
+  if (before === after) return 0;
+  let [bytes, dropped] = [0, 0];
+  for (; dropped < before.length && before[dropped] !== after[0]; dropped += 1)
+    bytes -= attemptBytes(before[dropped] as Attempt);
+  for (let i = before.length - dropped; i < after.length; i += 1) bytes += attemptBytes(after[i] as Attempt);
+  return bytes;
+}
+
 export function logBytes({ logs }: Pick<Task, 'logs'>): number {
   return (logs?.history?.bytes ?? 0) + (logs?.output?.bytes ?? 0);
 }
@@ -82,23 +91,49 @@ export function keyBytes(
   return bytesInSnapshot.key + key.length + digest.length + valueBytes(tasks) + receiptBytes;
 }
 
-export function workflowBytes(durable: NonNullable<Task['durable']>): number {
-  const {
-    savedBytes,
-    movedBytes,
-    sentBytes,
-    otherBytes,
-    wake,
-    note,
-    states,
-    cleanup,
-    predecessor,
-    successor,
-  } = durable;
-  const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
-  const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states) + valueBytes(durable.visited);
+type Workflow = NonNullable<Task['durable']>;
+
+export function workflowBytes(durable: Workflow): number {
+  return workflowGrowth(unmeasured, durable);
+}
+
+/** What a workflow's size depends on. The fields are replaced and never changed in place, so one that is the same needs no measuring. */
+type WorkflowMeasure = { readonly counted: number } & {
+  readonly [
+    Field in 'wake' | 'note' | 'states' | 'visited' | 'cleanup' | 'predecessor' | 'successor'
+  ]?: unknown;
+};
+
+const unmeasured: WorkflowMeasure = { counted: 0 };
+
+/** Take it before a change, for `workflowGrowth`. */
+export function measureWorkflow(durable: Workflow | undefined): WorkflowMeasure {
+  if (durable === undefined) return unmeasured;
+  const { wake, note, states, visited, cleanup, predecessor, successor } = durable;
+  return { counted: countedBytes(durable), wake, note, states, visited, cleanup, predecessor, successor };
+}
+
+export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): number {
+  return (
+    countedBytes(durable) -
+    before.counted +
+    growthOf(before.wake, durable.wake) +
+    growthOf(before.note, durable.note) +
+    growthOf(before.states, durable.states) +
+    growthOf(before.visited, durable.visited) +
+    growthOf(before.cleanup, durable.cleanup) +
+    growthOf(before.predecessor, durable.predecessor) +
+    growthOf(before.successor, durable.successor)
+  );
+}
+
+function countedBytes(durable: Workflow): number {
   const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
-  return fixed + savedBytes - movedBytes + sentBytes + otherBytes + standing + lifetime;
+  return fixed + durable.savedBytes - durable.movedBytes + durable.sentBytes + durable.otherBytes;
+}
+
+function growthOf(before: unknown, after: unknown): number {
+  return before === after ? 0 : valueBytes(after) - valueBytes(before);
 }
 
 export function outputBytes(records: NonNullable<Task['output']>): number {

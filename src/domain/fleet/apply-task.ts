@@ -3,7 +3,15 @@ import { runningRoleOf } from '../base/actor-tasks.ts';
 import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
 import { isUnknownState } from '../versions/task-versions.ts';
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
-import { taskBytes, valueBytes, valuesIn } from '../base/bytes.ts';
+import {
+  attemptsGrowth,
+  measureWorkflow,
+  taskBytes,
+  valueBytes,
+  valuesIn,
+  workflowGrowth,
+} from '../base/bytes.ts';
+import { bytesInSnapshot } from '../base/sizes.ts';
 import { addEnded, removeEnded } from '../base/ended-tasks.ts';
 import type { AttemptEnd, Blame, EventOf, Loss, StatusKeepingEvent, TaskError } from '../base/events.ts';
 import type { EventAbout } from './event-table.ts';
@@ -63,10 +71,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   if (event.type === 'task.assigned' && task.durable !== undefined) renewEnds(state, task);
   const wasEnded = isEnded(task);
   if (wasEnded) removeEnded(state, task);
-  state.bytes.kept -= taskBytes(task);
-  if (task.status === 'suspended') endSuspension(state, task);
-  step(state, task, event);
-  state.bytes.kept += taskBytes(task);
+  measuredStep(state, task, event);
   state.counts.tasks[task.status] -= 1;
   state.counts.tasks[status] += 1;
   task.status = status;
@@ -123,6 +128,29 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
   state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
   if (event.predecessor !== undefined) takeOver(state, task, event.predecessor);
   else if (hasRelations(task)) relateNew(state, task, event);
+}
+
+/** Like `step`, and updates the fleet's bytes. The events of every attempt change so little that the task need not be measured whole. */
+function measuredStep(state: FleetState, task: Task, event: Parameters<typeof step>[2]): void {
+  const { type } = event;
+  const isRoutine =
+    task.cold === undefined &&
+    (type === 'task.assigned' ||
+      type === 'task.started' ||
+      type === 'task.suspended' ||
+      type === 'task.woken');
+  const { attempts, versions } = task;
+  const workflow = measureWorkflow(task.durable);
+  if (!isRoutine) state.bytes.kept -= taskBytes(task);
+  if (task.status === 'suspended') endSuspension(state, task);
+  step(state, task, event);
+  if (!isRoutine) {
+    state.bytes.kept += taskBytes(task);
+    return;
+  }
+  state.bytes.kept += attemptsGrowth(attempts, task.attempts);
+  if (task.durable !== undefined) state.bytes.kept += workflowGrowth(workflow, task.durable);
+  if (versions === undefined && task.versions !== undefined) state.bytes.kept += bytesInSnapshot.versions;
 }
 
 function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: 'task.submitted' }>): void {

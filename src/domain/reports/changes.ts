@@ -113,6 +113,11 @@ const empty: Readonly<WorkflowState> = emptyWorkflow();
 export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Removals {
   if (changes.read.length + changes.cancel.length === 0) return noRemovals;
   const shown = Math.max(durable.shown, changes.shown ?? 0);
+  // One message and nothing else, as after most events of an instance.
+  if (changes.cancel.length === 0 && changes.read.length === 1) {
+    const message = durable.mailbox.get(changes.read[0] ?? 0);
+    return message === undefined || message.number > shown ? noRemovals : { read: [message], cancelled: [] };
+  }
   const numbers = new Set(changes.read.filter((number) => number <= shown));
   const named = [...new Set(changes.cancel)].flatMap((key) => durable.children.get(key) ?? []);
   return {

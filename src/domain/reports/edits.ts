@@ -31,6 +31,6 @@ export function loggedValues(
   if (edits === undefined) return values;
   return values.map((each) => {
     const edit = edits.get(each.name);
-    return edit === undefined ? each : { ...each, value: edit.text, copies: edit.copies };
+    return edit === undefined ? each : Object.assign({}, each, { value: edit.text, copies: edit.copies });
   });
 }

@@ -22,7 +22,7 @@ import {
 import { areSameStates } from './runs.ts';
 import { edited } from '../../lib/text-edit.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
-import { workflowBytes } from '../base/bytes.ts';
+import { measureWorkflow, workflowGrowth } from '../base/bytes.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 
@@ -32,11 +32,11 @@ export function changeWorkflow(
   task: Task,
   change: (durable: WorkflowState) => void,
 ): void {
-  const before = task.durable === undefined ? 0 : workflowBytes(task.durable);
+  const before = measureWorkflow(task.durable);
   const durable = (task.durable ??= emptyWorkflow());
   change(durable);
   settleHoldings(state, task);
-  addGrowth(state, task, workflowBytes(durable) - before);
+  addGrowth(state, task, workflowGrowth(before, durable));
 }
 
 export function applySaved(state: FleetState, event: EventOf<'task.saved'>): void {

@@ -3,7 +3,9 @@
  * neither has to tell the other, and nothing about caches is stored.
  */
 import type { Attempt, Task } from '../base/state.ts';
-import { contentBytes } from './workflow-state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { fullBytes } from '../values/references.ts';
+import { taskBytesOf } from './workflow-state.ts';
 
 /** Sending less costs less than the extra round trip after an eviction. */
 const CACHED_BYTES_MIN = 2_048;
@@ -20,8 +22,9 @@ export function isCachedAfter({ durable, cold }: Task, { end }: Attempt): boolea
   if (durable === undefined || (end !== 'suspended' && end !== 'failed')) return false;
   if (cold !== undefined) return cold.isCached === true;
   const count = durable.saved.size;
-  let bytes = durable.savedBytes;
+  let bytes = taskBytesOf(durable);
   if (!isWorthCaching(count, bytes)) return false;
-  for (const message of durable.mailbox.values()) if (message.kind !== 'sent') bytes -= contentBytes(message);
+  for (const message of durable.mailbox.values())
+    if (message.kind === 'child') bytes -= fullBytes(message.result) + valueBytes(message.error);
   return isWorthCaching(count, bytes);
 }

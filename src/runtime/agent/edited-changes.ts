@@ -32,7 +32,7 @@ export function withoutEdits(report: AgentReport): AgentReport | null {
 function asEdit(item: Value, before: unknown): Value {
   const edit = isEditable(before) && isEditable(item.value) ? editOf(before, item.value) : null;
   if (edit === null) return item;
-  return { ...item, value: edit.text, edit: { length: (before as string).length, copies: edit.copies } };
+  return { edit: { length: (before as string).length, copies: edit.copies }, ...item, value: edit.text };
 }
 
 /** Whether the value is long, and still one that the leader holds as text. */

@@ -76,7 +76,7 @@ export function packedChanges({ values, ...others }: Changes, bytesMax = SAVED_V
   // Nearly every commit is one step's value, which needs neither the copy nor the schema.
   const changes = Object.keys(others).length === 0 ? {} : packedOthers(others);
   if (values === undefined || values.length === 0) return changes;
-  return { ...changes, values: values.map((each) => packedValue(each, bytesMax)) };
+  return Object.assign(changes, { values: values.map((each) => packedValue(each, bytesMax)) });
 }
 
 /** Estimates the size of packed changes in a report. */

@@ -167,13 +167,11 @@ function withoutValues(event: TaskEvent): object {
     moves: _moves,
     ...fields
   } = event;
-  return {
-    ...fields,
-    names: values.slice(0, NAMES_LISTED).map(({ name }) => name),
-    saved: values.length,
-    read: read.length,
-    ...(fields.states !== undefined && read.length > 0 && { lastRead: Math.max(...read) }),
-  };
+  const names = values.slice(0, NAMES_LISTED).map(({ name }) => name);
+  const item = Object.assign(fields, { names, saved: values.length, read: read.length });
+  return fields.states === undefined || read.length === 0
+    ? item
+    : Object.assign(item, { lastRead: Math.max(...read) });
 }
 
 /** Whether the event ends a task. */

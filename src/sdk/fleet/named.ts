@@ -78,11 +78,13 @@ export async function sendByName<Sent>(
   const { orStart: payload, startOptions, idempotencyKey } = options;
   const once = options.once === true && { once: true };
   if (once && payload === undefined) throw invalidField('once', 'requires orStart');
-  const outgoing = { ...addressed, idempotencyKey, ...versionFieldsOf(definition) };
+  const outgoing = { idempotencyKey, ...addressed, ...versionFieldsOf(definition) };
   if (payload === undefined) return await send(outgoing);
   const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
   const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
-  return await send({ ...outgoing, minVersion: task.minVersion, orStart: asStart(checked), ...once });
+  return await send(
+    Object.assign(outgoing, { minVersion: task.minVersion, orStart: asStart(checked) }, once),
+  );
 }
 
 async function checkedStart(

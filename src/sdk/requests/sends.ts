@@ -44,7 +44,7 @@ export class Sends {
   async followed(outbound: Outbound): Promise<Followed> {
     const { caller, random } = this.#options;
     this.#batcher.flush();
-    const body = { ...outbound, key: random.id(), isFollowed: true } as const;
+    const body = { key: random.id(), isFollowed: true, ...outbound } as const;
     const sent = caller.call('send', body, { wait: plainAwait });
     // The leader does not remember the request key of a message that has an idempotency key.
     const firstPoll = outbound.idempotencyKey === undefined ? pollForSent(caller, body.key) : undefined;
@@ -52,7 +52,7 @@ export class Sends {
       throw explainOlderPoll(error);
     })) as Receipt;
     this.#remember(outbound, receipt);
-    return { ...receipt, firstPoll };
+    return { firstPoll, ...receipt };
   }
 
   /**

@@ -43,6 +43,8 @@ export class Failures {
   /** The step of each stored error. */
   readonly #stored = new Map<unknown, string>();
   readonly #begun = new Set<string>();
+  /** Not yet in `#begun`. Most attempts expect nothing, and need not build the ids. */
+  readonly #justBegun: Next[] = [];
   #expectations: Expectation[] = [];
 
   add(failure: Unstored): void {
@@ -60,7 +62,8 @@ export class Failures {
 
   /** Call when the handler, or the try `scope`, begins something, suspends or returns. Stores the failures that it has awaited. */
   goOn(scope: StepTry | null, next: Next | null): void {
-    if (next !== null) this.#begun.add(next.id);
+    if (next !== null) this.#justBegun.push(next);
+    if (this.#unstored.size === 0) return;
     for (const failure of this.#unstored) {
       const { operation, error, store } = failure;
       if (operation.scope !== scope || !operation.promise.isObserved) continue;
@@ -97,6 +100,7 @@ export class Failures {
   /** Whether the replay has yet to go on as the first run did. `hasUnasked`: recorded work remains that it has not asked for. */
   isAstray(hasUnasked: boolean): boolean {
     if (this.#expectations.length === 0) return false;
+    for (const { id } of this.#justBegun.splice(0)) this.#begun.add(id);
     this.#expectations = this.#expectations.filter(
       ({ next, lostClass }) =>
         (next !== undefined && !this.#begun.has(next)) || (lostClass !== null && hasUnasked),

@@ -31,6 +31,7 @@ export class History {
   readonly lastOrder: number = 0;
   /** Whether any value has a journal entry. */
   readonly hasEntries: boolean = false;
+  readonly hasFailures: boolean = false;
   /** The order of the first end that threw `Cancelled`, if any. */
   readonly cancelledOrder: number | null = null;
   /** Recorded waits without an end that the handler has not asked for. */
@@ -50,6 +51,7 @@ export class History {
       const { kind, journal } = each;
       position += 1;
       this.hasEntries ||= journal !== undefined;
+      this.hasFailures ||= kind === recordKinds.failure;
       if (!isStepKind(kind) && kind !== recordKinds.failure) continue;
       if (journal === undefined) {
         const order = kind === 'sleep' ? EARLIER_SLEEP_ORDER : position;

@@ -285,9 +285,8 @@ export class Journal implements DeliveryHost {
 
   #start(operation: Operation): void {
     const { attempt, recorder, delivery } = this;
-    const { name, kind, use, scope, behaviour } = operation;
-    const failure = failureName(name, use);
-    const recordName = recorder.savedUnder(failure) === undefined ? name : failure;
+    const { name, kind, scope, behaviour } = operation;
+    const recordName = recorder.recordNameOf(operation);
     const saved = this.replay.recordOf(operation, recordName);
     const { journal } = saved ?? {};
     operation.seen = this.#delivered;

@@ -72,6 +72,13 @@ export class Recorder {
     return this.#inner?.get(name) ?? this.#attempt.saved.get(name);
   }
 
+  /** The name under which this use of a step's name has its record, if it has any. */
+  recordNameOf({ name, use }: Operation): string {
+    if (!this.#history.hasFailures && this.#inner === undefined) return name;
+    const failure = failureName(name, use);
+    return this.savedUnder(failure) === undefined ? name : failure;
+  }
+
   /** Call when the leader has refused the record of an operation's beginning. */
   refused({ name }: Operation): void {
     this.#inner?.delete(name);

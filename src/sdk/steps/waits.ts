@@ -31,8 +31,14 @@ export function sleep(
 ): Promise<unknown> {
   return journal.begin(name, 'sleep', () => {
     const tookMs = waitMs(ms, 'ms');
+    const { signal, cancellable, needsOrder } = waitFields(
+      checkedOptions(options, waitChecks, '{ signal }'),
+      'sleep',
+    );
     return {
-      ...waitFields(checkedOptions(options, waitChecks, '{ signal }'), 'sleep'),
+      signal,
+      cancellable,
+      needsOrder,
       hasEnded: (value) => (value as SleepRecord).until <= journal.attempt.at,
       replay: () => ({ value: undefined }),
       run: async (operation) => {
@@ -147,10 +153,13 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
       schema = journal.definition.messages,
     } = checkedOptions(options, receiveChecks, "{ type: 'closed' }");
     const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
-    const types = type === undefined ? 'any' : [type].flat();
     const check = (message: unknown): Promise<unknown> => received(schema ?? null, message, 'message');
+    // A spread with added fields would be most of the cost of a replay.
+    const { signal, cancellable, needsOrder } = waitFields(options, 'receive');
     return {
-      ...waitFields(options, 'receive'),
+      signal,
+      cancellable,
+      needsOrder,
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): Settlement | Promise<Settlement> => {
         const found = messageIn(journal, saved);
@@ -158,7 +167,7 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
         return replayedInput(journal, operation, saved, check(found.message));
       },
       run: async (operation) => {
-        const sent = await arrival(journal, operation, types, ms);
+        const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
         return sent === null ? timedOut(journal, operation) : taken(journal, name, sent, check);
       },
     };

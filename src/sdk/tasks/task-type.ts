@@ -152,7 +152,10 @@ export function defineTask<
       if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
       const handler: Handler = async (task, context) => {
         const { startVersion = version } = task;
-        const taken = { ...task, startVersion, payload: await received(payload, task.payload, 'payload') };
+        const taken = Object.assign({}, task, {
+          startVersion,
+          payload: await received(payload, task.payload, 'payload'),
+        });
         define(context, forSteps);
         const returned = await run(taken, context as WorkflowContext<Message, PayloadInput>);
         if (returned instanceof Continuation)

@@ -1,6 +1,6 @@
 /** Refuses unknown option, field and kind names, suggesting the one that was probably meant. */
 import { closest, distance } from 'fastest-levenshtein';
-import { invalidField, invalidFields } from '../../domain/base/errors.ts';
+import { invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import type { OptionName } from '../../domain/tasks/options.ts';
 import { camelCase, snakeCase } from '../../lib/snake-case.ts';
@@ -46,10 +46,11 @@ export type NamesOf<T> = Readonly<Record<keyof T, unknown>>;
 /** Throws `INVALID` for a non-object, an unknown name or an invalid value. `at` is the object's path in errors. */
 export function checkNames<T>(options: unknown, known: NamesOf<T>, at = ''): void {
   checkObject(options, at || 'options');
-  const fields = Object.entries(options).flatMap(([name, value]) => {
-    const message = wrongWith(name, value, known);
-    return message === null ? [] : [{ field: at === '' ? name : `${at}.${name}`, message }];
-  });
+  const fields: FieldProblem[] = [];
+  for (const name of Object.keys(options)) {
+    const message = wrongWith(name, options[name], known);
+    if (message !== null) fields.push({ field: at === '' ? name : `${at}.${name}`, message });
+  }
   if (fields.length > 0) throw invalidFields(fields);
 }
 

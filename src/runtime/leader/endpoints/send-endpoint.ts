@@ -27,7 +27,7 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     if (fields.length > 0) throw invalidFields(fields);
     const { id, type = '', name = '' } = sent;
     const to = id === undefined ? { type, name } : { id: id as TaskId };
-    return { to, ...readOutgoing({ ...sent, to }, at, { message, settings, upload }) };
+    return { to, ...readOutgoing({ to, ...sent }, at, { message, settings, upload }) };
   };
   let messages: AddressedMessage[];
   let bytes = 0;
