@@ -32,6 +32,7 @@ export const longFiles: readonly string[] = [
   'test/integration/doctor.test.ts',
   'test/integration/value-stream.test.ts',
   'test/simulation/value-stream.test.ts',
+  'test/simulation/stored-logs.test.ts',
   'test/simulation/large-workflows.test.ts',
   'test/simulation/cold-tasks.test.ts',
   'test/integration/doctor-limits.test.ts',

@@ -42,6 +42,7 @@ export interface InstanceAttempt {
     | 'open'
     | 'isLowered'
     | 'reachableFormat'
+    | 'changesBytesMax'
     | 'cancellation'
     | 'commit'
     | 'suspend'
@@ -61,8 +62,8 @@ const DROP_REASON_LENGTH_MAX = 200;
 const BATCH_STATE_MAX = 2_000_000;
 /** A batch ends at this many characters of effects, so that batching cannot make an entry too large. */
 const BATCH_EFFECTS_MAX = 32_000;
-/** A batch ends at this many characters of history. */
-const BATCH_MOVES_MAX = 64_000;
+/** A batch ends when its history takes this share of what a report may change. */
+const BATCH_MOVES_SHARE = 0.25;
 /** Characters of state and output that no limit refuses. */
 const SAFE_STATE_MAX = 32_000;
 
@@ -199,7 +200,7 @@ class Batch implements StepSite {
 
   /** Returns whether the batch ended before its last message or due timer. */
   async #takeAll(first: StoredMachine): Promise<boolean> {
-    const { messages, at: assignedAt } = this.#attempt.durable;
+    const { messages, at: assignedAt, changesBytesMax } = this.#attempt.durable;
     const { cleanup } = this.#chart;
     const at = (cleanup === undefined ? this.#cancellation?.at : undefined) ?? assignedAt;
     let [stateSize, effectsSize, movesSize, next] = [0, 0, 0, 0];
@@ -217,7 +218,7 @@ class Batch implements StepSite {
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
         movesSize += sizeOf(previous.moves ?? null);
-        if (movesSize > BATCH_MOVES_MAX) return true;
+        if (movesSize > BATCH_MOVES_SHARE * changesBytesMax) return true;
         if (this.#dropCount >= DROPS_KEPT) return true;
       }
       this.suspect = (due ?? cancellation) === undefined ? message?.number : undefined;

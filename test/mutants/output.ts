@@ -6,6 +6,17 @@ const rule = 'output';
 export const output: readonly Mutant[] = [
   {
     rule,
+    breaks: 'history and output fill the fleet',
+    file: 'src/runtime/leader/values/leader-values.ts',
+    find: 'this.#trimmer.trimTails(context, this.#mover?.isStuck === false);',
+    replace: '',
+    tests: of(
+      'simulation/stored-logs',
+      'without the stream, the oldest of both give way, and nothing is refused',
+    ),
+  },
+  {
+    rule,
     breaks: 'a step is saved without its output',
     file: 'src/runtime/agent/attempt-journal.ts',
     find: 'storeOutput(host, running);',

@@ -9,7 +9,7 @@ import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { isMoved, storedBytes, valueBytes, type Stub } from '../base/value-bytes.ts';
 import { refer } from '../values/apply-values.ts';
-import { tailOf } from '../values/logs.ts';
+import { logKinds, tailOf } from '../values/logs.ts';
 import type { Reference } from '../values/references.ts';
 import { countParts, segmentsOf, type LogKind, type Segment } from '../values/segments.ts';
 import { setValue } from '../workflows/workflow-state.ts';
@@ -24,6 +24,9 @@ export const coldFeature: Feature<'cold'> = {
     'segments.recalled': (state, event) => change(state, event.id, (task) => recall(state, task, event)),
     'segments.moved': (state, { moves }) => {
       for (const each of moves) change(state, each.id, (task) => movePart(state, task, each));
+    },
+    'logs.shortened': (state, { ids, part }) => {
+      for (const id of ids) change(state, id, (task) => shorten(state, task, part));
     },
   },
   checkState: (state, check) => {
@@ -48,6 +51,7 @@ export const coldFeature: Feature<'cold'> = {
 export function tasksMovedBy(event: LedgerEvent): TaskId[] {
   if (event.type === 'segments.written') return event.tasks.map(({ id }) => id);
   if (event.type === 'segments.moved') return event.moves.map(({ id }) => id);
+  if (event.type === 'logs.shortened') return [...event.ids];
   return event.type === 'segments.recalled' ? [event.id] : [];
 }
 
@@ -96,6 +100,16 @@ function trimTail(task: Task, kind: LogKind, end: number): void {
   const items = tail.items.slice(Math.max(0, end - tail.first));
   const trimmed = { first: Math.max(end, tail.first), items, bytes: sumOf(items, valueBytes) };
   task.logs = { ...task.logs, [kind]: trimmed };
+}
+
+function shorten(state: FleetState, task: Task, part: EventOf<'logs.shortened'>['part']): void {
+  for (const kind of logKinds) {
+    const { first, items } = tailOf(task, kind);
+    const segments = segmentsOf(task, kind);
+    const older = new Set(segments.slice(0, Math.ceil(segments.length / 2)));
+    if (part === 'segments') removeSegments(state, task, (each) => older.has(each));
+    else if (items.length > 0) trimTail(task, kind, first + Math.ceil(items.length / 2));
+  }
 }
 
 function recall(state: FleetState, task: Task, { pieces }: EventOf<'segments.recalled'>): void {

@@ -41,6 +41,8 @@ export interface ColdEvents {
   /** The next pieces of a cold task's core or, if it is not cold, saved values that replace their stubs. Each is a `Piece`. */
   'segments.recalled': { readonly id: TaskId; readonly pieces: readonly unknown[] };
   'segments.moved': { readonly moves: readonly PartMove[] };
+  /** Each log of these tasks gives up the older half of its tail, or of its segments. */
+  'logs.shortened': { readonly ids: readonly TaskId[]; readonly part: 'tail' | 'segments' };
 }
 
 export const coldModel = defineModel<ColdEvents, object>()({
@@ -51,6 +53,9 @@ export const coldModel = defineModel<ColdEvents, object>()({
     ),
     'segments.recalled': internal(({ id }) => `task ${id} was read from the value stream`),
     'segments.moved': internal(() => 'the value stream was compacted'),
+    'logs.shortened': internal(
+      ({ ids }) => `the oldest history and output of ${counted(ids.length, 'task')} gave way to other work`,
+    ),
   },
   state: {},
 });

@@ -6,7 +6,7 @@ import type { TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { isMoved, storedBytes, valueBytes } from '../base/value-bytes.ts';
-import { logLimits, tailOf } from '../values/logs.ts';
+import { logKinds, logLimits, tailOf } from '../values/logs.ts';
 import { segmentBytes, segmentsOf, type LogKind, type Segment, type Tail } from '../values/segments.ts';
 import type { StoredValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { isAt } from './cold-feature.ts';
@@ -52,7 +52,6 @@ const CORE_VALUES_BYTES = 8_192;
 /** Segments are merged up to this size, and always if they are smaller than `SMALL_BYTES`. */
 const SEGMENT_BYTES = 262_144;
 const SMALL_BYTES = 4_096;
-const logKinds = Object.keys(logLimits) as LogKind[];
 
 export function mayGoCold({ tasks, waking }: FleetState, task: Task): boolean {
   const { spec, status, attempt, cold } = task;

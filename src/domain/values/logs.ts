@@ -22,6 +22,8 @@ export const logLimits: Readonly<Record<LogKind, LogLimits>> = {
   output: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: Infinity, keptBytes: 16_777_216 },
 };
 
+export const logKinds = Object.keys(logLimits) as LogKind[];
+
 const emptyTail: Tail = { first: 0, items: [], bytes: 0 };
 
 export function tailOf({ logs }: Pick<Task, 'logs'>, kind: LogKind): Tail {
@@ -41,6 +43,14 @@ export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: 
   const kept = lost === 0 ? items : items.slice(lost);
   task.logs = { ...task.logs, [kind]: { first: tail.first + lost, items: kept, bytes } };
   addGrowth(state, task, logBytes(task) - before);
+}
+
+/** The lowest number from `from` on that is kept or yet to be appended. A log has holes where it gave way, or a segment was lost. */
+export function nextKept(task: Task, kind: LogKind, from: number): number {
+  const run = segmentsOf(task, kind).find(
+    ({ first, count, parts }) => parts.length > 0 && first + count > from,
+  );
+  return Math.max(from, (run ?? tailOf(task, kind)).first);
 }
 
 /** The numbers of the oldest item that is kept, and of the next one to be appended. */

@@ -12,6 +12,8 @@ export const streamShares = {
   value: 0.2,
   /** Above this many live bytes, ended tasks are dropped. */
   ended: 0.4,
+  /** Above this many, open tasks lose their oldest history and output. */
+  logs: 0.5,
   payload: 0.6,
   /** Above this, no parts of tasks move to the stream. */
   segments: 0.7,

@@ -316,7 +316,9 @@ export class Leader {
   #place(): void {
     this.whileLeading('placing', () => {
       if (this.requestQueue.isSettling) return;
-      if (hasFollowUps(this.state)) decideFollowUps(this.context(), () => this.committer.room);
+      const context = this.context();
+      this.values.trimLogs(context);
+      if (hasFollowUps(this.state)) decideFollowUps(context, () => this.committer.room);
       if (this.retention.isFull) return;
       this.room.call();
       decidePlacement(this.context(), this.placement, () => this.committer.room);

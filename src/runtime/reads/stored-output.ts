@@ -7,7 +7,7 @@ import {
   type ClosingRecord,
   type OutputItem,
 } from '../../domain/output/stored-output.ts';
-import { logRangeOf } from '../../domain/values/logs.ts';
+import { logRangeOf, nextKept } from '../../domain/values/logs.ts';
 import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
 import type { ColdReader } from '../values/cold-reader.ts';
 
@@ -18,7 +18,7 @@ const RECORD_LENGTH = 500;
 type Position = StoredOutputQuery['outputAfter'];
 type Numbered = OutputItem & { readonly index: number };
 
-/** The items of one task's log. Those that were lost with the value stream leave holes. */
+/** The items of one task's log. Those that gave way or were lost leave holes. */
 class Items {
   readonly first: number;
   readonly end: number;
@@ -42,21 +42,14 @@ class Items {
     let found: Numbered | undefined;
     let [low, high] = [from, this.end];
     for (let probe = low; low < high && !this.#cold.hasMissed; probe = Math.floor((low + high) / 2)) {
-      const item = this.#firstIn(probe, high);
+      const index = nextKept(this.#task, 'output', probe);
+      const item = index < high ? this.at(index) : undefined;
       const isBefore =
         item !== undefined && (item.attempt < attempt || (item.attempt === attempt && item.to <= number));
       if (isBefore) low = item.index + 1;
       else [high, found] = [probe, item ?? found];
     }
     return found;
-  }
-
-  #firstIn(from: number, end: number): Numbered | undefined {
-    for (let index = from; index < end && !this.#cold.hasMissed; index += 1) {
-      const item = this.at(index);
-      if (item !== undefined) return item;
-    }
-    return undefined;
   }
 }
 

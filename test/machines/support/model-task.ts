@@ -94,6 +94,7 @@ export class ModelTask {
         open: new Set(this.children.keys()),
         isLowered: false,
         reachableFormat: this.format,
+        changesBytesMax: 150_000,
         cancellation: null,
         commit: async (changes: Changes) => (store(changes) && !dies() ? undefined : stop()),
         suspend: async (changes: Changes, wake: { at?: number }) => {

@@ -84,6 +84,8 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
           if (size > entryBytesMaxOf(leader.options.settings, leader.options.bus)) return 'recorded';
           context.mayBreak?.(size);
           decideChunk(context, from, each);
+          // The commit that follows must not be refused for it.
+          leader.values.trimLogs(context);
           return 'recorded';
         }
         if (mayBreak) context.mayBreak?.(size);

@@ -1,4 +1,4 @@
-/** Keeps the value stream small: drops ended tasks under pressure, compacts, and purges what was released before the grace. */
+/** Keeps the value stream small: drops ended tasks and old logs under pressure, compacts, and purges what was released before the grace. */
 import { decideDropForValues } from '../../../domain/retention/decide-drops.ts';
 import { valuesToErase } from '../../../domain/retention/erasure-feature.ts';
 import {
@@ -19,6 +19,8 @@ import type { PartMove } from '../../../domain/cold/cold-model.ts';
 import { decidePartMoves } from '../../../domain/cold/departures.ts';
 import type { Reference } from '../../../domain/values/references.ts';
 import { sumOf } from '../../../lib/sum.ts';
+import type { LogTrimmer } from './log-trimmer.ts';
+import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 8;
@@ -28,15 +30,22 @@ const ERASING = { share: 0.55, stepShare: 0.05 };
 export class Collector {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
+  readonly #trimmer: LogTrimmer;
   /** The lowest message that is written and may yet be referred to. */
   readonly #lowestUnrecorded: () => number;
   /** Null until the fleet has a value stream. */
   #timer: Timeout | null = null;
   #erasingBytesMax = 0;
 
-  constructor(leader: ValuesLeader, keeper: StreamKeeper, lowestUnrecorded: () => number) {
+  constructor(
+    leader: ValuesLeader,
+    keeper: StreamKeeper,
+    trimmer: LogTrimmer,
+    lowestUnrecorded: () => number,
+  ) {
     this.#leader = leader;
     this.#keeper = keeper;
+    this.#trimmer = trimmer;
     this.#lowestUnrecorded = lowestUnrecorded;
   }
 
@@ -65,8 +74,14 @@ export class Collector {
     if (this.#leader.state.valueStream === null) return;
     yield* keeper.inspect();
     if (keeper.facts === null) return;
-    const bytesMax = streamShares.ended * keeper.facts.bytesMax;
-    yield* keeper.commit((context) => decideDropForValues(context, bytesMax));
+    const { bytesMax } = keeper.facts;
+    yield* keeper.commit((context) => {
+      const before = context.state.tasks.size;
+      decideDropForValues(context, streamShares.ended * bytesMax);
+      // After a full batch, more ended tasks may be left to go first.
+      if (before - context.state.tasks.size < DROP_BATCH_MAX)
+        this.#trimmer.trimSegments(context, streamShares.logs * bytesMax);
+    });
     yield* this.#purge();
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
   }

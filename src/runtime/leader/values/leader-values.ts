@@ -1,5 +1,5 @@
 /** The leader's endpoints for large values. */
-import { accepted, refused, type Verdict } from '../../../domain/base/decision.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
@@ -27,6 +27,7 @@ import { Uploads, type Uploader } from './uploads.ts';
 import { Mover } from './mover.ts';
 import { Recaller } from './recaller.ts';
 import { Timeout } from '../../messaging/timeout.ts';
+import { LogTrimmer } from './log-trimmer.ts';
 
 /** Records that are being read at once. */
 const READS_MAX = 64;
@@ -45,6 +46,7 @@ export class LeaderValues {
   readonly uploads: Uploads;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
+  readonly #trimmer = new LogTrimmer();
   /** By task and hash, oldest first. */
   readonly #states = new Map<string, readonly Reference[]>();
   /** Both are null until the term has begun, and the mover also if it is turned off. */
@@ -62,7 +64,7 @@ export class LeaderValues {
     this.#leader = leader;
     this.keeper = new StreamKeeper(leader);
     this.uploads = new Uploads(leader, this.keeper);
-    this.#collector = new Collector(leader, this.keeper, () =>
+    this.#collector = new Collector(leader, this.keeper, this.#trimmer, () =>
       Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
     );
   }
@@ -73,6 +75,11 @@ export class LeaderValues {
     this.recaller = new Recaller(leader, this.keeper);
     if (leader.state.valueStream !== null) this.#collector.start();
     this.committed();
+  }
+
+  /** Call in a decision, after history or output may have grown. */
+  trimLogs(context: DecisionContext): void {
+    this.#trimmer.trimTails(context, this.#mover?.isStuck === false);
   }
 
   /** Call after each commit. */
@@ -95,6 +102,7 @@ export class LeaderValues {
     const { type } = event;
     if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
     this.#mover?.observe(event);
+    this.#trimmer.observe(event);
     this.recaller?.observe(event);
     if (type === 'values.opened') this.#collector.start();
     if (type !== 'values.lost') return;

@@ -50,6 +50,11 @@ export class Mover {
     this.#timer = new Timeout(leader.options.clock.ledgerClock ?? leader.options.clock);
   }
 
+  /** Whether its last batch could not be written. */
+  get isStuck(): boolean {
+    return this.#failures > 0;
+  }
+
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#candidates.observe(event);
