@@ -28,6 +28,7 @@ import { failOverOf, frozenLeaderOf } from './measures/fail-over.ts';
 import { atLeast, type Finding } from './measures/finding.ts';
 import { groupedThroughputOf, GROUPS, placementCostOf } from './measures/groups.ts';
 import { assignmentsOf, idleLeadersOf } from './measures/growth.ts';
+import { largePayloadOf } from './measures/large-payload.ts';
 import { latencyOf } from './measures/latency.ts';
 import { startsOf } from './measures/start.ts';
 import { throughputOf, type Sides, type Throughput } from './measures/throughput.ts';
@@ -224,6 +225,12 @@ async function measureFreezes({ url }: PrivateServer): Promise<void> {
   await ours.close();
 }
 
+async function measureLargePayload({ url }: PrivateServer): Promise<void> {
+  const ours = await startConclave({ servers: url, fleet: 'large' });
+  add(await largePayloadOf(ours, url, scale));
+  await ours.close();
+}
+
 async function measureGrowth(server: PrivateServer): Promise<void> {
   const options = { servers: server.url, pids: [server.pid], settings: backlogSettings };
   const few = await startConclave({ ...options, fleet: 'few' });
@@ -273,6 +280,7 @@ if (hasTasks) await measureTasks(server, rivals);
 if (isAsked('replicas')) await measureReplicas(rivals);
 for (const rival of rivals) await rival.close();
 const elections = isAsked('fail-over') ? await measureFailOver(server) : [];
+if (isAsked('20mb')) await measureLargePayload(server);
 if (isAsked('frozen')) await measureFreezes(server);
 if (isAsked('backlog', 'start')) await measureGrowth(server);
 if (isAsked('assignment')) add(await assignmentsOf(scale.agents, scale));

@@ -8,6 +8,7 @@ export const rows = [
   '10kb',
   '10kb-results',
   '200kb',
+  '20mb',
   'latency',
   'replicas',
   'fail-over',

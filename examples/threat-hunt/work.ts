@@ -2,7 +2,7 @@
  * The contract between the hunt's client and agents: task types, capabilities, payloads and results. Both sides are this
  * program, so values are cast rather than validated, and only here.
  *
- * A payload or result holds at most `filesMax` names, which keeps it far below the fleet's limit of 256 KiB.
+ * A payload or result holds at most `filesMax` names, which keeps it small enough for the ledger.
  */
 
 /** Maximum files per task. */

@@ -11,6 +11,7 @@ import type { EndStatus } from '../../src/domain/base/state.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Executions } from './executions.ts';
 import { unpacked } from '../../src/wire/encoding/packed.ts';
+import { isLargeValue } from '../../src/domain/values/references.ts';
 import { Workflows } from './workflows.ts';
 import { Finding, type Check } from './finding.ts';
 
@@ -52,6 +53,9 @@ export interface AuditFigures {
   readonly started: number;
   /** Workflows that completed. */
   readonly workflows: number;
+  /** Those of them with large values, and how often a task moved to the value stream. */
+  readonly archives: number;
+  readonly movedOut: number;
 }
 
 export class Audit {
@@ -86,6 +90,8 @@ export class Audit {
       entries,
       started,
       workflows: this.#workflows.completed,
+      archives: this.#workflows.archives,
+      movedOut: this.#workflows.movedOut,
     };
   }
 
@@ -255,6 +261,7 @@ export class Audit {
 }
 
 function markIn(payload: unknown): number {
+  if (isLargeValue(payload)) return Number(/"mark":(\d+)/.exec(payload.preview)?.[1]);
   return Number((unpacked(payload) as { readonly mark?: unknown } | null)?.mark);
 }
 

@@ -1,7 +1,8 @@
 /**
  * The clients of a chaos run. They submit proposals and tasks at a steady rate (an open loop with a bound on outstanding tasks),
- * including tasks that need approval and workflows. Every reply goes to the audit.
+ * including tasks that need approval, workflows, and workflows with large values. Every reply goes to the audit.
  */
+import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
@@ -67,6 +68,10 @@ const WORKFLOW_SHARE = 0.07;
 const SAGA_SHARE = 0.4;
 const CANCELLED_SHARE = 0.4;
 const TENANTS = 5;
+/** One workflow with large values starts this often. It writes about 1.4 MB to the value stream, and sleeps until it is cold. */
+const ARCHIVE_EVERY_MS = 3_000;
+const ARCHIVE_SLEEP_MS = 6_000;
+const FILE_BYTES = 280_000;
 
 /** Sets a schedule, and limits at four times the usual demand, so that they hold the backlog after each fault. */
 export async function setLimitsAndSchedule(fleet: Fleet, tasksPerSecond: number): Promise<void> {
@@ -177,6 +182,12 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
       outstanding -= 1;
     }
   };
+  const runArchive = async (): Promise<void> => {
+    const file = randomBytes(FILE_BYTES / 2).toString('hex');
+    const handle = await askOne('workflow', { sleepMs: ARCHIVE_SLEEP_MS, file });
+    await persistently(() => handle.send({ file }, { idempotencyKey: 'file' }));
+  };
+  let archivedAt = -Infinity;
   const turn = (sinceMs: number): void => {
     due = {
       tasks: due.tasks + (tasksPerSecond * sinceMs) / 1_000,
@@ -190,6 +201,10 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     const batched = Math.floor(room * BATCHED_SHARE);
     for (let left = batched; left > 0; left -= BATCH_MAX) track(submit(Math.min(left, BATCH_MAX)));
     for (let i = batched; i < room; i++) track(random.next() < WORKFLOW_SHARE ? runWorkflow() : submit(1));
+    if (room > 0 && performance.now() - archivedAt >= ARCHIVE_EVERY_MS) {
+      archivedAt = performance.now();
+      track(runArchive());
+    }
     if (room > 0 || outstanding < OUTSTANDING_MAX) for (let i = 0; i < proposals; i++) track(propose());
   };
   let latest = startedAt;

@@ -70,6 +70,8 @@ ${table(
     ['outcomes told', outcomes.answered],
     ['attempts that handlers began', audit.started],
     ['workflows completed', audit.workflows],
+    ['workflows with large values completed', audit.archives],
+    ['tasks that moved to the value stream', audit.movedOut],
     ['proposals opened, including approvals', audit.proposalsOpened],
     ['proposals decided', audit.proposalsDecided],
     ['decisions told', decisions.answered],

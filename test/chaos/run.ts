@@ -44,13 +44,16 @@ const AGENTS = 5;
 const PROPOSALS_PER_SECOND = 3;
 /**
  * The ledger is compacted in every run, but never past the recorder, which can be cut off for many seconds and must read every
- * entry. Tasks are kept until their clients have the outcome.
+ * entry. Tasks are kept until their clients have the outcome. Idle tasks move to the value stream within seconds, and a long run
+ * writes several times its size, so it is compacted and purged.
  */
 const settingsFor = (isLowPriority: boolean): Record<string, number> => ({
   snapshotEntries: isLowPriority ? 2_000 : 4_000,
   ledgerKeptMs: 0,
   snapshotLookMs: 1_000,
   endedTasksMax: 20_000,
+  valueStreamBytesMax: 128 * 2 ** 20,
+  valueGraceMs: 10_000,
 });
 
 const options = JSON.parse(process.argv[2] ?? '') as RunOptions;

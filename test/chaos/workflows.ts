@@ -1,5 +1,6 @@
 /** Checks the ledger's record of the workflows that `test/support/agent-process.mjs` runs. A workflow is forgotten when it ends. */
 import type { EventOf, LedgerEvent } from '../../src/domain/base/events.ts';
+import { isLargeValue } from '../../src/domain/values/references.ts';
 import { unpacked } from '../../src/wire/encoding/packed.ts';
 import { Finding, type Check } from './finding.ts';
 
@@ -10,6 +11,8 @@ const CHILDREN = 3;
 interface WorkflowRecord {
   readonly mark: unknown;
   readonly isSaga: boolean;
+  /** It has large values. */
+  readonly isArchive: boolean;
   readonly steps: Map<string, unknown>;
   readonly read: Set<number>;
   readonly children: Set<string>;
@@ -22,25 +25,37 @@ export class Workflows {
   readonly #children = new Finding('children that were submitted twice');
   readonly #results = new Finding('workflows whose result differs from their steps, children and messages');
   readonly #sagas = new Finding('sagas that paid twice, changed their winner, or did not clean up');
+  readonly #values = new Finding('workflows whose values did not read back as they were written');
   completed = 0;
+  archives = 0;
+  movedOut = 0;
 
   event(event: LedgerEvent): void {
     if (event.type === 'task.submitted') this.#submitted(event);
     if (event.type === 'task.saved') this.#saved(event);
     if (event.type === 'task.completed') this.#completed(event);
     if (event.type === 'task.cancelled') this.#sagaEnded(event.id);
+    if (event.type === 'task.failed' && event.error.code === 'LEDGER_BROKEN')
+      this.#values.note(`task ${event.id}: ${event.error.message}`);
   }
 
   checks(): readonly Check[] {
-    return [this.#steps, this.#messages, this.#children, this.#results, this.#sagas].map((finding) =>
-      finding.check(),
+    return [this.#steps, this.#messages, this.#children, this.#results, this.#sagas, this.#values].map(
+      (finding) => finding.check(),
     );
   }
 
   #submitted({ task: { id, type, payload, parent } }: EventOf<'task.submitted'>): void {
     if (type === 'workflow') {
       const { mark, isSaga = false } = unpacked(payload) as { mark: unknown; isSaga?: boolean };
-      this.#open.set(id, { mark, isSaga, steps: new Map(), read: new Set(), children: new Set() });
+      this.#open.set(id, {
+        mark,
+        isSaga,
+        isArchive: isLargeValue(payload),
+        steps: new Map(),
+        read: new Set(),
+        children: new Set(),
+      });
     }
     if (parent === undefined) return;
     const children = this.#open.get(parent.id)?.children;
@@ -80,6 +95,11 @@ export class Workflows {
       return;
     }
     this.#open.delete(id);
+    if (record.isArchive) {
+      this.archives += 1;
+      if ((unpacked(result) as { isIntact?: boolean }).isIntact !== true) this.#values.note(`task ${id}`);
+      return;
+    }
     const { mark, steps } = record;
     const draw = steps.get('draw');
     const children = Array.from({ length: CHILDREN }, (_, child) => ({ mark, draw, child }));

@@ -1,12 +1,14 @@
-/** Large payloads and results through HTTP and MCP. */
+/** Large values through HTTP and MCP. */
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, test } from 'vitest';
+import { assign, createMachine } from 'xstate';
+import { defineMachine } from '../../src/machines/index.ts';
 import { SUBMIT_BYTES_MAX } from '../../src/http/requests/limits.ts';
 import { assistantOn } from '../support/mcp-client.ts';
 import { until } from '../support/until.ts';
-import { problemLike, root, withSites } from './site.ts';
+import { root, withSites } from './site.ts';
 
 interface Part {
   readonly text: { readonly untrusted: string };
@@ -57,6 +59,45 @@ test('a model gets a preview, and reads the value in parts', async () => {
   expect(text === JSON.stringify(payload)).toBe(true);
 });
 
+test('a large event becomes the state of an instance, which requests, streams, views and a model read', async () => {
+  const keep = { actions: assign({ text: ({ event }) => event['text'] as string }) };
+  const notes = defineMachine('notes', createMachine({ context: { text: '' }, on: { keep } }));
+  const { call, http } = await start({ agents: [{ id: 'ada', tasks: [notes.handle()] }] });
+  const text = 'é'.repeat(700_000);
+  const json = { task_type: 'notes', name: 'mine', message: { type: 'keep', text }, or_start: {} };
+  const { status, body } = await call(`${root}/tasks/requests`, { json });
+  expect([status, (body['context'] as { text: string }).text === text]).toEqual([200, true]);
+  const id = String(body['task_id']);
+  const path = `${root}/tasks/${id}`;
+  expect((await call(`${path}/workflow?consistent=true`)).body['saved']).toMatchObject([
+    { value: null, preview: { hash: expect.any(String) } },
+  ]);
+  expect((await call(`${path}/workflow?value=machine`)).text.includes(text)).toBe(true);
+  const stream = await fetch(`${http.url}${path}/snapshots`);
+  let events = '';
+  for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) {
+    events += chunk;
+    if (events.includes('"tags"')) break;
+  }
+  expect(events.includes(text)).toBe(true);
+  const transport = new StreamableHTTPClientTransport(new URL('/mcp', http.url));
+  const assistant = await assistantOn(transport, { revision: '2025-11-25' });
+  expect(await assistant.call('read_value', { of: 'step', id, field: 'machine' })).toMatchObject({
+    text: { untrusted: expect.stringContaining('ééé') },
+    next_offset: expect.any(Number),
+  });
+});
+
+test('a schedule takes a large payload, and shows its preview', async () => {
+  const { call } = await start({ agents });
+  const json = { every_ms: 3_600_000, task: { task_type: 'echo', payload: 'x'.repeat(1_200_000) } };
+  expect((await call(`${root}/schedules/nightly`, { method: 'PUT', json })).status).toBe(200);
+  expect((await call(`${root}/schedules/nightly`)).body).toMatchObject({
+    task: { payload: null },
+    payload_preview: { bytes: 1_200_002 },
+  });
+});
+
 test('a body above the limit is refused unread, and so is one beyond the memory budget', async () => {
   const { http, call } = await start({ agents });
   /** Announces a body, and sends none of it. */
@@ -82,6 +123,4 @@ test('a body above the limit is refused unread, and so is one beyond the memory 
   });
   chunked.write(JSON.stringify(json));
   expect((await once(chunked.end(), 'response'))[0].resume().statusCode).toBe(201);
-  const approved = await call(`${root}/tasks`, { json: { ...json, approval: {} } });
-  expect(approved).toMatchObject(problemLike(413, 'TOO_LARGE'));
 });

@@ -15,7 +15,15 @@ import { until } from '../support/until.ts';
 const MIB = 1_048_576;
 const VALUES = 'CONCLAVE-VALUES_default';
 const big = 'é😀x'.repeat(100_000);
-const tasks: JoinOptions['tasks'] = { echo: ({ payload }) => payload };
+const tasks: JoinOptions['tasks'] = {
+  echo: ({ payload }) => payload,
+  reader: async (_, { receive }) => (await receive('file')) === big,
+  // More than a task could keep in release 0.3.0.
+  long: async (_, { step }) => {
+    for (let i = 0; i < 12; i += 1) await step(`s${i}`, () => 'x'.repeat(200_000));
+    return 'done';
+  },
+};
 
 async function agent(options: Partial<JoinOptions>) {
   const joined = await joinFleet({ id: 'ada', tasks, handleSignals: false, log, ...options });
@@ -71,6 +79,7 @@ test('an account of two streams works within the inline limit, and says why', as
     message: expect.stringContaining('maximum number of streams'),
   });
   expect(await echoes(ada, 'small')).toBe(true);
+  expect(await (await ada.fleet.submit({ type: 'long' })).result()).toBe('done');
   expect(await findingOf(access)).toMatchObject({
     verdict: 'ok',
     found: expect.stringContaining('no further stream'),
@@ -100,6 +109,10 @@ async function guarded(folder: string) {
 test('the roles allow large values, and only electable agents and operators reach the stream', async () => {
   const { server, fleet, as } = await guarded(permissionsFolder);
   expect(await echoes({ fleet }, big, { agent: 'cas' })).toBe(true);
+  const { id } = await fleet.submit({ type: 'reader', agent: 'cas' });
+  await fleet.send(id, big);
+  expect(await fleet.handle(id).result()).toBe(true);
+  expect((await fleet.workflow(id, { value: 'file' })).saved[0]?.value === big).toBe(true);
   expect(await verifyLedger(as('olga'))).toMatchObject({ ok: true });
   expect(server.refused()).toEqual([]);
   const roles = readdirSync(permissionsFolder).filter((name) =>
@@ -117,6 +130,10 @@ test('under the roles of 0.3.0 the fleet works quietly, and a large value is ref
   expect(await echoes({ fleet }, 'small')).toBe(true);
   expect(await verifyLedger(as('olga'))).toMatchObject({ ok: true });
   expect(server.refused()).toEqual([]);
+  expect(await findingOf(as('olga'))).toMatchObject({
+    verdict: 'warning',
+    found: expect.stringContaining(`$JS.API.STREAM.INFO.${VALUES}`),
+  });
   await expect(echoes({ fleet }, big)).rejects.toMatchObject({
     code: 'TOO_LARGE',
     message: expect.stringContaining(`$JS.API.STREAM.INFO.${VALUES}`),
@@ -151,15 +168,19 @@ test('a backup taken under load restores, and `verify` and `doctor` find a set w
   expect(await findingOf(to)).toMatchObject({ verdict: 'ok' });
 });
 
-test('the command submits and shows a large value, and accepts the loss of the stream', async () => {
+test('the command submits, sends and shows a large value, and accepts the loss of the stream', async () => {
   const access = await plainServer();
-  await agent(access);
+  const ada = await agent(access);
   const run = (words: string[], input = '') =>
     conclave([...words, '--servers', access.servers[0]!], { input });
   const submitted = await run(['submit', 'echo', '--payload', '-', '--wait', '--json'], JSON.stringify(big));
   expect(submitted.stdout.includes(big)).toBe(true);
   const id = /"id": ?"(\w+)"/.exec(submitted.stdout)![1]!;
   expect((await run(['task', id])).stdout).toMatch(/result +700002 bytes: "é😀x/);
+  const reader = /"id": ?"(\w+)"/.exec((await run(['submit', 'reader', '--json'])).stdout)![1]!;
+  expect((await run(['send', reader, '--message', '-'], JSON.stringify(big))).exitCode).toBe(0);
+  expect(await ada.fleet.handle(reader).result()).toBe(true);
+  expect((await run(['task', reader])).stdout).toContain('"é😀x');
   await managed(access, (manager) => manager.streams.delete(VALUES));
   expect((await run(['verify'])).exitCode).toBe(1);
   expect((await run(['accept-loss'])).stdout).toBe('1 large value given up\n');

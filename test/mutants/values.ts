@@ -7,6 +7,8 @@ const unit = (title: string): Tests => of('unit/value-stream', title);
 const decisions = 'src/domain/values/decide-values.ts';
 const keeper = 'src/runtime/leader/values/stream-keeper.ts';
 const endpoints = 'src/runtime/leader/values/leader-values.ts';
+const places = 'src/runtime/leader/values/places.ts';
+const workflows = (title: string): Tests => of('simulation/large-workflows', title);
 const uploads = 'src/runtime/leader/values/uploads.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
@@ -92,7 +94,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'payloads take the room of results',
     file: uploads,
-    find: 'streamShares[field]',
+    find: "streamShares[role === 'client' ? 'payload' : 'result']",
     replace: 'streamShares.result',
     tests: stream(
       'a full stream refuses payloads and degrades the fleet, while tasks still end or are cancelled',
@@ -101,16 +103,55 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: "a client uses another's upload",
     file: uploads,
-    find: '`${field} ${id} ${name}`',
-    replace: '`${field} ${id}`',
+    find: '`${role} ${id} ${name}`',
+    replace: '`${role} ${id}`',
     tests: large('only its uploader can use an upload'),
   },
   {
     breaks: 'an agent reads the payload of any task',
-    file: endpoints,
-    find: 'body.attempt?.id === body.task && ',
+    file: places,
+    find: 'read.attempt.id === read.task && ',
     replace: '',
     tests: large('an agent reads and uploads only for its current attempts'),
+  },
+  {
+    breaks: 'a hash lets a reader of one task read the values of another',
+    file: places,
+    find: 'value.holders.has(id)',
+    replace: 'true',
+    tests: workflows(
+      'is read only by task and hash on the subject of workflows, and an older client gets an error',
+    ),
+  },
+  {
+    breaks: 'a value that is overwritten is never released',
+    file: 'src/domain/values/holders.ts',
+    find: '!own.some((each) => each.hash === hash)',
+    replace: 'own.length < 0',
+    tests: workflows('releases a value that it overwrites, and all when it is dropped'),
+  },
+  {
+    breaks: 'a delayed message loses its value on the way to its recipient',
+    file: 'src/domain/messages/messages-feature.ts',
+    find: 'if (recipient !== undefined) for',
+    replace: "if (recipient === '') for",
+    tests: workflows('waits in a backlog until a task has its name, or is released when none comes'),
+  },
+  {
+    breaks: 'an agent that cannot read large values gets a task with a large message',
+    file: 'src/domain/placement/pending-task.ts',
+    find: "features.push('largeValues')",
+    replace: 'features.push()',
+    tests: workflows(
+      'keeps its task from an agent that has not announced the feature, also once the task is queued',
+    ),
+  },
+  {
+    breaks: 'a small message overtakes a large one',
+    file: 'src/sdk/requests/send-order.ts',
+    find: 'this.#latest.size > 0 &&',
+    replace: 'this.#latest.size < 0 &&',
+    tests: workflows('is not overtaken by later ones, starts its task, and is stored once under a key'),
   },
   {
     breaks: 'a damaged record is served',

@@ -1,9 +1,9 @@
 /** Large values in workflows, messages, statecharts, schedules and approvals, and the limits of a long workflow. */
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { assign, fromPromise, setup } from 'xstate';
+import { assign, createMachine, fromPromise, sendTo, setup } from 'xstate';
 import type { Handler } from '../../src/index.ts';
-import { defineMachine } from '../../src/machines/index.ts';
+import { defineMachine, named } from '../../src/machines/index.ts';
 import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { MINUTE, SECOND, textOf, valueFleet } from './support/value-fleet.ts';
@@ -108,6 +108,41 @@ describe('a workflow', () => {
   });
 });
 
+test.each([1, 2, 3])(
+  'every value reads back while leaders die and the stream is compacted (seed %i)',
+  async (seed) => {
+    const flow: Handler = async ({ payload }, { step, receive, call, sleep }) => {
+      const page = await step('page', () => `${String(payload)}!`);
+      const file = await receive('file');
+      const copy = await call('copy', { type: 'echo', payload: [page, file] });
+      await sleep('rest', 5 * SECOND);
+      return hashOf(copy);
+    };
+    const { fleet, world, pass, join, state, shelf } = await valueFleet({
+      ids: ['ada', 'bob', 'cy'],
+      seed,
+      settings: { valueStreamBytesMax: 4_000_000, snapshotLookMs: 200, valueGraceMs: SECOND },
+      tasks: { flow },
+    });
+    const runs = [0, 1, 2].map(async (i) => {
+      const [payload, file] = [textOf(40_000, i), textOf(70_000, `file ${i}`)];
+      const task = await fleet.submit({ type: 'flow', payload, maxRetries: 20, keepMs: MINUTE });
+      await task.send(file);
+      return (await task.result()) === hashOf([`${payload}!`, file]);
+    });
+    for (let round = 0; round < 4; round += 1) {
+      await pass(4 * seed + 9 * round);
+      const { leader } = await fleet.status();
+      world.host(leader ?? '').crash();
+      await join(leader ?? '');
+    }
+    expect(await Promise.all(runs)).toEqual([true, true, true]);
+    for (const { id } of (await fleet.tasks({ type: 'echo' })).tasks) await fleet.delete(id);
+    await pass(2 * MINUTE);
+    expect([state.values.size, shelf.bytes]).toEqual([0, 0]);
+  },
+);
+
 describe('a large message', () => {
   const inbox: Handler = async ({ payload }, { receive }) => {
     const seen: unknown[] = [payload];
@@ -154,6 +189,24 @@ describe('a large message', () => {
     expect(await fleet.named('relay', 'r').result()).toBe(hashOf(huge));
   });
 
+  test('waits in a backlog until a task has its name, or is released when none comes', async () => {
+    const files = ['late', 'never'].map((name) =>
+      sendTo(named('reader', name), { type: 'file', text: textOf(20_000, name) }),
+    );
+    const sender = defineMachine('sender', createMachine({ entry: files }));
+    const reader: Handler = async (_, { receive }) => hashOf(await receive('file'));
+    const { fleet, join, pass, state } = await valueFleet({ tasks: { reader } });
+    await join('bob', { tasks: [sender.handle()] });
+    await fleet.submit({ type: 'sender' });
+    await pass(5 * SECOND);
+    expect([state.backlogs.size, state.values.size]).toEqual([2, 2]);
+    const task = await fleet.submit({ type: 'reader', name: 'late' });
+    const hash = hashOf({ type: 'file', text: textOf(20_000, 'late') });
+    expect(await task.result()).toBe(hash);
+    await pass(2 * MINUTE);
+    expect([...state.values.keys()]).toEqual([hash]);
+  });
+
   test('is unread again after a retry from its wait', async () => {
     let isBroken = true;
     const flow: Handler = async (_, { receive, step }) => {
@@ -169,6 +222,35 @@ describe('a large message', () => {
     isBroken = false;
     await fleet.retry(task.id, { from: 'file' });
     expect(await fleet.handle(task.id).result()).toBe(hashOf(huge));
+  });
+
+  test('keeps its task from an agent that has not announced the feature, also once the task is queued', async () => {
+    const { ask, fleet, pass } = await valueFleet();
+    await fleet.pause('type:old');
+    const [large, small] = [await fleet.submit({ type: 'old' }), await fleet.submit({ type: 'old' })];
+    for (const task of [large, small]) await task.send('first');
+    await large.send(big);
+    const profile = {
+      capabilities: [],
+      priority: 0,
+      slots: 2,
+      electable: false,
+      labels: {},
+      handles: ['old'],
+    };
+    await ask('agent.join.old', { kind: 'join', incarnation: 'one', profile });
+    const beat = {
+      incarnation: 'one',
+      intervalMs: 10_000,
+      running: [],
+      reportsPending: 0,
+      features: ['durable'],
+    };
+    await ask('agent.heartbeat.old', beat);
+    await fleet.resume('type:old');
+    await pass(100);
+    const attempts = [(await fleet.task(large.id)).attempt, (await fleet.task(small.id)).attempt];
+    expect(attempts).toEqual([0, 1]);
   });
 
   test('is read only by task and hash on the subject of workflows, and an older client gets an error', async () => {

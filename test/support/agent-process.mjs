@@ -6,7 +6,7 @@
  * `sent` and stored but the acknowledgement is unread, or when it is `acked` and its first effect is about to be sent.
  * `wallSkewMs` offsets its wall clock, from the start or on command.
  */
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { problemOf } from '../../src/domain/base/errors.ts';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
@@ -56,6 +56,7 @@ function armed(connection) {
     },
     replicas: connection.replicas,
     snapshots: connection.snapshots,
+    values: connection.values,
     append(entry, done) {
       if (isArmed && killAt === 'before') die();
       connection.append(entry, (outcome) => {
@@ -96,11 +97,30 @@ const saga = defineTask('workflow', { cleanupMs: 3_600_000 }).handle(async ({ pa
   }
 }).handler;
 
+const digestOf = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
+
+// Every value is read back after a sleep in which the task moves to the value stream, and is compared with a digest taken before.
+async function archive({ payload }, { step, call, sleep, receive }) {
+  const { mark, file, sleepMs } = payload;
+  const small = await step('small', () => randomBytes(2_000).toString('hex'));
+  const large = await step('large', () => randomBytes(140_000).toString('hex'));
+  const digest = await step('digest', () => digestOf([file, small, large]));
+  const message = await receive('file');
+  const echoed = await call('copy', { type: 'echo', payload: { mark, large } });
+  await sleep('idle', sleepMs);
+  const isIntact =
+    digestOf([message.file, small, echoed.large]) === digest &&
+    file === message.file &&
+    large === echoed.large;
+  return { mark, isIntact };
+}
+
 const handlers = withSteps({
   // A step that ran again after its save would draw another number than the children got.
   workflow: async (task, context) => {
     const { mark, sleepMs, isSaga } = task.payload;
     if (isSaga) return saga(task, context);
+    if (task.payload.file !== undefined) return archive(task, context);
     const { step, call, sleep, receive } = context;
     const draw = await step('draw', () => Math.random());
     const tasks = [0, 1, 2].map((child) => ({ type: 'echo', payload: { mark, draw, child } }));

@@ -223,5 +223,7 @@ describe('formatted JSON', () => {
   it('is truncated when too long', () => {
     const long = Array.from({ length: 9_999 }, () => 'x');
     expect(piecesOf(long, { limit: 100, width: 46 }).isCut).toBe(true);
+    const file = piecesOf('x'.repeat(1_000_000), { limit: 100, width: 46 });
+    expect([file.isCut, file.pieces[0]?.text.length]).toEqual([true, 100]);
   });
 });

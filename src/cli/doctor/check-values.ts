@@ -8,16 +8,28 @@ import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
 import type { LedgerSource } from '../../runtime/reads/index.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
+import { ProbeReplySchema, VALUE_HEADER } from '../../wire/messages/values.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 
 const check = 'value stream';
+const PROBE_MS = 4_000;
 
 export async function checkValues(
   archive: LedgerSource,
   state: FleetState,
   diagnostics: Diagnostics,
 ): Promise<Finding[]> {
-  if (state.valueStream === null) return checkRoom(diagnostics);
   const name = diagnostics.subjects.valueStream;
+  const obstacle = await leadersObstacle(diagnostics);
+  if (obstacle !== null && /permission|forbid|may not/i.test(obstacle))
+    return [
+      (state.valueStream === null ? warning : error)(
+        check,
+        `the leader's role lacks ${name}, so the fleet takes no large values and keeps every task in memory: ${obstacle}`,
+        "add the stream's subjects from infra/nats/permissions/electable-agent.conf to the role of every electable agent",
+      ),
+    ];
+  if (state.valueStream === null) return checkRoom(diagnostics);
   try {
     const { stream, problems } = await archive.inspectValues(state, false);
     if (stream === null || problems.length > 0)
@@ -51,4 +63,21 @@ function checkRoom({ account, ledgerStream, settings }: Diagnostics): Finding[] 
   if (limitsOf(account.body, replicas)?.streamsFree !== 0) return [];
   const found = `none, and the account allows no further stream, so a value has at most ${settings.payloadBytesMax} bytes`;
   return [ok(check, found)];
+}
+
+/** Only the leader knows what its own credentials allow. Null also if it does not answer, which another check reports. */
+function leadersObstacle({ ports, subjects }: Diagnostics): Promise<string | null> {
+  const probe = {
+    subject: subjects.api('barrier'),
+    data: new Uint8Array(0),
+    headers: { [VALUE_HEADER]: 'probe' },
+    timeoutMs: PROBE_MS,
+  };
+  return new Promise((resolve) => {
+    ports.bus.request(probe, (outcome) => {
+      const reply =
+        outcome.kind === 'reply' ? validatorFor(ProbeReplySchema).admit(outcome.data, outcome.headers) : null;
+      resolve(reply?.kind === 'ok' ? (reply.value.obstacle ?? null) : null);
+    });
+  });
 }

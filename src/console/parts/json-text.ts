@@ -1,6 +1,7 @@
 /** Formats JSON for display: short values stay on one line, and keys are marked for styling. */
 
 import { parseJson } from '../../lib/parse/json.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
 
 export interface Piece {
   readonly text: string;
@@ -16,6 +17,9 @@ export function piecesOf(
   let length = 0;
   for (const piece of write(value, { indent: 0, width })) {
     if (length > limit) return { pieces, isCut: true };
+    // One string may have megabytes.
+    if (piece.text.length > limit)
+      return { pieces: [...pieces, { ...piece, text: firstCharacters(piece.text, limit) }], isCut: true };
     pieces.push(piece);
     length += piece.text.length;
   }

@@ -67,5 +67,5 @@ function remedyFor(fleet: string, { setting, max }: Capacity['limits'][number]):
   const drain = `let open tasks end, or cancel some (${commandText(fleet, 'tasks --status open')})`;
   if (setting === 'tasksMax') return `${drain}, or raise tasksMax`;
   const raise = max < KEPT_BYTES_MAX ? ', or raise keptBytesMax, up to 192 MiB with a ledger of 1 GiB' : '';
-  return `${drain}; keep large values in an object store${raise}`;
+  return `${drain}${raise}`;
 }

@@ -83,7 +83,7 @@ export function loweredLimitText(settings: Settings, ledgerBytesMax: number | un
     return null;
   const why =
     keptBytesMax === KEPT_BYTES_MAX
-      ? 'a larger state would not fit into a snapshot; keep large values in an object store, or use several fleets'
+      ? 'a larger state would not fit into a snapshot; use several fleets'
       : `the ledger has only ${mebibytes(ledgerBytesMax ?? 0)} (ledgerBytesMax)`;
   return `settings.keptBytesMax is lowered from ${settings.keptBytesMax} to ${keptBytesMax}: ${why}`;
 }

@@ -130,12 +130,12 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   payloadBytesMax: {
     unit: 'bytes',
     reason:
-      "Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger payload or result goes to the value stream.",
+      "Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger one, other than a proposal's data, goes to the value stream.",
   },
   valueBytesMax: {
     unit: 'bytes',
     reason:
-      'Maximum size of a payload or result in the value stream; it cannot be raised. If `payloadBytesMax` is set, that is the default, so the stream is not used.',
+      'Maximum size of a payload, result, message or saved value in the value stream; it cannot be raised. If `payloadBytesMax` is set, that is the default, so the stream is not used.',
   },
   valueStreamBytesMax: {
     unit: 'bytes',

@@ -6,7 +6,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Id } from './fields.ts';
 
-/** Request header. Its value is `upload` or `read`; `accept` says that the sender of another request can read large values. */
+/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request can read large values. */
 export const VALUE_HEADER = 'Conclave-Value';
 
 /** Chosen at random by the uploader. */
@@ -55,6 +55,9 @@ export const readOperations = {
 
 export const ValuePartSchema = Type.Object({ data: Base64 });
 export type ValuePart = Static<typeof ValuePartSchema>;
+
+/** `obstacle` is absent if the leader can ask about the stream. A leader of release 0.3.0 never has one. */
+export const ProbeReplySchema = Type.Object({ obstacle: Type.Optional(Type.String()) });
 
 /** Gives up the values that the value stream no longer has. It goes to `api.remove`. */
 export const AcceptLossSchema = Closed({ lostValues: Type.Literal(true) });

@@ -140,7 +140,9 @@ export class LeaderValues {
           message,
           invalid([{ field: 'field', message: `is not read through ${operation}` }]),
         );
-    } else return false;
+    } else if (kind === 'probe' && operation === 'barrier')
+      this.keeper.probe((obstacle) => requestQueue.answer(message, obstacle === null ? {} : { obstacle }));
+    else return false;
     return true;
   }
 

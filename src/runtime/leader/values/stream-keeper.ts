@@ -175,6 +175,18 @@ export class StreamKeeper {
     return found;
   }
 
+  /** Calls `done` with why this leader cannot ask the broker about the stream, or with null. Creates nothing. */
+  probe(done: (obstacle: string | null) => void): void {
+    this.run(
+      this.#ask<ValueStreamInfo>((stream, answer) => stream.describe(answer)),
+      (info) => {
+        // An account may have few connections, so a fleet without a stream keeps none for it.
+        if (this.#leader.state.valueStream === null && this.#opening.length === 0) this.#connection?.close();
+        done(info.kind === 'unavailable' ? info.reason : null);
+      },
+    );
+  }
+
   /** Forgets what was found, after the ledger's idea of the stream has changed. */
   reset(): void {
     this.#facts = this.#mismatch = null;
