@@ -20,6 +20,7 @@ export const longFiles: readonly string[] = [
   'test/compat/store-0-3.test.ts',
   'test/integration/try-agent.test.ts',
   'test/e2e/on-call.test.ts',
+  'test/e2e/one-run.test.ts',
   'test/e2e/accessibility.test.ts',
   'test/package/start-pages.test.ts',
   'test/package/projects.test.ts',

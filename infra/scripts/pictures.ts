@@ -1,13 +1,17 @@
 /**
  * Takes the console screenshots for the docs (`make pictures`). A real browser views the scripted night of `test/night` on a
- * real server. Both clocks are stopped, so the pictures are reproducible.
+ * real server. Both clocks are stopped, so the pictures are reproducible. Those of runs are of a live fleet.
  */
 import { join } from 'node:path';
 import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
 import { makeToken } from '../../src/http/access/tokens.ts';
+import { playNight } from '../../test/e2e/one-run-night.ts';
+import { startHttpServer, startPrivateServer } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { binary } from '../../test/support/nats-server.ts';
 import { incidents } from '../../test/night/incidents.ts';
 import { perimeter } from '../../test/night/perimeter.ts';
-import { stage, type Stage, type StagedStory } from '../../test/night/stage.ts';
+import { stage, type StagedStory } from '../../test/night/stage.ts';
 import { browserPath } from '../../test/support/browser.ts';
 import { root } from '../../test/support/docs.ts';
 
@@ -48,6 +52,7 @@ const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] }
 try {
   await takeAll(perimeter(), pictures);
   await takeAll(await incidents(), incidentPictures);
+  await takeRuns();
 } finally {
   await browser.close();
 }
@@ -55,29 +60,46 @@ try {
 async function takeAll(story: StagedStory, all: readonly Picture[]): Promise<void> {
   const shown = await stage(story, { visitor });
   try {
-    for (const picture of all) await take(picture, shown, story);
+    for (const picture of all) await take(picture, shown.http.url, story.now);
   } finally {
     await shown.close();
   }
 }
 
-async function take(
-  { name, scheme, address, act }: Picture,
-  shown: Stage,
-  story: StagedStory,
-): Promise<void> {
-  const { url } = shown.http;
+async function takeRuns(): Promise<void> {
+  const nats = await startPrivateServer({ binary, syncAlways: false });
+  const night = await playNight(nats.url);
+  const http = await startHttpServer({ servers: nats.url, port: 0, log: silentLog, tokens: [visitor.entry] });
+  try {
+    const { 'settlement-dec': workflow = '', 'order-17': order = '' } = night.ids;
+    const act = (page: Page) => page.getByText('waits for ada, grace').waitFor();
+    await take({ name: 'run-light', scheme: 'light', address: `#/tasks/${workflow}`, act }, http.url, null);
+    const address = `#/machines/order?of=${order}&event=10`;
+    await take({ name: 'history-dark', scheme: 'dark', address, act: regionsDrawn }, http.url, null);
+  } finally {
+    await http.close();
+    await night.close();
+    await nats.stop();
+  }
+}
+
+function regionsDrawn(page: Page): Promise<void> {
+  return page.getByRole('link', { name: 'State fulfilment.parcel.picking' }).waitFor();
+}
+
+/** `now` stops the browser's clock. A live page keeps reading, so its network is never idle. */
+async function take({ name, scheme, address, act }: Picture, url: string, now: number | null): Promise<void> {
   const place: BrowserContextOptions = { timezoneId: 'UTC', locale: 'en-GB', reducedMotion: 'reduce' };
   const size = { width: 1440, height: 900 };
   const context = await browser.newContext({ ...place, viewport: size, colorScheme: scheme });
   const session = { data: { token: visitor.token }, headers: { Origin: url } };
   await context.request.post(`${url}/coordination/session`, session);
   const page = await context.newPage();
-  await page.clock.setFixedTime(story.now);
+  if (now !== null) await page.clock.setFixedTime(now);
   await page.goto(`${url}/${address}`);
   await page.locator('.track .reign:not(.empty)').first().waitFor();
   await act?.(page);
-  await page.waitForLoadState('networkidle');
+  if (now !== null) await page.waitForLoadState('networkidle');
   await page.screenshot({ path: join(root, 'docs', 'guides', 'pictures', `${name}.png`) });
   await context.close();
 }

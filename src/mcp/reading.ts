@@ -88,9 +88,9 @@ export const explainTask = toolOf({
   gives: shapes.explained,
   run: async ({ ask }, { id }) => {
     const task = await latestTask(ask, id);
-    const { text: why, agents, agentsTotal } = await ask('explain', { id: task.id });
+    const { text: why, agents, agentsTotal, blockers } = await ask('explain', { id: task.id });
     const outline = task.waiting === undefined ? {} : { workflow: await outlineOf(ask, task) };
-    return { ...task, ...outline, why, agents: agents.slice(0, AGENTS_MAX), agentsTotal };
+    return { ...task, ...outline, why, blockers, agents: agents.slice(0, AGENTS_MAX), agentsTotal };
   },
 });
 

@@ -1,6 +1,6 @@
 /** The views shown to a model: subsets of the wire's views, without fields that would only waste its context. */
 import { shapeOf, type Difference, type Differences, type Shape } from '../wire/validation/naming.ts';
-import { ExplanationViewSchema } from '../wire/views/explanation.ts';
+import { BlockerSchema, ExplanationViewSchema } from '../wire/views/explanation.ts';
 import { Type } from '../wire/validation/schema.ts';
 import {
   AgentViewSchema,
@@ -63,7 +63,10 @@ const StepSchema = Type.Object(
   },
   closed,
 );
-const ChildSchema = WorkflowViewSchema.properties.children.items;
+const ChildSchema = Type.Object(
+  pick(WorkflowViewSchema.properties.children.items.properties, 'key', 'kind', 'id', 'type', 'status'),
+  closed,
+);
 const workflowFields = {
   states: Type.Unknown(),
   steps: Type.Array(
@@ -87,6 +90,7 @@ const ExplainedSchema = Type.Object(
     ...ListedTaskSchema.properties,
     ...pick(task, ...storedOptions.map(viewNameOf)),
     why: explanation.text,
+    ...pick(explanation, 'blockers'),
     ...pick(task, 'parent', 'predecessor'),
     workflow: WorkflowSchema,
     ...pick(
@@ -130,6 +134,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [WorkflowSchema, untrustedFields('states', 'unread')],
   [StepSchema, untrustedFields('name', 'kind', 'summary')],
   [ChildSchema, untrustedFields('key')],
+  [BlockerSchema, untrustedFields('name', 'key', 'text')],
   [task.payloadPreview, untrustedFields('text')],
   [task.resultPreview, untrustedFields('text')],
   [ProgressViewSchema, untrustedFields('note')],

@@ -76,10 +76,9 @@ function handlersOf(ended: Promise<void>): Record<string, Handler> {
     },
     payout: async ({ payload }, { step, sleep, ask, log }) => {
       await step('load-invoices', () => pause(40).then(() => ({ invoices: 41, memo: MARKUP })));
-      await step('fetch-rates', ({ attempt }) => (attempt < 3 ? Promise.reject(new Error('503')) : 1.08), {
-        retries: 2,
-        backoff: { firstMs: 20 },
-      });
+      const fetchRates = (info: object) =>
+        'attempt' in info && info.attempt === 3 ? 1.08 : Promise.reject(new Error('503'));
+      await step('fetch-rates', fetchRates, { retries: 2, backoff: { firstMs: 20 } });
       await sleep('cool-off', 2_000);
       await step('convert', () => pause(60).then(() => 4_428));
       if (payload === 'asks')

@@ -86,7 +86,7 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
     expect(await faultsOn(page)).toEqual([]);
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await isIn(page, 'closed');
-    await page.getByText('"grace"').waitFor();
+    await page.getByText('"grace"').first().waitFor();
 
     await page.goto(`${fleet().http}/?at=${sequence}#/tasks/${id}`);
     await page.getByRole('link', { name: 'watching', exact: true }).click();
@@ -99,7 +99,7 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
       conclave(['statecharts', 'alert', '--at', String(sequence), '--servers', servers]),
     ]);
     expect(graph.stdout).toContain('probing --> watching: done probe');
-    expect(then.stdout).toMatch(/^watching +1 +0 +0$/m);
+    expect(then.stdout).toMatch(/^watching +1 +0 +0 /m);
   });
 
   test('draws the child machines of an instance, with their active states and timers', async () => {

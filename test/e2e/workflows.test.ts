@@ -1,4 +1,4 @@
-/** An operator follows a workflow in the task panel, goes to a child and back, sends a message, and looks at the past. */
+/** An operator follows a workflow on its page, goes to a child and back, sends a message, and looks at the past. */
 import { describe, expect, test } from 'vitest';
 import type { Handler } from '../../src/index.ts';
 import { lifetimeHandlers } from '../support/lifetime-handlers.ts';
@@ -21,7 +21,7 @@ const probe: Handler = ({ payload }) => {
   if (payload === 1) throw new Error('no route to host');
 };
 
-describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
+describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
   const { open, call, join } = withVisitor(['--agents', '1']);
 
   test('shows steps, children and messages, now and in the past', async () => {
@@ -29,22 +29,25 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     const task = { task_type: 'triage', required_capabilities: ['soc'] };
     const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
     const page = await open(`#/tasks/${id}`);
-    const panel = page.getByRole('complementary');
-    await panel.getByText('A message of type closed', { exact: true }).waitFor();
+    const main = page.getByRole('main');
+    await main.getByText('A message of type closed', { exact: true }).waitFor();
     const { as_of: waiting } = await call<{ readonly as_of: { readonly sequence: number } }>(
       `tasks/${id}/messages`,
       { message: { type: 'note' } },
     );
-    await panel.getByText('1 unread').waitFor();
-    await panel.getByRole('region', { name: 'Steps' }).getByText('plan', { exact: true }).click();
-    await panel.locator('.step-value pre', { hasText: 'hosts' }).waitFor();
+    const panel = page.getByRole('complementary');
+    await main.getByText('unread message').click();
+    await panel.locator('pre', { hasText: 'note' }).waitFor();
+    await main.getByText('plan', { exact: true }).click();
+    await panel.locator('pre', { hasText: 'hosts' }).waitFor();
     expect(await faultsOn(page)).toEqual([]);
 
-    await panel.getByRole('link', { name: 'probe [1] failed' }).click();
+    await main.getByText('scan[1]').click();
+    await panel.getByText('no route to host').first().waitFor();
+    await panel.getByRole('link', { name: 'Open probe' }).click();
     await panel.getByRole('link', { name: 'View the parent' }).click();
-    await panel.getByRole('button', { name: 'Cancel' }).waitFor();
-    await panel.getByRole('button', { name: 'Send the message' }).click();
-    await panel.getByRole('heading', { name: 'Result' }).waitFor();
+    await main.getByRole('button', { name: 'Send the message' }).click();
+    await main.getByRole('heading', { name: 'Result' }).waitFor();
 
     const past = await open(`?at=${waiting.sequence}#/tasks/${id}`);
     await past.getByRole('heading', { name: 'Waited for' }).waitFor();
@@ -64,10 +67,10 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     const task = { task_type: 'saga', required_capabilities: ['shop'] };
     const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
     const page = await open(`#/tasks/${id}`);
-    const steps = page.getByRole('region', { name: 'Steps' });
+    const steps = page.getByRole('group', { name: 'Timeline' });
     await steps.getByText('limit', { exact: true }).waitFor();
     const names = await steps.locator('.what b').allTextContents();
-    expect(names).toEqual(['charge', 'ship (failure 1)', 'refund', 'answer', 'limit']);
+    expect(names).toEqual(['saga', 'charge', 'ship', 'refund', 'answer', 'limit']);
     await steps.getByText('3 tries: 503 from the "carrier"').waitFor();
   });
 
@@ -81,7 +84,7 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     const task = { task_type: 'stuck', required_capabilities: ['bank'] };
     const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
     const page = await open(`#/tasks/${id}`);
-    const panel = page.getByRole('complementary');
+    const panel = page.getByRole('main');
     await panel.getByText('in step transfer-money').waitFor();
     expect(await faultsOn(page)).toEqual([]);
     finish();
@@ -108,10 +111,10 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     const first = await open(`#/tasks/${await submit({ task_type: 'countdown', payload: 1 })}`);
     await first.getByRole('link', { name: 'View the successor' }).waitFor();
     await first.getByRole('link', { name: 'View the successor' }).click();
-    await first.getByRole('complementary').getByText('liftoff').waitFor();
+    await first.getByRole('main').getByText('liftoff').waitFor();
 
     const page = await open(`#/tasks/${await submit({ task_type: 'rent' })}`);
-    const panel = page.getByRole('complementary');
+    const panel = page.getByRole('main');
     await panel.getByRole('heading', { name: 'Waits for' }).waitFor();
     await panel.getByRole('button', { name: 'Cancel', exact: true }).click();
     await page.getByRole('button', { name: 'Cancel the task' }).click();
@@ -119,6 +122,6 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     expect(await faultsOn(page)).toEqual([]);
     await panel.getByRole('button', { name: 'Force cancel' }).click();
     await page.getByRole('button', { name: 'End it now' }).click();
-    await panel.getByText('cancelled after 2 attempts').waitFor();
+    await panel.locator('.title p', { hasText: /^\s*cancelled\s*$/ }).waitFor();
   });
 });

@@ -219,11 +219,15 @@ describe('output of a replay', () => {
 test('the task names its first ten running steps, until the attempt ends', async () => {
   const names = range(12).map((i) => `part-${i}`);
   const { task, fleet, simulation } = await start(async ({ durable, pause }) => {
-    durable.runningSteps = () => names;
+    durable.runningSteps = () => names.map((name, startedAt) => ({ name, startedAt }));
     await pause(10_000);
   });
   await simulation.pass(3_000);
-  expect((await fleet.task(task.id)).runningSteps).toEqual({ names: names.slice(0, 10), total: 12 });
+  expect((await fleet.task(task.id)).runningSteps).toEqual({
+    names: names.slice(0, 10),
+    since: range(10),
+    total: 12,
+  });
   await task.result();
   expect(await fleet.task(task.id)).not.toHaveProperty('runningSteps');
 });

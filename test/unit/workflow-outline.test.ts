@@ -1,6 +1,11 @@
 /** Steps and groups of children, as the command, MCP and the console show them. */
 import { expect, test } from 'vitest';
-import { childGroupsOf, notableOf, stepsOf } from '../../src/domain/workflows/workflow-outline.ts';
+import {
+  childGroupsOf,
+  childLabel,
+  notableOf,
+  stepsOf,
+} from '../../src/domain/workflows/workflow-outline.ts';
 
 const suspended = { status: 'suspended', endedAt: null };
 const saved = (
@@ -60,4 +65,29 @@ test('a call is read from its preview, and counts the children that are no longe
     { name: 'own', unlisted: 0 },
   ]);
   expect(notableOf(children, 2)).toEqual(children.slice(0, 2));
+});
+
+test("a step that runs or has failed is listed without a record, and an instance's state is not", () => {
+  const values = [saved('load', 'step', 300, 100, 41), saved('machine', 'machine', 300, null)];
+  const runningSteps = { names: ['load', 'transfer'], since: [200, 350] };
+  expect(stepsOf(values, { status: 'running', endedAt: null, runningSteps }, 1_000)).toMatchObject([
+    { name: 'load', state: 'done' },
+    { name: 'transfer', state: 'running', tookMs: 650 },
+  ]);
+  const attempts = [{ assignedAt: 100, endedAt: 500, error: { message: 'no' }, blame: { step: 'transfer' } }];
+  expect(stepsOf(values, { status: 'failed', endedAt: 500, attempts }, 1_000)).toMatchObject([
+    { name: 'load' },
+    { name: 'transfer', state: 'failed', startedAt: 300, tookMs: 200, summary: 'no' },
+  ]);
+});
+
+test.each([
+  ['0.(machine).shipping#10.1', 'shipping'],
+  ['0.order.open.urgent#2.1', 'open.urgent'],
+  ['0.(machine)#1.1', 'book'],
+  ['x:3.1#3.1', 'book'],
+  ['card#3.1', 'card'],
+  ['scan[3]', 'scan[3]'],
+])('the child with the key %s is called %s', (key, label) => {
+  expect(childLabel({ key, type: 'book' })).toBe(label);
 });

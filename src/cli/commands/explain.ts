@@ -1,9 +1,10 @@
-/** `conclave explain`: explains a task's status, and what keeps each agent from taking it. */
+/** `conclave explain`: explains a task's status, which descendant holds it up, and what keeps each agent from taking it. */
 import type { Command } from 'commander';
 import type { ExplanationView } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { tableOf, type Cell } from '../output/output.ts';
+import { factsOf, tableOf, type Cell } from '../output/output.ts';
 import { paragraphs, type Printable } from '../output/styled.ts';
+import { blockerFacts } from '../output/workflow-text.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
 
@@ -17,11 +18,19 @@ export function addExplain(program: Command): void {
 
 async function explain({ fleet, shared, print }: Connected, id: string): Promise<void> {
   const explanation = await fleet.explain(id);
-  print(explanation, () => textOf(explanation, shared.fleet));
+  const last = explanation.blockers?.at(-1);
+  const unplaced = last?.status === 'pending' && !shared.isJson ? await fleet.explain(last.id) : explanation;
+  print(explanation, () => textOf(explanation, unplaced, shared.fleet));
 }
 
-function textOf({ id, status, text, agents, agentsLeftOut }: ExplanationView, fleet: string): Printable {
+/** The second explanation is that of the task for which the agents are listed. */
+function textOf(
+  { id, status, text, blockers = [] }: ExplanationView,
+  { agents, agentsLeftOut }: ExplanationView,
+  fleet: string,
+): Printable {
   const parts: Printable[] = [`task ${id} (${status}) ${withFleetOption(text, fleet)}`];
+  if (blockers.length > 0) parts.push(factsOf(blockerFacts(blockers)));
   if (agents.length > 0)
     parts.push(
       tableOf(

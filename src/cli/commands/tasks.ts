@@ -27,9 +27,10 @@ import { integer, oneOf, text } from '../input/values.ts';
 import { optionFacts } from '../../domain/tasks/option-fields.ts';
 import { OUTLINE_PREVIEW_LENGTH } from '../../domain/workflows/workflow-outline.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import { shownChildren, workflowText } from '../output/workflow-text.ts';
 import { TASK_CURSOR_MAX } from '../../wire/messages/tasks.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
+import { recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { blockerFacts, instanceFacts, shownChildren, workflowText } from '../output/workflow-text.ts';
 import type { PreviewView } from '../../wire/views/views.ts';
 
 interface Options extends TaskFilter {
@@ -154,11 +155,20 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   const workflow = await fleet.workflow(id, shared.isJson ? {} : { preview: OUTLINE_PREVIEW_LENGTH });
   const descendants = shared.isJson ? new Map<string, Workflow>() : await descendantsOf(fleet, workflow);
   const why = task.status === 'suspended' && !shared.isJson ? await fleet.explain(id) : null;
+  const isInstance = !shared.isJson && workflow.saved.some(({ kind }) => kind === recordKinds.machine);
+  const state = isInstance
+    ? (await fleet.workflow(task.id, { value: recordKinds.machine })).saved[0]?.value
+    : null;
   print({ ...task, workflow }, () => {
     const now = Date.now();
     // The status, the note and the unread messages have lines of their own.
-    const wakes = /^.*: it wakes (.*?)(?:; it has \d+ unread messages?)?$/s.exec(why?.text ?? '')?.[1];
+    const [, wakes, vote] =
+      /^.*: it wakes (.*?)(?:; it has \d+ unread messages?)?(?:; it (waits for the approval .*))?$/s.exec(
+        why?.text ?? '',
+      ) ?? [];
     const facts: Fact[] = why === null ? [] : [wakes === undefined ? ['why', why.text] : ['wakes', wakes]];
+    if (vote !== undefined) facts.push(['vote', vote]);
+    facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task.endedAt === null, now));
     return taskText(task, now, { facts, blocks: workflowText(task, { workflow, descendants }, now) });
   });
 }
@@ -268,7 +278,8 @@ function repairFacts({ status, attempts, retryAdvice, incomplete }: TaskView): F
 
 function waitingFacts(task: TaskView, now: number): Fact[] {
   const { parent, predecessor, successor, cleanup, waiting, endedAt, runningSteps } = task;
-  const note = endedAt === null ? waiting?.note : null;
+  // An instance's note repeats its states.
+  const note = endedAt === null && waiting?.note?.startsWith('in state ') !== true ? waiting?.note : null;
   const facts = [
     ['cleaning up', cleanup === undefined ? null : cleanupText(cleanup, now)],
     ['continued by', successor],
@@ -291,9 +302,11 @@ function progressText(progress: TaskView['progress']): Cell {
   return [percent(share), note, `${duration(agoMs)} ago`].filter((part) => part !== null).join(', ');
 }
 
+/** Leaves out the attempts that ended in a wait. `--json` has them. */
 function attemptsOf(task: TaskView): Printable[] {
-  if (task.attempts.length === 0) return [];
-  const rows = task.attempts.map(
+  const attempts = task.attempts.filter(({ end }) => end !== 'suspended');
+  if (attempts.length === 0) return [];
+  const rows = attempts.map(
     ({ attempt, agent, fencingToken, attemptToken, assignedAt, startedAt, endedAt, end, error, blame }) => [
       attempt,
       agent,

@@ -1,6 +1,7 @@
 /** The part of `conclave task` for a task that waits: its steps, its descendants as a tree, and its unread messages. */
 import {
   childGroupsOf,
+  childLabel,
   listedMessages,
   messageLabel,
   notableOf,
@@ -9,9 +10,10 @@ import {
   type ChildGroup,
 } from '../../domain/workflows/workflow-outline.ts';
 import { errorText } from '../../domain/base/error-text.ts';
-import type { TaskView, Workflow } from '../../index.ts';
-import { duration } from '../../lib/duration.ts';
-import { ago, countsOf, tableOf, type Cell } from './output.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import type { ExplanationView, TaskView, Workflow } from '../../index.ts';
+import { duration, fullDuration } from '../../lib/duration.ts';
+import { ago, brief, countsOf, tableOf, type Cell, type Fact } from './output.ts';
 import { clipped, type Printable } from './styled.ts';
 
 type Child = Workflow['children'][number];
@@ -27,6 +29,7 @@ const MESSAGES_SHOWN = 10;
 const CHILDREN_SHOWN = 10;
 const NAME_WIDTH = 40;
 const VALUE_WIDTH = 60;
+const CONTEXT_WIDTH = 400;
 
 /** One block for each list that is not empty. */
 export function workflowText(task: TaskView, family: Family, now: number): Printable[] {
@@ -34,6 +37,29 @@ export function workflowText(task: TaskView, family: Family, now: number): Print
   return [stepsText(task, workflow, now), treeText(family), messagesText(workflow, now)].filter(
     (block) => block.length > 0,
   );
+}
+
+/** The descendants that a task waits for, down to the one that holds it up. */
+export function blockerFacts(blockers: NonNullable<ExplanationView['blockers']>): Fact[] {
+  return blockers.map((each, index): Fact => {
+    const who = `${each.type} ${each.name ?? childLabel(each)} (task ${each.id})`;
+    return index === blockers.length - 1 ? ['held up by', `${who}, which ${each.text}`] : ['waits for', who];
+  });
+}
+
+/** The context and timers in an instance's saved state. An agent wrote it, so its shape is not trusted. */
+export function instanceFacts(state: unknown, isOpen: boolean, now: number): Fact[] {
+  if (!isRecord(state)) return [];
+  const { snapshot, timers } = state;
+  const pending = (isOpen && Array.isArray(timers) ? timers : [])
+    .filter(isRecord)
+    .flatMap(({ label, at }) =>
+      typeof label === 'string' && typeof at === 'number'
+        ? `${label}, in ${fullDuration(1_000 * Math.ceil(Math.max(0, at - now) / 1_000))}`
+        : [],
+    );
+  const context = brief(isRecord(snapshot) ? snapshot['context'] : null, CONTEXT_WIDTH);
+  return [['context', context], ...(pending.length === 0 ? [] : [['timers', pending] as const])];
 }
 
 /** The child tasks that the tree has a row for. */
@@ -95,7 +121,7 @@ function branchesOf({ id, children, saved }: Workflow, descendants: Family['desc
     const own = descendants.get(child.id);
     const note = own?.status === 'suspended' && own.note !== null ? `: ${own.note}` : '';
     return {
-      label: child.key,
+      label: childLabel(child),
       cells: [child.kind === 'vote' ? `vote on ${child.type}` : child.type, child.id, child.status + note],
       below: own === undefined ? [] : branchesOf(own, descendants),
     };

@@ -18,6 +18,7 @@ import type {
 import type { OverviewView } from '../../wire/views/overview.ts';
 import type { ScheduleView } from '../../wire/messages/schedules.ts';
 import type { StatechartView } from '../../wire/views/statecharts.ts';
+import type { InstanceHistory as HistoryPage } from '../../wire/messages/instance-history.ts';
 import type { WorkflowView } from '../../wire/messages/send.ts';
 import type { AgentView, AsOf, ProposalView, StatusView, TaskView } from '../../wire/views/views.ts';
 
@@ -43,7 +44,11 @@ type Renamed<T, Names extends Readonly<Record<string, string>>> = {
 export type Task = Renamed<Json<TaskView>, { id: 'task_id'; type: 'task_type' }>;
 export type Agent = Renamed<Json<AgentView>, { id: 'agent_id' }>;
 export type Proposal = Renamed<Json<ProposalView>, { id: 'proposal_id'; type: 'proposal_type' }>;
-export type Explanation = Renamed<Omit<Json<ExplanationView>, 'agents'>, { id: 'task_id' }> & {
+export type Explanation = Renamed<Omit<Json<ExplanationView>, 'agents' | 'blockers'>, { id: 'task_id' }> & {
+  readonly blockers?: readonly Renamed<
+    NonNullable<ExplanationView['blockers']>[number],
+    { id: 'task_id'; type: 'task_type' }
+  >[];
   readonly agents: readonly Renamed<Json<ExplanationView>['agents'][number], { id: 'agent_id' }>[];
 };
 export type Status = Json<StatusView>;
@@ -61,6 +66,8 @@ export type TaskType = Renamed<Json<TypeView>, { type: 'task_type' }>;
 export type TaskTypes = Omit<Json<TypesView>, 'types'> & { readonly types: readonly TaskType[] };
 export type Statechart = Renamed<StatechartView, { type: 'task_type' }>;
 export type Workflow = Renamed<Json<WorkflowView>, { id: 'task_id'; type: 'task_type'; next: 'next_cursor' }>;
+export type InstanceHistory = Renamed<Json<HistoryPage>, { id: 'task_id'; next: 'next_cursor' }>;
+export type InstanceEvent = InstanceHistory['entries'][number];
 export type Overview = Json<OverviewView>;
 export type History = Json<HistoryView>;
 export type EventHistory = Json<EventHistoryView>;

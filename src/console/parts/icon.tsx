@@ -90,6 +90,7 @@ const glyphs = {
     </>
   ),
   past: <path d="M3 8a5 5 0 1 0 1.7-3.8L3 5.7M3 2.7v3h3M8 5.3V8l2 1.5" />,
+  again: <path d="M3 3v10M6.5 3.5v9L13.5 8z" />,
   back: <path d="M10 3.5 5.5 8l4.5 4.5" />,
   on: <path d="M6 3.5 10.5 8 6 12.5" />,
   up: <path d="M3.5 10 8 5.5l4.5 4.5" />,

@@ -40,6 +40,10 @@ interface Props<Row> {
   readonly onTick?: (ticks: Ticks) => void;
   /** Called when the visible range changes, so that more rows can be loaded. */
   readonly onSee?: (first: number, last: number) => void;
+  /** Rows go only when the user asks for it, so they go at once. */
+  readonly isSteady?: boolean;
+  /** The key of a row that is in sight when the list opens. */
+  readonly reveal?: string | undefined;
 }
 
 /** Rows rendered above and below the visible range. */
@@ -51,7 +55,7 @@ export function LongList<Row>(props: Props<Row>) {
   const { name, columns, ticks, onTick, onSee } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const [held, hold] = useState<string | null>(null);
-  const settled = useSettled(props.rows, props.keyOf, held);
+  const settled = useSettled(props.rows, props.keyOf, held, props.isSteady);
   const total = props.total ?? settled.length;
   const seen = useSight(scroller, settled.length);
   const { height } = seen.sight.current;
@@ -74,6 +78,11 @@ export function LongList<Row>(props: Props<Row>) {
     x: () => current !== null && tick(current),
     Enter: current === null ? undefined : () => open(current),
   });
+  useLayoutEffect(() => {
+    const index = settled.findIndex(({ key }) => key === props.reveal);
+    const { height: measured } = seen.sight.current;
+    if (index > 0) show(scroller.current, (index + 1) * measured, measured);
+  }, []);
   useEffect(() => onSee?.(first, last), [onSee, first, last]);
   const latest = useRef({ open, tick });
   latest.current = { open, tick };

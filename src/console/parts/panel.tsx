@@ -4,13 +4,15 @@ import { useKeys } from '../state/keys.ts';
 import { go } from '../state/route.ts';
 import { Icon } from './icon.tsx';
 
-const close = (): void => go({ id: null });
+const closeItem = (): void => go({ id: null });
 
 export function Panel({
   title,
   state,
   actions,
   facts = [],
+  footer,
+  onClose: close = closeItem,
   children,
 }: {
   /** The name of the item. */
@@ -20,6 +22,10 @@ export function Panel({
   readonly actions?: ComponentChildren;
   /** Name-value pairs, shown two per line. */
   readonly facts?: readonly (readonly [string, ComponentChildren])[];
+  /** Below the facts. */
+  readonly footer?: ComponentChildren;
+  /** Default: closes the route's item. */
+  readonly onClose?: () => void;
   /** One `<section class="region">` per topic. */
   readonly children?: ComponentChildren;
 }) {
@@ -49,6 +55,7 @@ export function Panel({
             ))}
           </dl>
         )}
+        {footer}
       </section>
       {children}
     </aside>

@@ -52,11 +52,12 @@ export function useSight(scroller: Scroller, length: number) {
   return { sight, move };
 }
 
-/** Keeps removed rows for a while. `held` is the hovered row. */
+/** Keeps removed rows for a while, unless `isSteady`. `held` is the hovered row. */
 export function useSettled<Row>(
   rows: readonly Row[],
   keyOf: (row: Row) => string,
   held: string | null,
+  isSteady = false,
 ): readonly Settled<Row>[] {
   const shown = useRef<readonly Settled<Row>[]>([]);
   const given = useRef<readonly Row[] | null>(null);
@@ -64,7 +65,7 @@ export function useSettled<Row>(
   const isHeld = held !== null;
   const hasLeavers = shown.current.some(({ leftAt }) => leftAt !== null);
   if (given.current !== rows || hasLeavers) {
-    shown.current = settle(shown.current, { rows, keyOf, now: Date.now(), isHeld });
+    shown.current = settle(isSteady ? [] : shown.current, { rows, keyOf, now: Date.now(), isHeld });
     given.current = rows;
   }
   useEffect(() => {

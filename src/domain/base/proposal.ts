@@ -82,3 +82,8 @@ export function proposalBytes({
 export function ballotBytes(voter: string, reason: string | null): number {
   return bytesInSnapshot.ballot + valueBytes(voter) + valueBytes(reason);
 }
+
+/** The task that a proposer such as `task:01M…` stands for, or null. */
+export function proposingTask(proposer: string): TaskId | null {
+  return (/^task:([0-9A-Z]{26})$/.exec(proposer)?.[1] as TaskId | undefined) ?? null;
+}

@@ -17,6 +17,8 @@ import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { counted } from '../../lib/counted.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
+import { runningStepsText } from '../workflows/running-steps-text.ts';
+import { triesOf } from '../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
@@ -25,6 +27,7 @@ export type Facts = Omit<Explanation, 'text'> &
     readonly task: Task;
     readonly chances: readonly Chance[];
     readonly state: FleetState;
+    readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
     /** Ledger time. */
     readonly now: number;
   };
@@ -55,18 +58,18 @@ function statusText(facts: Facts): string {
       return `is assigned to ${runText(facts)}; its handler has not reported that it started`;
     }
     case 'suspended':
-      return suspensionText(facts.state, task, facts.until === null ? null : span(facts.until - facts.now));
+      return suspensionText(facts);
     case 'running':
-      return `runs on ${runText(facts)}`;
+      return `runs on ${runText(facts)}${stepsText(facts)}`;
     case 'cancelling':
       return `is being cancelled: the handler on ${runText(facts)} was told to stop and has not ended yet`;
     case 'completed':
       if (task.durable?.successor !== undefined) return `continues as task ${task.durable.successor}`;
-      return `was completed by ${currentAttempt(task)?.agent ?? 'nobody'} in attempt ${task.attempt}`;
+      return `was completed by ${currentAttempt(task)?.agent ?? 'nobody'}${hasWaited(task) ? '' : ` in attempt ${task.attempt}`}`;
     case 'failed':
-      return `has failed ${triesText(task)}: ${errorText(task.error)}`;
+      return `has failed${triesText(task)}: ${errorText(task.error)}`;
     case 'cancelled':
-      return `was cancelled ${triesText(task)}`;
+      return `was cancelled${triesText(task)}`;
     default:
       return assertNever(task.status);
   }
@@ -199,18 +202,31 @@ function aheadText({ ahead }: Facts): string {
   return `; ${count} ${ahead.tasks === 1 ? 'task' : 'tasks'} ${ahead.tasks === 1 ? 'is' : 'are'} ahead of it, by priority or age`;
 }
 
-function runText({ run, now }: Facts): string {
+function runText({ run, now, task }: Facts): string {
   if (run === null) return 'an agent';
   const { agent, attempt, since, retriesLeft, progress } = run;
   const left = retriesLeft === 1 ? '1 retry left' : `${retriesLeft} retries left`;
   const done = progress === null ? '' : `, ${Math.floor(progress.share * 100)} % done`;
   const note = progress?.note ?? null;
-  return `${agent} for ${span(now - since)}, attempt ${attempt}, ${left}${done}${note === null ? '' : ` (${note})`}`;
+  const number = hasWaited(task) ? '' : `, attempt ${attempt}`;
+  return `${agent} for ${span(now - since)}${number}, ${left}${done}${note === null ? '' : ` (${note})`}`;
 }
 
-function triesText({ attempt }: Task): string {
-  if (attempt === 0) return 'before it ran';
-  return attempt === 1 ? 'in its first attempt' : `after ${attempt} attempts`;
+function stepsText({ runningSteps = null }: Facts): string {
+  if (runningSteps === null) return '';
+  return `; it is in ${runningSteps.total === 1 ? 'step' : 'steps'} ${runningStepsText(runningSteps)}`;
+}
+
+/** Each wait ends an attempt, so the attempt's number then says nothing about failures. */
+function hasWaited({ attempts }: Task): boolean {
+  return attempts.some(({ end }) => end === 'suspended');
+}
+
+function triesText(task: Task): string {
+  if (task.attempt === 0) return ' before it ran';
+  const tries = triesOf(task.attempts);
+  if (tries > 1) return ` after ${tries} attempts`;
+  return hasWaited(task) ? '' : ' in its first attempt';
 }
 
 export function handlerText(type: string): Obstacle {
@@ -318,8 +334,10 @@ function span(ms: number): string {
 
 // Explains what a suspended task waits for.
 
-/** `dueIn` is the time left until `task.dueAt`, as text. */
-function suspensionText(state: FleetState, { spec, durable }: Task, dueIn: string | null): string {
+function suspensionText(facts: Facts): string {
+  const { state, until, now, proposal } = facts;
+  const { spec, durable } = facts.task;
+  const dueIn = until === null ? null : span(until - now);
   const record = nameRecordOf(state, spec);
   if (record?.next === spec.id) return `waits for the end of task ${record.latest}, which has its name`;
   if ((durable?.wake ?? null) === null || durable === undefined)
@@ -335,7 +353,8 @@ function suspensionText(state: FleetState, { spec, durable }: Task, dueIn: strin
       ? 'nothing will wake it, so it can only be cancelled'
       : `it wakes ${reasons.join(', or ')}`;
   const unread = durable.sent === 0 ? '' : `; it has ${counted(durable.sent, 'unread message')}`;
-  return `is suspended${note}: ${wakes}${unread}`;
+  const vote = proposal === null ? '' : `; it ${approvalText(facts)}`;
+  return `is suspended${note}: ${wakes}${unread}${vote}`;
 }
 
 function childrenText({ wake, open, children }: WorkflowState): string | null {
@@ -345,9 +364,7 @@ function childrenText({ wake, open, children }: WorkflowState): string | null {
       ? `when all ${open} of its open children have ended`
       : `when one of its ${open} open children ends`;
   const only = [...children.values()].find(({ status }) => status === 'open');
-  return only?.kind === 'vote'
-    ? `when proposal ${only.id} is decided`
-    : `when its child ${only?.id ?? ''} ends`;
+  return only?.kind === 'vote' ? 'when its vote is decided' : `when its child ${only?.id ?? ''} ends`;
 }
 
 function messagesText({ wake }: WorkflowState): string | null {

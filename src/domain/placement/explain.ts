@@ -58,6 +58,7 @@ import {
 import { goesFirst, requirementOf, signatureOf } from './pending-task.ts';
 import { holdsOf } from '../pauses/holds.ts';
 import { groupOf } from '../limits/scopes.ts';
+import { awaitedVote } from './blockers.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 
 /** Facts that are not in the replicated state. */
@@ -67,6 +68,7 @@ export interface LiveFacts extends Announcements {
   /** A member's state as this process sees it, including suspicion. */
   readonly stateOf: (member: Member) => MemberStatus;
   readonly progress: RunProgress | null;
+  readonly runningSteps?: { readonly names: readonly string[]; readonly total: number } | null;
   /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
   readonly pendingTotal: number;
@@ -80,7 +82,7 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
     task.status === 'pending' || task.status === 'scheduled' || task.status === 'awaiting_approval';
   const chances = isWaiting ? chancesOf(state, task, sight) : [];
   const agents = chances.slice(0, LISTED_MAX);
-  const ballots = task.status === 'awaiting_approval' ? ballotsOf(state, task) : null;
+  const ballots = ballotsOf(state, task);
   const limits =
     task.status === 'pending'
       ? holdsOf(
@@ -95,7 +97,7 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
     id: task.spec.id,
     status: task.status,
     until:
-      ballots?.deadlineAt ??
+      (task.status === 'awaiting_approval' ? ballots?.deadlineAt : null) ??
       ((task.status === 'scheduled' && roomWaitOf(task) === null) || task.status === 'suspended'
         ? task.dueAt
         : (limits[0]?.roomAt ?? null)),
@@ -173,8 +175,9 @@ const farnessOf: Readonly<Record<ObstacleKind, number>> = {
   left: 128,
 };
 
-function ballotsOf({ proposals }: FleetState, { spec }: Task): BallotCounts | null {
-  const proposal = spec.proposal === null ? undefined : proposals.get(spec.proposal);
+function ballotsOf(state: FleetState, task: Task): BallotCounts | null {
+  const approval = task.status === 'awaiting_approval' ? task.spec.proposal : null;
+  const proposal = approval === null ? awaitedVote(state, task) : state.proposals.get(approval);
   if (proposal === undefined) return null;
   const { id, electorate, people, deadlineAt } = proposal.spec;
   const counts = { approve: 0, reject: 0, abstain: 0 };

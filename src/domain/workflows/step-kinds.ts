@@ -68,7 +68,7 @@ export function isWait(kind: string | null | undefined): boolean {
   return waitOf(kind) !== null;
 }
 
-/** The kinds of the other values that steps save. */
+/** The kinds of the other values that the SDK saves. */
 export const recordKinds = {
   /** A step that has begun and not ended: its tries so far. */
   try: 'try',
@@ -76,6 +76,8 @@ export const recordKinds = {
   failure: 'failure',
   /** Outcomes or a message that do not fit into the step's own record. */
   part: 'part',
+  /** The state of a statechart's instance, which is no step. This is also its name. */
+  machine: 'machine',
 } as const;
 
 export function failureName(step: string, use: number): string {

@@ -3,6 +3,7 @@
  * console share it. The records that it reads are written in `src/sdk/steps/`; any task may save other shapes, so none is trusted.
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { ACTOR_MESSAGE } from '../base/actor-tasks.ts';
 import { isRecord } from '../base/fields.ts';
 import type { JournalMark } from './workflows-model.ts';
 import { isStepKind, recordKinds, stepKinds, isWait, waitOf } from './step-kinds.ts';
@@ -31,10 +32,21 @@ interface Saved extends Valued {
 interface Owner {
   readonly status: string;
   readonly endedAt: number | null;
+  readonly attempts?: readonly OwnerAttempt[];
+  readonly runningSteps?:
+    | { readonly names: readonly string[]; readonly since?: readonly number[] }
+    | undefined;
+}
+
+interface OwnerAttempt {
+  readonly assignedAt: number;
+  readonly endedAt: number | null;
+  readonly error: { readonly message: string } | null;
+  readonly blame?: { readonly step?: string; readonly isStored?: boolean } | undefined;
 }
 
 /** `woken`: the task runs again, and saves the end of the wait with its next step. `unfinished`: the task ended first. */
-export const stepStates = ['done', 'failed', 'waiting', 'woken', 'unfinished'] as const;
+export const stepStates = ['done', 'failed', 'running', 'waiting', 'woken', 'unfinished'] as const;
 
 export interface WorkflowStep {
   readonly name: string;
@@ -58,8 +70,68 @@ const markTexts: Readonly<Record<JournalMark, string>> = {
   dormant: 'no longer asked for',
 };
 
-/** In the order of their first save, without the parts that hold large values. */
+/** In the order of their first save, followed by those that run or have failed without a record. */
 export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): WorkflowStep[] {
+  const steps = new Map(savedStepsOf(saved, owner, now).map((step) => [step.name, step]));
+  const { names = [], since = [] } = owner.runningSteps ?? {};
+  const last = owner.attempts?.at(-1);
+  for (const [index, name] of names.entries()) {
+    const known = steps.get(name);
+    // A heartbeat may be older than the step's end.
+    if (known?.state === 'done') continue;
+    const startedAt = known?.startedAt ?? since[index] ?? last?.assignedAt ?? now;
+    const times = { startedAt, tookMs: Math.max(0, now - startedAt) };
+    steps.set(name, { ...unsaved(name), ...known, state: 'running', ...times });
+  }
+  const failed =
+    owner.status === 'failed' && last !== undefined ? failedStepOf(last, [...steps.values()]) : null;
+  if (
+    failed !== null &&
+    !saved.some(
+      ({ kind, step }) =>
+        kind === recordKinds.failure && step === failed.name && last?.blame?.isStored === true,
+    )
+  ) {
+    const known = steps.get(failed.name);
+    const summary =
+      known === undefined ? failed.summary : `${triesText(saved, failed.name)}${failed.summary}`;
+    steps.set(failed.name, { ...(known ?? failed), state: 'failed', summary });
+  }
+  return [...steps.values()];
+}
+
+/** The step that an attempt failed in, or null. Its start is not stored, so it is taken to follow the step before it. */
+export function failedStepOf(attempt: OwnerAttempt, steps: readonly WorkflowStep[]): WorkflowStep | null {
+  const { assignedAt, endedAt, error, blame } = attempt;
+  if (blame?.step === undefined || endedAt === null) return null;
+  const startedAt = steps.reduce((latest, { state, startedAt: from, tookMs }) => {
+    const end = from + (tookMs ?? 0);
+    return state === 'done' && end <= endedAt ? Math.max(latest, end) : latest;
+  }, assignedAt);
+  const summary = error?.message ?? '';
+  return { ...unsaved(blame.step), state: 'failed', startedAt, tookMs: endedAt - startedAt, summary };
+}
+
+function unsaved(name: string): Pick<WorkflowStep, 'name' | 'kind' | 'isWait' | 'summary'> {
+  return { name, kind: 'step', isWait: false, summary: '' };
+}
+
+/** The record of a step's tries does not count the one that ended the attempt. */
+function triesText(saved: readonly Saved[], step: string): string {
+  const { tries = 0 } = saved.find(({ name, kind }) => name === step && kind === recordKinds.try) ?? {};
+  return tries === 0 ? '' : `${tries + 1} tries: `;
+}
+
+/** How many of the listed attempts were tries: one that ends in a wait is none. */
+export function triesOf(
+  attempts: readonly { readonly attempt: number; readonly end: string | null }[],
+): number {
+  const tries = attempts.filter(({ end }) => end !== 'suspended').length;
+  return tries === attempts.length ? (attempts.at(-1)?.attempt ?? 0) : tries;
+}
+
+/** Without the parts that hold large values, and without the state of an instance. */
+function savedStepsOf(saved: readonly Saved[], owner: Owner, now: number): WorkflowStep[] {
   const steps: WorkflowStep[] = [];
   const failed = new Set(
     saved.flatMap(({ kind, step, startedAt }) =>
@@ -68,7 +140,9 @@ export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): Wor
   );
   // The record of a step's tries stays behind when its failure is stored.
   const isShown = ({ kind, name, startedAt }: Saved): boolean =>
-    kind !== recordKinds.part && !(kind === recordKinds.try && failed.has(`${startedAt ?? 0} ${name}`));
+    kind !== recordKinds.part &&
+    kind !== recordKinds.machine &&
+    !(kind === recordKinds.try && failed.has(`${startedAt ?? 0} ${name}`));
   for (const each of saved.filter(isShown).toReversed()) {
     const kind =
       each.kind === recordKinds.try || each.kind === recordKinds.failure ? 'step' : (each.kind ?? 'save');
@@ -217,6 +291,20 @@ export function byStatusOf(children: readonly Child[]): Record<string, number> {
   return counts;
 }
 
+/**
+ * A child's key for people. An instance makes up its actors' keys, such as `0.(machine).shipping#10.1`: of those, only the id or the
+ * state that the author wrote is shown, or else the child's type.
+ */
+export function childLabel({ key, type }: { readonly key: string; readonly type: string }): string {
+  const id = /^(.*)#\d+\.\d+$/s.exec(key)?.[1];
+  return id === undefined ? key : actorLabel(id, type);
+}
+
+export function actorLabel(id: string, type: string): string {
+  if (/^(x:|undefined$|$)/.test(id)) return type;
+  return id.replace(/^\d+\.(?:[^.]+\.(?=.)|\(machine\)$)?/s, '') || type;
+}
+
 const urgency: Readonly<Record<string, number>> = { failed: 0, cancelled: 2, completed: 3 };
 
 /** At most `count` children, in their order. Failed ones are chosen first, then open ones. */
@@ -242,6 +330,6 @@ export function messageLabel(message: {
   readonly key: string | null;
 }): string {
   const { kind, type, key } = message;
-  if (kind === 'sent') return type ?? 'no type';
-  return `${kind === 'vote' ? 'decision on' : 'end of'} ${key ?? ''}`;
+  if (kind === 'sent') return type === ACTOR_MESSAGE ? 'from an actor' : (type ?? 'no type');
+  return `${kind === 'vote' ? 'decision on' : 'end of'} ${childLabel({ key: key ?? '', type: 'an actor' })}`;
 }

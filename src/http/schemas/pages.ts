@@ -73,6 +73,8 @@ export const queries = {
     name: { isHidden: true },
     value: says('only the saved value of this name'),
     message: says('only the unread message of this number'),
+    saved: says('false leaves out the saved values'),
+    details: says('adds the times of each child and vote, and where it stands'),
     limit: says('page size; default all'),
     cursor: { ...paging.cursor, schema: { type: 'string', pattern: '^[0-9]{1,9}$' } },
   }),

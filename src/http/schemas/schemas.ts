@@ -4,7 +4,7 @@
  */
 import { LowerSchema } from '../../wire/messages/admin.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
-import { ExplanationViewSchema } from '../../wire/views/explanation.ts';
+import { BlockerSchema, ExplanationViewSchema } from '../../wire/views/explanation.ts';
 import {
   EntryViewSchema,
   EventHistoryViewSchema,
@@ -193,6 +193,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [InstanceViewSchema, { id: { name: 'task_id' }, error: says('why it failed; only of a failed instance') }],
   [ReceiptSchema, { id: { name: 'task_id' } }],
   [ExplanationViewSchema, { id: { name: 'task_id' } }],
+  [BlockerSchema, { id: { name: 'task_id' }, type: { name: 'task_type' } }],
   [ExplanationViewSchema.properties.agents.items, { id: { name: 'agent_id' } }],
   [ProposalViewSchema, { id: { name: 'proposal_id' }, type: { name: 'proposal_type' } }],
   [AgentViewSchema, { id: { name: 'agent_id' } }],

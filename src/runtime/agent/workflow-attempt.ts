@@ -131,7 +131,7 @@ export interface WorkflowAttempt {
    */
   tryEnded(token: object, end: TryEnd): void;
   /** Returns the names of the steps that are running, for heartbeats. */
-  runningSteps: (() => readonly string[]) | null;
+  runningSteps: (() => readonly { readonly name: string; readonly startedAt: number }[]) | null;
 }
 
 /** The same symbol in every copy of this package. */

@@ -82,5 +82,7 @@ export function runningStepsOf(
 ): NonNullable<TaskView['runningSteps']> | null {
   const listed = heartbeatAbout(task, roster)?.steps;
   const steps = listed?.find(({ id, attempt }) => id === task.spec.id && attempt === task.attempt);
-  return steps === undefined ? null : { names: steps.names, total: steps.total };
+  return steps === undefined
+    ? null
+    : { names: steps.names, ...(steps.since && { since: steps.since }), total: steps.total };
 }

@@ -9,7 +9,9 @@ export type RunningSteps = NonNullable<Heartbeat['steps']>[number];
 interface StepRunner {
   readonly id: string;
   readonly attempt: number;
-  readonly durable: { readonly runningSteps: (() => readonly string[]) | null } | null;
+  readonly durable: {
+    readonly runningSteps: (() => readonly { readonly name: string; readonly startedAt: number }[]) | null;
+  } | null;
 }
 
 /** Maximum bytes of step names in one heartbeat. */
@@ -22,8 +24,9 @@ export function listedSteps(running: Iterable<StepRunner>): RunningSteps[] {
   for (const { id, attempt, durable } of running) {
     const all = durable?.runningSteps?.();
     if (all === undefined || all.length === 0) continue;
-    const names = all.slice(0, STEP_NAMES_MAX).map((name) => firstCharacters(name, NAME_LENGTH_MAX));
-    const steps = { id, attempt, names, total: all.length };
+    const first = all.slice(0, STEP_NAMES_MAX);
+    const names = first.map(({ name }) => firstCharacters(name, NAME_LENGTH_MAX));
+    const steps = { id, attempt, names, since: first.map(({ startedAt }) => startedAt), total: all.length };
     bytes += encode(steps, 'json').length + 1;
     if (bytes > STEPS_BYTES_MAX) break;
     listed.push(steps);

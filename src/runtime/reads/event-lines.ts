@@ -26,11 +26,20 @@ import type {
   LedgerEvent,
   Profile,
 } from '../../domain/base/events.ts';
+import { proposingTask } from '../../domain/base/proposal.ts';
 import { idsIn } from '../../domain/base/id-runs.ts';
 import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
 import type { FleetState, Proposal, Term } from '../../domain/base/state.ts';
 import type { LineView } from '../../wire/views/history.ts';
-import { askedDetail, askedText, clipped, taskLine, type NamedTask, type LineText } from './task-lines.ts';
+import {
+  askedDetail,
+  askedText,
+  clipped,
+  nameOf,
+  taskLine,
+  type NamedTask,
+  type LineText,
+} from './task-lines.ts';
 import { counted } from '../../lib/counted.ts';
 
 /** Looks up tasks and proposals in order to name them. */
@@ -93,7 +102,7 @@ function textOfEvent(event: LedgerEvent, entry: Written['entry'], names: Names):
     case 'member.forgotten':
       return { ...memberLine(event), about: { kind: 'agent', id: event.id } };
     case 'proposal.opened':
-      return { ...opened(event), about: { kind: 'proposal', id: event.proposal.id } };
+      return { ...opened(event, names), about: { kind: 'proposal', id: event.proposal.id } };
     case 'ballot.cast':
     case 'proposal.decided':
       return { ...voteLine(event, names.proposal(event.id)), about: { kind: 'proposal', id: event.id } };
@@ -198,8 +207,11 @@ function profileWords({ capabilities, handles, slots, priority, electable }: Pro
   return clipped(parts.join(', '));
 }
 
-function opened({ proposal }: EventOf<'proposal.opened'>): Omit<LineText, 'about'> {
-  const { proposer, electorate, quorum, people } = proposal;
+function opened({ proposal }: EventOf<'proposal.opened'>, names: Names): Omit<LineText, 'about'> {
+  const { electorate, quorum, people } = proposal;
+  const id = proposingTask(proposal.proposer);
+  const task = id === null ? undefined : names.task(id);
+  const proposer = id === null ? proposal.proposer : task === undefined ? 'a task' : nameOf(task.spec);
   const asked = [
     ...(people === null ? [] : [`${deciders(people)} must approve`]),
     ...(electorate.length === 0 ? [] : [`${counted(electorate.length, 'voter')}, quorum ${quorum}`]),

@@ -5,7 +5,6 @@
  */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
-import { explain } from '../../domain/placement/explain.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
@@ -31,7 +30,7 @@ import type {
 import { agentsPage } from './agent-list.ts';
 import { Catalog } from './catalog.ts';
 import { itself, shownPage, sliceOf, type Cut } from './cursor.ts';
-import { explanationIn } from './explanation-view.ts';
+import { explanationOf } from './explanation-view.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
 import { progressOf } from '../heartbeats/progress.ts';
@@ -66,9 +65,6 @@ import type { InstanceRecord } from '../../wire/messages/instances.ts';
 import { withMoved } from './instance-records.ts';
 import { keyOfProposal } from './proposal-list.ts';
 import { shownTask, tasksPage } from './task-pages.ts';
-
-/** Maximum pending tasks examined for one explanation. */
-const EXPLAINED_MAX = 10_000;
 
 export class Queries {
   /** Run a query about tasks through `cold.complete`. */
@@ -135,18 +131,11 @@ export class Queries {
     const state = this.#stateNow();
     const task = keptOrLatest(state, id as TaskId);
     if (task === undefined) return null;
-    const oldest = { skip: 0, take: EXPLAINED_MAX, order: 'oldest' } as const;
-    const isPending = task.status === 'pending';
-    const pending = isPending ? this.#catalogNow().tasks({ status: 'pending' }, oldest).items : [];
-    const view = explain(state, task, {
-      now: this.#source.ledgerNow(),
-      ...announcementsIn(this.#source.roster),
+    // The text of an ended task counts its attempts.
+    return explanationOf(state, task.endedAt === null ? task : this.cold.whole(task), this.#source, {
       stateOf: (member) => this.#see(member).state,
-      progress: this.#progressOf(task),
-      pending,
-      pendingTotal: state.counts.tasks.pending,
+      catalog: () => this.#catalogNow(),
     });
-    return explanationIn(this.#source.fleet, view);
   }
 
   /** Throws `INVALID` or `NOT_FOUND`. */

@@ -9,6 +9,7 @@ import { unpacked } from '../../wire/encoding/packed.ts';
 import type { LineView } from '../../wire/views/history.ts';
 import type { WakeCause } from '../../domain/workflows/workflows-model.ts';
 import { addressText, dropText } from '../../domain/messages/messages-model.ts';
+import { triesOf } from '../../domain/workflows/workflow-outline.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import { isLargeValue } from '../../domain/values/references.ts';
 
@@ -17,8 +18,8 @@ export type LineText = Pick<LineView, 'tone' | 'text' | 'detail' | 'about'>;
 
 /** The task details that a line can use besides the event. */
 export interface NamedTask {
-  readonly spec: Pick<TaskSpec, 'type' | 'target'>;
-  readonly attempts: readonly Pick<Attempt, 'attempt' | 'agent' | 'endedAt'>[];
+  readonly spec: Pick<TaskSpec, 'type' | 'target' | 'options'>;
+  readonly attempts: readonly Pick<Attempt, 'attempt' | 'agent' | 'endedAt' | 'end'>[];
 }
 
 export type TaskLineEvent = Extract<LedgerEvent, { readonly type: `task.${string}` | `attempt.${string}` }>;
@@ -188,8 +189,9 @@ function submitted(
   return plain(`${task === undefined ? `task ${spec.id}` : nameOf(spec)} was submitted`, parts.join(', '));
 }
 
-function nameOf({ type, target }: NamedTask['spec']): string {
-  return target === null || target === '' ? type : `${type} ${clipped(target)}`;
+export function nameOf({ type, target, options }: NamedTask['spec']): string {
+  const name = options?.name ?? target ?? '';
+  return name === '' ? type : `${type} ${clipped(name)}`;
 }
 
 function agentOf(attempt: number, task: NamedTask | undefined): string | undefined {
@@ -210,7 +212,7 @@ function resultWords(result: unknown): string | null {
 
 /** The task may have been retried since `at`. */
 function failureWords({ error }: EventOf<'task.failed'>, at: number, task: NamedTask | undefined): string {
-  const tries = task?.attempts.findLast(({ endedAt }) => endedAt !== null && endedAt <= at)?.attempt ?? 0;
+  const tries = triesOf(task?.attempts.filter(({ endedAt }) => endedAt !== null && endedAt <= at) ?? []);
   const after = tries === 0 ? '' : `after ${counted(tries, 'attempt')}: `;
   return `${after}${clipped(errorText(error))}`;
 }

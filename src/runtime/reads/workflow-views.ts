@@ -10,7 +10,7 @@ import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { given } from '../../domain/base/fields.ts';
 import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
 import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
-import type { FleetState, Task } from '../../domain/base/state.ts';
+import { currentAttempt, type FleetState, type Proposal, type Task } from '../../domain/base/state.ts';
 import { retryAdviceOf } from '../../domain/tasks/decide-retry.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';
@@ -28,6 +28,11 @@ import { keptOrLatest } from '../../domain/workflows/chains.ts';
 import { isLargeValue, PREVIEW_LENGTH } from '../../domain/values/references.ts';
 import { isMoved } from '../../domain/base/value-bytes.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../values/cold-reader.ts';
+import { countPeople } from '../../domain/votes/people.ts';
+import { truncated } from '../../lib/cut-text.ts';
+
+const DETAIL_LENGTH_MAX = 200;
+const AWAITED_MAX = 10;
 
 type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
 
@@ -74,7 +79,7 @@ export function workflowView(
   const items = [
     ...saved.map((each) => () => ({ saved: savedView({ ...each, value: cold.saved(task, each) }, preview) })),
     ...messages.map((each) => () => ({ message: messageView(each, preview) })),
-    ...children.map((each) => () => ({ child: childView(state, each) })),
+    ...children.map((each) => () => ({ child: childView(state, each, query.details === true) })),
   ];
   const from = Number(cursor);
   let bytes = 0;
@@ -122,13 +127,13 @@ function messagesOf(durable: WorkflowState | undefined): ShownMessage[] {
 
 function listsOf(
   durable: WorkflowState | undefined,
-  { value, message }: WorkflowQuery,
+  { value, message, saved: hasSaved = true }: WorkflowQuery,
 ): { readonly saved: StoredValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
   if (durable === undefined) return { saved: [], messages: [], children: [] };
   const { saved, past, children } = durable;
   if (value === undefined && message === undefined)
     return {
-      saved: [...saved.values()],
+      saved: hasSaved ? [...saved.values()] : [],
       messages: messagesOf(durable),
       children: [...past, ...children.values()],
     };
@@ -171,7 +176,44 @@ function messageView(message: ShownMessage, preview: number | undefined): Messag
   return { ...view, ...shownValue(message.result, preview), ...(message.error && { error: message.error }) };
 }
 
-function childView({ tasks, proposals }: FleetState, { key, kind, id, type, status }: Child): ChildView {
+function childView({ tasks, proposals }: FleetState, child: Child, hasDetails: boolean): ChildView {
+  const { key, kind, id, type } = child;
   const kept = kind === 'vote' ? proposals.get(id as ProposalId) : tasks.get(id as TaskId);
-  return { key, kind, id, type, status: kept?.status ?? status };
+  const view = { key, kind, id, type, status: kept?.status ?? child.status };
+  if (!hasDetails || kept === undefined) return view;
+  return { ...view, details: 'ballots' in kept ? voteDetails(kept) : taskDetails(kept) };
+}
+
+type Details = NonNullable<ChildView['details']>;
+
+function taskDetails(task: Task): Details {
+  const { spec, status, submittedAt, endedAt, durable, error } = task;
+  const attempt = currentAttempt(task);
+  const note =
+    status === 'suspended' ? durable?.note : (status === 'scheduled' ? attempt?.error : error)?.message;
+  return {
+    name: spec.options?.name ?? null,
+    startedAt: submittedAt,
+    ranAt: attempt?.assignedAt ?? null,
+    endedAt,
+    isWorkflow: durable !== undefined || attempt?.blame?.step !== undefined,
+    note: typeof note === 'string' ? truncated(note, DETAIL_LENGTH_MAX) : null,
+    awaited: [],
+    deadlineAt: null,
+  };
+}
+
+function voteDetails({ spec, status, ballots, peopleBallots, openedAt, decidedAt }: Proposal): Details {
+  const people = spec.people === null ? [] : countPeople(spec.people, peopleBallots).awaited;
+  const voters = spec.electorate.map(({ id }) => id).filter((id) => !ballots.has(id));
+  return {
+    name: truncated(spec.description, DETAIL_LENGTH_MAX),
+    startedAt: openedAt,
+    ranAt: null,
+    endedAt: decidedAt,
+    isWorkflow: false,
+    note: null,
+    awaited: status === 'open' ? [...people, ...voters].slice(0, AWAITED_MAX) : [],
+    deadlineAt: spec.deadlineAt,
+  };
 }

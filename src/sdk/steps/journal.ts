@@ -79,7 +79,7 @@ export class Journal implements DeliveryHost {
     this.recorder = new Recorder(attempt, this.history, this.outbox);
     attempt.supervisor = this.ending;
     attempt.writer = () => this.#scope();
-    attempt.runningSteps = () => Array.from(this.executing, ({ name }) => name);
+    attempt.runningSteps = () => [...this.executing];
     attempt.onCancellation = () => this.#cancelRunning();
   }
 

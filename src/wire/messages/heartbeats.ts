@@ -29,6 +29,8 @@ export const STEP_NAMES_MAX = 10;
 const RunningStepsSchema = Type.Object({
   ...ofAttempt,
   names: Type.Array(Text(NAME_LENGTH_MAX), { maxItems: STEP_NAMES_MAX }),
+  /** Ledger time at which each of them began. */
+  since: Type.Optional(Type.Array(Type.Number(), { maxItems: STEP_NAMES_MAX })),
   total: Count,
 });
 

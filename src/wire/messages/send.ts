@@ -77,6 +77,10 @@ export const WorkflowSchema = Closed({
   value: Type.Optional(Label),
   /** Lists only the unread message of this number, and no values or children. */
   message: Type.Optional(Type.Integer({ minimum: 1 })),
+  /** False leaves out the saved values. */
+  saved: Type.Optional(Type.Boolean()),
+  /** Adds `details` to each child. */
+  details: Type.Optional(Type.Boolean()),
   preview,
   limit: page.limit,
   cursor: page.cursor,
@@ -131,6 +135,18 @@ const ChildViewSchema = Closed({
   status: words(
     [...taskStatuses, ...proposalStatuses],
     'its status now or, if it is no longer kept, at its end',
+  ),
+  details: Type.Optional(
+    Described('only on request, and while it is kept', {
+      name: Nullable(Type.String(), 'name of the task, or description of the vote'),
+      startedAt: Time('when it was submitted or opened'),
+      ranAt: Nullable(Type.Number(), 'when its latest attempt began; null for a vote'),
+      endedAt: Nullable(Type.Number(), 'when it ended'),
+      isWorkflow: Flag('it has steps or children of its own'),
+      note: Nullable(Type.String(), 'where it stands, or the beginning of its error'),
+      awaited: Texts('the first 10 people and voters whose ballots a vote waits for'),
+      deadlineAt: Nullable(Type.Number(), 'deadline of a vote'),
+    }),
   ),
 });
 export type ChildView = Shown<typeof ChildViewSchema>;

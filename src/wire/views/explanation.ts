@@ -74,6 +74,15 @@ const HoldSchema = Closed({
   ),
 });
 
+export const BlockerSchema = Closed({
+  id: Text('id of the task'),
+  type: Text('task type'),
+  name: Nullable(Type.String(), 'name of the task'),
+  key: Text("its parent's name for it"),
+  status: words(taskStatuses, 'task status'),
+  text: Text('one sentence that explains the status'),
+});
+
 export const ExplanationViewSchema = Closed({
   id: Text('id of the task'),
   status: words(taskStatuses, 'task status'),
@@ -88,7 +97,15 @@ export const ExplanationViewSchema = Closed({
       highest: Nullable(Type.Integer(), 'the highest version of these agents; null if none announces one'),
     }),
   ),
-  proposal: Nullable(BallotsSchema, 'the vote that it waits for, or null'),
+  blockers: Type.Optional(
+    Type.Array(
+      BlockerSchema,
+      described(
+        'only if it waits for children: a child, its child and so on, down to the one that holds it up',
+      ),
+    ),
+  ),
+  proposal: Nullable(BallotsSchema, 'the vote that it waits for, or null; of several, the first to expire'),
   run: Nullable(RunSchema, 'the current attempt, or null'),
   ahead: Nullable(AheadSchema, 'tasks queued ahead of it; null unless it is pending'),
   agents: Type.Array(

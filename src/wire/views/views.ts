@@ -129,6 +129,7 @@ export type ProgressView = Shown<typeof ProgressViewSchema>;
 
 export const RunningStepsSchema = Described('only while steps are running, from heartbeats', {
   names: Texts('the first 10 of them'),
+  since: Type.Optional(Type.Array(Type.Number(), described('when each of those began'))),
   total: Count('how many are running'),
 });
 
@@ -172,10 +173,7 @@ const taskFields = {
   waiting: Type.Optional(
     Described('only of a task that has saved, suspended or been sent a message', {
       note: Nullable(Type.String(), 'where it stands, in its own words'),
-      wakeAt: Nullable(
-        Type.Number(),
-        'when it wakes at the latest; null unless it is suspended until a time',
-      ),
+      wakeAt: Nullable(Type.Number(), 'when it wakes at the latest; null unless suspended until a time'),
       unread: Count('messages that it was sent and has not read'),
       openChildren: Count('its children and votes that have not ended'),
       states: Texts('active leaf states of its statechart, as dotted paths'),

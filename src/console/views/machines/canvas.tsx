@@ -1,13 +1,16 @@
 /** The area in which a chart is laid out, zoomed and panned, with a link on each state. */
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { getOrMake } from '../../../lib/get-or-make.ts';
 import { useSize } from '../../parts/size.ts';
 import { count, plural } from '../../parts/wording.ts';
 import { Chart, unitOf, type ChartMarks } from './chart.tsx';
-import { isOfChild, type Diagram } from './diagram.ts';
+import { isInside, isOfChild, type Diagram } from './diagram.ts';
+import { busiestIn, foldableIn, folded } from './folding.ts';
 import type { Box, Layout } from './layout.ts';
 import { useLayout } from './layout-worker.ts';
+import { labelOf } from './lit.ts';
 import { Minimap } from './minimap.tsx';
-import { NAME_HEIGHT } from './sizes.ts';
+import { FOLD_WIDTH, INSET, NAME_HEIGHT } from './sizes.ts';
 import { fitOf } from './tiling.ts';
 import { useZoom, ZOOM_STEP } from './zoom.ts';
 
@@ -31,13 +34,15 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
   const [frame, size] = useSize<HTMLDivElement>();
   const viewport = useRef<HTMLDivElement>(null);
   const room = { width: size.width - 2 * MARGIN, height: size.height - 2 * MARGIN };
-  const { layout, problem } = useLayout(diagram, room);
+  const folds = useFolds(diagram, selected, marks);
+  const { layout, problem } = useLayout(folds.shown, room);
   const whole = layout === null ? 1 : Math.min(FIT_MAX, fitOf(layout, room));
   const zoom = useZoom(viewport, { whole, initial: whole < FIT_MIN ? READABLE : whole });
   const [pointed, setPointed] = useState<string | null>(null);
   const [isExpanded, setExpanded] = useState(false);
   const { position, counts } = marks;
-  const centre = layout === null ? undefined : centreOf(layout, selected ?? position?.states[0], counts);
+  const centre =
+    layout === null ? undefined : centreOf(layout, selected ?? position?.states[0] ?? folds.first, counts);
   // Follows an instance that moves out of sight. Counts change too often to be followed.
   useLayoutEffect(() => {
     const view = viewport.current;
@@ -76,7 +81,7 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
                 {...{ diagram, layout, ...marks }}
               />
               {layout.boxes.filter(isLinked).map((box) => {
-                const { id, label, description, isCounted } = box.node;
+                const { id, description, isCounted } = box.node;
                 const inIt = isCounted && counts.size > 0 ? `, ${plural(counts.get(id) ?? 0, noun)}` : '';
                 return (
                   <a
@@ -85,7 +90,7 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
                     href={location.origin + hrefOf(id)}
                     style={areaOf(box, layout)}
                     draggable={false}
-                    aria-label={`State ${label}${inIt}`}
+                    aria-label={`State ${labelOf(diagram, id)}${inIt}`}
                     aria-current={id === selected ? 'true' : undefined}
                     title={description === null ? id : `${id}: ${description}`}
                     onPointerEnter={({ pointerType }) => pointerType === 'mouse' && setPointed(id)}
@@ -93,6 +98,19 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
                   />
                 );
               })}
+              {layout.boxes.map(
+                ({ node, x, y }) =>
+                  node.folded !== undefined && (
+                    <button
+                      key={`fold ${node.id}`}
+                      type="button"
+                      style={areaOf({ node, x, y, width: FOLD_WIDTH + INSET, height: NAME_HEIGHT }, layout)}
+                      aria-label={`States in ${labelOf(diagram, node.id)}`}
+                      aria-expanded={node.folded === 0}
+                      onClick={() => folds.set([node.id], node.folded !== 0)}
+                    />
+                  ),
+              )}
             </div>
           )}
         </div>
@@ -103,11 +121,20 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
       <footer>
         <Legend
           noun={noun}
-          unit={counts.size === 0 ? null : unitOf(diagram, counts)}
-          hasPath={position !== null}
+          unit={counts.size === 0 || layout === null ? null : unitOf(layout, counts)}
+          path={position === null ? null : position.isPartial === true ? 'recent path' : 'path taken'}
           hasFailures={[...(marks.failures?.values() ?? [])].some((each) => each > 0)}
         />
         <div class="zoom" role="group" aria-label="Zoom">
+          {folds.foldable.length > 0 && (
+            <button
+              type="button"
+              class="button plain"
+              onClick={() => folds.set(folds.foldable, !folds.isWhole)}
+            >
+              {folds.isWhole ? 'Fold all' : 'Unfold all'}
+            </button>
+          )}
           <button
             type="button"
             class="button plain"
@@ -130,6 +157,28 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
       </footer>
     </>
   );
+}
+
+/** A large chart shows the insides of the states that are active, failed or selected, and of those that the user has unfolded. */
+function useFolds(diagram: Diagram, selected: string | null, { position, counts, failures }: ChartMarks) {
+  const [choices, setChoices] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const foldable = useMemo(() => foldableIn(diagram), [diagram]);
+  // Counts change too often to be followed.
+  const busiest = useRef<readonly string[]>([]);
+  if (busiest.current.length === 0) busiest.current = busiestIn(diagram, counts, failures);
+  const wanted = [...(position?.states ?? busiest.current), ...(selected === null ? [] : [selected])];
+  const closed = foldable.filter(
+    (id) => !(choices.get(id) ?? wanted.some((state) => state !== id && isInside(diagram, state, id))),
+  );
+  const drawn = useMemo(() => new Map<string, Diagram>(), [diagram]);
+  return {
+    foldable,
+    shown: getOrMake(drawn, JSON.stringify(closed), () => folded(diagram, foldable, closed)),
+    first: busiest.current[0],
+    isWhole: closed.length === 0,
+    set: (ids: readonly string[], isOpen: boolean) =>
+      setChoices(new Map([...choices, ...ids.map((id) => [id, isOpen] as const)])),
+  };
 }
 
 function isLinked({ node: { kind } }: Box): boolean {
@@ -162,10 +211,10 @@ function areaOf({ node, x, y, width, height }: Box, whole: Layout): Record<strin
 function Legend(props: {
   readonly noun: string;
   readonly unit: number | null;
-  readonly hasPath: boolean;
+  readonly path: string | null;
   readonly hasFailures: boolean;
 }) {
-  const { noun, unit, hasPath, hasFailures } = props;
+  const { noun, unit, path, hasFailures } = props;
   return (
     <div class="legend" aria-hidden="true">
       {unit !== null && (
@@ -180,11 +229,11 @@ function Legend(props: {
           failed
         </span>
       )}
-      {hasPath && (
+      {path !== null && (
         <>
           <span>
             <i />
-            path taken
+            {path}
           </span>
           <span>
             <i class="last" />

@@ -1,10 +1,20 @@
 /** Draws a laid-out statechart, with the number of instances in each state and the position of one instance. */
 import { useMemo } from 'preact/hooks';
-import { count } from '../../parts/wording.ts';
+import { count, plural } from '../../parts/wording.ts';
 import { isInside, type Arrow, type Diagram } from './diagram.ts';
 import type { Box, Layout, PlacedArrow, Point } from './layout.ts';
 import { litBy, type Position } from './lit.ts';
-import { hasSquares, ICON, INSET, LINE, NAME_HEIGHT, shortened, SQUARE_STEP, SQUARES_MAX } from './sizes.ts';
+import {
+  FOLD_WIDTH,
+  hasSquares,
+  ICON,
+  INSET,
+  LINE,
+  NAME_HEIGHT,
+  shortened,
+  SQUARE_STEP,
+  SQUARES_MAX,
+} from './sizes.ts';
 
 export interface ChartMarks {
   /** The instance that is shown, or null. */
@@ -32,20 +42,29 @@ const compact = new Intl.NumberFormat('en', { notation: 'compact' });
 export function Chart({ label, diagram, layout, focus, position, counts, failures, timers }: Props) {
   const { width, height, boxes, lines } = layout;
   const lit = useMemo(() => litBy(diagram, position), [diagram, position]);
-  const unit = unitOf(diagram, counts);
+  const unit = unitOf(layout, counts);
   const isCounting = position === null || counts.size > 0;
   const toneOf = (arrow: Arrow): string => {
     if (focus === null) return lit.arrow(arrow);
-    if (isInside(diagram, focus, arrow.source)) return 'out';
-    return [arrow.from, arrow.to].some((end) => isInside(diagram, end, focus)) ? 'been' : 'faint';
+    const parts = arrow.parts ?? [arrow];
+    if (parts.some(({ source }) => isInside(diagram, focus, source))) return 'out';
+    return parts.flatMap(({ from, to }) => [from, to]).some((end) => isInside(diagram, end, focus))
+      ? 'been'
+      : 'faint';
   };
   const classOf = ({ node }: Box): string => {
     const isOccupied = position === null && node.kind !== 'final' && (counts.get(node.id) ?? 0) > 0;
     const shape = node.children.length === 0 ? 'leaf' : node.isRegion ? 'nest parallel-region' : 'nest';
-    return `${shape} ${lit.state(node.id)} ${isOccupied ? 'occupied' : ''}`;
+    const tone = shape === 'leaf' && lit.state(node.id) === 'around' ? 'active' : lit.state(node.id);
+    return `${shape} ${tone} ${isOccupied ? 'occupied' : ''}`;
   };
   return (
-    <svg class="chart" viewBox={`0 0 ${width} ${height}`} role="img" aria-label={label}>
+    <svg
+      class={position?.hasFailed === true ? 'chart failed' : 'chart'}
+      viewBox={`0 0 ${width} ${height}`}
+      role="img"
+      aria-label={label}
+    >
       {boxes.map(
         (box) =>
           box.node.children.length > 0 && (
@@ -81,8 +100,11 @@ export function Chart({ label, diagram, layout, focus, position, counts, failure
 }
 
 /** How many instances one square stands for: the smallest of 1, 2, 3, 5, 10, 20… with which the fullest state fits. */
-export function unitOf({ nodes }: Diagram, counts: ChartMarks['counts']): number {
-  const inLeaves = [...nodes.values()].filter(hasSquares).map(({ id }) => counts.get(id) ?? 0);
+export function unitOf({ boxes }: Layout, counts: ChartMarks['counts']): number {
+  const inLeaves = boxes
+    .map(({ node }) => node)
+    .filter(hasSquares)
+    .map(({ id }) => counts.get(id) ?? 0);
   const least = Math.max(1, ...inLeaves.map((number) => number / SQUARES_MAX));
   const power = 10 ** Math.floor(Math.log10(least));
   return power * ([1, 2, 3, 5].find((step) => step * power >= least) ?? 10);
@@ -98,7 +120,7 @@ interface StateProps {
 }
 
 function State({ of: { node, width, height }, instances, failed, unit, timer }: StateProps) {
-  const { kind, label, actors, children } = node;
+  const { kind, label, actors, children, folded } = node;
   if (kind === 'start') return <circle class="start" cx={width / 2} cy={height / 2} r={width / 2} />;
   if (kind === 'history' || kind === 'any')
     return (
@@ -111,12 +133,23 @@ function State({ of: { node, width, height }, instances, failed, unit, timer }: 
     );
   const isLeaf = children.length === 0;
   const squares = hasSquares(node) ? Math.ceil((instances ?? 0) / unit) : 0;
-  const isBare = isLeaf && instances === null && timer === undefined && actors.length === 0;
+  const isBare =
+    isLeaf && instances === null && timer === undefined && actors.length === 0 && folded === undefined;
   return (
     <>
       {isLeaf && <rect class="outline" {...{ width, height }} rx="6" />}
       {kind === 'final' && <rect class="final" x="3" y="3" width={width - 6} height={height - 6} rx="3.5" />}
-      <text class="name" x={INSET} y={isBare ? height / 2 + 4.5 : 21.5}>
+      {folded !== undefined && <path class="timer" d={isLeaf ? 'M13 13l4 4-4 4' : 'M11 15l4 4 4-4'} />}
+      {folded !== undefined && isLeaf && (
+        <text class="note" x={INSET} y={NAME_HEIGHT + 3 + actors.length * LINE}>
+          {plural(folded, 'state')}
+        </text>
+      )}
+      <text
+        class="name"
+        x={INSET + (folded === undefined ? 0 : FOLD_WIDTH)}
+        y={isBare ? height / 2 + 4.5 : 21.5}
+      >
         {shortened(label)}
         {kind === 'parallel' && (
           <tspan class="note" dx="8">

@@ -23,6 +23,8 @@ export interface DiagramNode {
   readonly isRegion: boolean;
   /** Has space for the number of instances. */
   readonly isCounted: boolean;
+  /** Only if it can be folded: the number of states that it hides now. */
+  readonly folded?: number;
   readonly children: readonly DiagramNode[];
 }
 
@@ -40,6 +42,8 @@ export interface Arrow {
   readonly source: string;
   /** Empty for the arrow to an initial state. */
   readonly transitions: readonly Transition[];
+  /** In a folded diagram, the arrows of the whole one that it stands for. */
+  readonly parts?: readonly Arrow[];
 }
 
 export interface Diagram {
@@ -47,6 +51,9 @@ export interface Diagram {
   readonly nodes: ReadonlyMap<string, DiagramNode>;
   readonly parents: ReadonlyMap<string, string>;
   readonly arrows: readonly Arrow[];
+  readonly isUsers: boolean;
+  /** The actors that its states invoke. */
+  readonly actors: readonly ChartActor[];
 }
 
 export interface DiagramSource {
@@ -54,6 +61,8 @@ export interface DiagramSource {
   /** The heading of the chart beside its child machines. Default: its id. */
   readonly name?: string;
   readonly isCounted: boolean;
+  /** It is a user's machine, not one of Conclave's own. */
+  readonly isUsers?: boolean;
   /** The initial state means that the instance does not exist yet, so it is drawn as the start dot. */
   readonly startsAbsent?: boolean;
   /** Regions beside the chart's states, which then form a region of their own. */
@@ -87,22 +96,22 @@ interface Scope {
   readonly starts: Arrow[];
 }
 
-interface OpenNode extends DiagramNode {
+export interface OpenNode extends DiagramNode {
   readonly children: OpenNode[];
 }
 
-const blank = { label: '', description: null, actors: [], isRegion: false, isCounted: false };
+export const blankNode = { label: '', description: null, actors: [], isRegion: false, isCounted: false };
 
 export function diagramOf(source: DiagramSource): Diagram {
-  const { chart, regions = [] } = source;
+  const { chart, regions = [], isUsers = false } = source;
   const scope: Scope = { source, idOf: (id) => id, isInner: false, edges: [], starts: [] };
   const main = (id: string): OpenNode => ({
-    ...blank,
+    ...blankNode,
     id,
     kind: chart.initial === null ? 'parallel' : 'compound',
     children: childrenOf(chart, id, scope),
   });
-  const beside = (children: OpenNode[]): OpenNode => ({ ...blank, id: '', kind: 'parallel', children });
+  const beside = (children: OpenNode[]): OpenNode => ({ ...blankNode, id: '', kind: 'parallel', children });
   let root: OpenNode;
   if (chart.children === undefined) {
     root =
@@ -131,7 +140,7 @@ export function diagramOf(source: DiagramSource): Diagram {
     const isFromInside = isLoop ? hasNoBorder : isInside({ parents }, target, id);
     const from = isFromInside ? `any:${id}` : id;
     if (!nodes.has(from)) {
-      const any: OpenNode = { ...blank, id: from, kind: 'any', label: 'any state', children: [] };
+      const any: OpenNode = { ...blankNode, id: from, kind: 'any', label: 'any state', children: [] };
       owner.children.push(any);
       register(any, owner);
     }
@@ -147,7 +156,8 @@ export function diagramOf(source: DiagramSource): Diagram {
     }));
     arrow.transitions.push(transition);
   }
-  return { root, nodes, parents, arrows: [...scope.starts, ...arrows.values()] };
+  const actors = [chart, ...statesIn(chart)].flatMap((state) => state.actors ?? []);
+  return { root, nodes, parents, arrows: [...scope.starts, ...arrows.values()], isUsers, actors };
 }
 
 /** Whether `inner` is `outer` or one of its descendants. */
@@ -167,14 +177,14 @@ function machineRegions(sources: readonly string[], label: string, scope: Scope)
   addEdges({ id, edges, actors }, own);
   const kind = chart.states.length === 0 ? 'atomic' : chart.initial === null ? 'parallel' : 'compound';
   const region: OpenNode = {
-    ...{ ...blank, id, kind, label, description, isRegion: true },
+    ...{ ...blankNode, id, kind, label, description, isRegion: true },
     actors: actors.map(actorLabel),
     children: childrenOf(chart, id, own),
   };
   const invoked = [chart, ...statesIn(chart)].flatMap((state) => state.actors ?? []);
   const below = (chart.children ?? []).flatMap(({ src, chart: child }) => {
     const name = actorNameOf(invoked.find((actor) => actor.src === src) ?? { id: src, src });
-    const source = { chart: child, isCounted: false };
+    const source = { chart: child, isCounted: false, isUsers: true };
     return machineRegions([...sources, src], `${label} › ${name}`, { ...scope, source });
   });
   return [region, ...below];
@@ -194,17 +204,17 @@ function childrenOf(
     return [{ ...first, kind: 'start', isCounted: false }, ...others];
   const id = `start:${parent}`;
   scope.starts.push({ from: id, to: first.id, source: id, transitions: [] });
-  return [{ ...blank, id, kind: 'start', children: [] }, first, ...others];
+  return [{ ...blankNode, id, kind: 'start', children: [] }, first, ...others];
 }
 
 function nodeOf(state: ChartState, isRegion: boolean, scope: Scope): OpenNode {
-  const { chart, isCounted, inner: innerCharts } = scope.source;
+  const { chart, isCounted, isUsers = false, inner: innerCharts } = scope.source;
   const { kind, description, actors = [], edges } = state;
   const id = scope.idOf(state.id);
   addEdges({ id, edges, actors }, scope);
   const inner = innerCharts?.get(state.id);
   const common = { id, description, isRegion, isCounted: isCounted && kind !== 'history' };
-  const label = stateLabel(chart, state);
+  const label = stateLabel({ ...chart, isUsers }, state);
   if (inner !== undefined) {
     const name = inner.chart.chart;
     const children = childrenOf(inner.chart, id, {
@@ -226,8 +236,9 @@ function nodeOf(state: ChartState, isRegion: boolean, scope: Scope): OpenNode {
 
 function addEdges(
   { id, edges, actors }: { id: string; edges: readonly ChartEdge[]; actors: readonly ChartActor[] },
-  { source: { chart }, idOf, isInner, edges: all }: Scope,
+  { source, idOf, isInner, edges: all }: Scope,
 ): void {
+  const chart = { ...source.chart, isUsers: source.isUsers === true };
   for (const edge of edges) {
     const label = eventLabel(chart, edge, actors);
     const transition = {

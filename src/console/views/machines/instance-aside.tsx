@@ -1,4 +1,6 @@
 /** The sections beside one instance of a user's statechart. */
+import type { ComponentChildren } from 'preact';
+import { messageLabel } from '../../../domain/workflows/workflow-outline.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Json } from '../../parts/json.tsx';
@@ -16,9 +18,11 @@ interface Props {
   readonly task: Task | null;
   readonly workflow: Workflow;
   readonly instance: Instance;
+  /** Its history. */
+  readonly children: ComponentChildren;
 }
 
-/** Older children that have ended are in the task's panel. */
+/** Older children that have ended are on the page of its run. */
 const ENDED_SHOWN = 3;
 const MACHINES_SHOWN = 20;
 
@@ -35,7 +39,7 @@ const glyphs: Readonly<Record<string, Glyph>> = {
   withdrawn: 'cancelled',
 };
 
-export function InstanceAside({ diagram, task, workflow, instance }: Props) {
+export function InstanceAside({ diagram, task, workflow, instance, children }: Props) {
   const { task_id: id, status, states, totals } = workflow;
   const isOpen = status !== 'completed' && status !== 'failed' && status !== 'cancelled';
   const { context, timers, moves, machines } = instance;
@@ -50,27 +54,23 @@ export function InstanceAside({ diagram, task, workflow, instance }: Props) {
           </p>
         </Section>
       )}
+      {moves.length > 0 && <Moves diagram={diagram} of={moves} none="" title="Latest transitions" />}
+      {children}
+      {hasContext && (
+        <Section title={time.value === 'past' ? 'Context' : 'Current context'}>
+          <Json value={context} from={`${path}/workflow?value=machine`} width={36} />
+        </Section>
+      )}
       {isOpen && timers.length > 0 && <Timers {...{ diagram, states, timers }} />}
       {machines.length > 0 && <ChildMachines diagram={diagram} of={machines} />}
       {workflow.children.length > 0 && <Children of={workflow.children} />}
       {totals.messages > 0 && (
         <Section title="Unread events" extra={<span>{plural(totals.messages, 'event')}</span>}>
-          <p class="dim">
-            {workflow.messages
-              .slice(0, 10)
-              .map(({ type, kind }) => type ?? `end of a ${kind}`)
-              .join(', ')}
-          </p>
+          <p class="dim">{workflow.messages.slice(0, 10).map(messageLabel).join(', ')}</p>
         </Section>
       )}
       {isOpen && time.value !== 'past' && (
         <SendEvent key={id} task={id} accepted={acceptedEvents(diagram, states)} />
-      )}
-      <Moves diagram={diagram} of={moves} none="None yet." />
-      {hasContext && (
-        <Section title="Context">
-          <Json value={context} from={`${path}/workflow?value=machine`} width={36} />
-        </Section>
       )}
     </>
   );

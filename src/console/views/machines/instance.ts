@@ -1,7 +1,8 @@
 /** Reads what an instance of a user's statechart has saved. An agent wrote it, so any part may be missing or of another type. */
 import { edgeNameOf, eventNameOf, statesIn, type ChartGraph } from '../../../lib/chart-graph.ts';
+import type { InstanceEvent } from '../../api/shapes.ts';
 import { childId, isOfChild, type Diagram } from './diagram.ts';
-import { nextOf, type Move } from './lit.ts';
+import { nextOf, type Move, type Position } from './lit.ts';
 
 export interface Timer {
   readonly at: number;
@@ -27,7 +28,7 @@ export interface Instance {
   readonly context: unknown;
   /** The next one first. */
   readonly timers: readonly Timer[];
-  /** Newest first. */
+  /** Newest first. Only an agent that cannot store a history saves them. */
   readonly moves: readonly Move[];
   /** Each before its own children. */
   readonly machines: readonly ChildMachine[];
@@ -91,6 +92,28 @@ export function instanceOf(saved: unknown, chart: ChartGraph): Instance {
       )
       .reverse(),
   };
+}
+
+export function moveOf({ actors }: Diagram, { at, type, from, to }: InstanceEvent): Move {
+  return { at, event: edgeNameOf(type, actors), from, to };
+}
+
+/** Where the instance was after an entry of its history. `events`: newest first. An ignored event took no arrow. */
+export function positionAfter(
+  diagram: Diagram,
+  events: readonly InstanceEvent[],
+  event: InstanceEvent,
+): Position {
+  const { at, from, to, number, is_ignored: isIgnored } = event;
+  const moves = takenMoves(
+    diagram,
+    events.filter((each) => each.number <= number),
+  );
+  return { states: to, moves: isIgnored ? [{ at, event: '', from, to }, ...moves] : moves };
+}
+
+export function takenMoves(diagram: Diagram, events: readonly InstanceEvent[]): Move[] {
+  return events.filter((each) => !each.is_ignored).map((each) => moveOf(diagram, each));
 }
 
 function machinesOf(actors: unknown): ChildMachine[] {

@@ -1,4 +1,4 @@
-/** Turns the names in a statechart into text for people. A label that the chart gives always wins. */
+/** The texts of a statechart. A label that the chart gives always wins. Users' names stay as written, and ours become words. */
 import {
   actorNameOf,
   type ChartActor,
@@ -8,7 +8,11 @@ import {
 } from '../../../lib/chart-graph.ts';
 import { duration } from '../../parts/wording.ts';
 
-type Labelled = Pick<ChartGraph, 'labels'>;
+type Labelled = Pick<ChartGraph, 'labels'> & { readonly isUsers: boolean };
+
+function shown({ isUsers }: Labelled, name: string): string {
+  return isUsers ? name : wordsOf(name);
+}
 
 /** `awaitingVote`, `AWAITING_VOTE` and `awaiting.vote` become "awaiting vote". Text with spaces is left unchanged. */
 export function wordsOf(name: string): string {
@@ -24,7 +28,7 @@ function given({ labels }: Labelled, part: 'states' | 'events' | 'guards', name:
 }
 
 export function stateLabel(chart: Labelled, { id, key, label }: ChartState): string {
-  return label ?? given(chart, 'states', id) ?? wordsOf(key);
+  return label ?? given(chart, 'states', id) ?? shown(chart, key);
 }
 
 export function actorLabel(actor: ChartActor): string {
@@ -39,17 +43,17 @@ export function eventLabel(chart: Labelled, edge: ChartEdge, actors: readonly Ch
   const label = edge.label ?? given(chart, 'events', on);
   if (label !== undefined) return label;
   const watched = actors.find(({ id }) => on === `xstate.snapshot.${id}`);
-  if (watched !== undefined) return `${wordsOf(actorNameOf(watched))} changed`;
+  if (watched !== undefined) return `${shown(chart, actorNameOf(watched))} changed`;
   if (on === 'xstate.route') return 'route';
-  if (trigger === undefined) return on === '*' ? 'any other event' : wordsOf(on);
+  if (trigger === undefined) return on === '*' ? 'any other event' : shown(chart, on);
   const name = on.slice(trigger.length + 1);
   if (trigger === 'always') return 'at once';
   if (trigger === 'after')
-    return `after ${delayMs === undefined ? wordsOf(name) : duration(delayMs).replace('.0 ', ' ')}`;
+    return `after ${delayMs === undefined ? shown(chart, name) : duration(delayMs).replace('.0 ', ' ')}`;
   if (name === '') return 'when finished';
   const isVote = actors.some(({ id, src, kind }) => kind === 'vote' && (id === name || src === name));
   if (isVote) return trigger === 'done' ? 'approved' : 'not approved';
-  return `${wordsOf(name)} ${trigger === 'done' ? 'done' : 'failed'}`;
+  return `${shown(chart, name)} ${trigger === 'done' ? 'done' : 'failed'}`;
 }
 
 /** When the edge is taken, or null if always. `siblings`: all edges of its state, in the order in which they are tried. */
@@ -66,9 +70,11 @@ export function conditionLabel(
   const words = guard.replaceAll(/[\w.]+/g, (name) =>
     name === 'inline'
       ? 'its guard holds'
-      : wordsOf(name)
-          .replace(/^is /, '')
-          .replace(/^(has|can) /, 'it $1 '),
+      : chart.isUsers
+        ? name
+        : wordsOf(name)
+            .replace(/^is /, '')
+            .replace(/^(has|can) /, 'it $1 '),
   );
   return `if ${words}`;
 }

@@ -4,6 +4,7 @@ import workerUrl from 'elkjs/lib/elk-worker.min.js?url';
 import { useEffect, useState } from 'preact/hooks';
 import type { Diagram } from './diagram.ts';
 import { layOut, type Layout } from './layout.ts';
+import { useLast } from './last.ts';
 import type { Extent, Measure } from './sizes.ts';
 
 const fonts = { name: '600 13px Inter, system-ui', small: '12px Inter, system-ui' };
@@ -38,7 +39,7 @@ async function measurer(): Promise<Measure> {
   };
 }
 
-/** The layout is null until it is ready. A diagram is laid out once, for the room that it first had, so nothing jumps later. */
+/** The layout is null until the first is ready, and then stays until the next is. A diagram is laid out once, for the room that it first had, so nothing jumps later. */
 export function useLayout(diagram: Diagram, room: Extent): { layout: Layout | null; problem: string | null } {
   const [outcome, setOutcome] = useState<{ diagram: Diagram; problem: string | null } | null>(null);
   const hasRoom = room.width > 0 && room.height > 0;
@@ -59,8 +60,7 @@ export function useLayout(diagram: Diagram, room: Extent): { layout: Layout | nu
       isShown = false;
     };
   }, [diagram, hasRoom]);
-  return {
-    layout: layouts.get(diagram) ?? null,
-    problem: outcome?.diagram === diagram ? outcome.problem : null,
-  };
+  const layout = useLast(layouts.get(diagram) ?? null);
+  const problem = outcome?.diagram === diagram ? outcome.problem : null;
+  return { layout: problem === null ? layout : null, problem };
 }

@@ -4,7 +4,7 @@
  */
 import type { ElkExtendedEdge, ElkNode } from 'elkjs/lib/elk-api.js';
 import { isInside, type Arrow, type Diagram, type DiagramNode } from './diagram.ts';
-import { bestFit, tilings } from './tiling.ts';
+import { bestFit, fitOf, tilings } from './tiling.ts';
 import { INSET, LINE, linesOf, sizeOf, type Extent, type LabelLine, type Measure } from './sizes.ts';
 
 export interface Point {
@@ -32,11 +32,15 @@ export interface Layout extends Extent {
 export interface LayoutTools {
   readonly engine: (graph: ElkNode) => Promise<ElkNode>;
   readonly measure: Measure;
-  /** The space in which the diagram is shown. Only its proportions matter. */
+  /** The space in which the diagram is shown. */
   readonly room: Extent;
 }
 
 type Job = LayoutTools & { readonly diagram: Diagram };
+/** A row of states that fits only at a smaller scale may be wrapped into several. */
+const UNWRAPPED_FIT_MIN = 0.7;
+/** ELK only estimates the proportions of what it wraps, so several corrections are tried. */
+const WRAP_FACTORS = [0.6, 1, 1.4, 2];
 type Direction = 'DOWN' | 'RIGHT';
 
 export async function layOut(diagram: Diagram, tools: LayoutTools): Promise<Layout> {
@@ -57,7 +61,33 @@ async function contentsOf(parent: DiagramNode, job: Job): Promise<Layout[]> {
     inner.set(unit.id, framed(unit, content, job.measure));
   }
   const directions = ['DOWN', 'RIGHT'] as const;
-  return Promise.all(directions.map((direction) => layered(parent, { arrows, inner, direction }, job)));
+  const plain = await Promise.all(
+    directions.map((direction) => layered(parent, { arrows, inner, direction }, job)),
+  );
+  // ELK cannot wrap a graph whose arrows cross the borders of states.
+  const isFlat = parent.children.every(({ id, children }) => children.length === 0 || inner.has(id));
+  const isLong = plain.every((each) => fitOf(each, job.room) < UNWRAPPED_FIT_MIN);
+  if (!job.diagram.isUsers || !isFlat || !isLong) return plain;
+  const wrapped = await Promise.all(
+    WRAP_FACTORS.map((wrap) =>
+      layered(parent, { arrows, inner, direction: 'RIGHT', wrap }, job).catch(() => []),
+    ),
+  );
+  return [...plain, ...wrapped.flat().filter(isConnected)];
+}
+
+/** ELK sometimes loses a part of an arrow that it wraps. */
+function isConnected({ boxes, lines }: Layout): boolean {
+  const byId = new Map(boxes.map((box) => [box.node.id, box]));
+  const touches = (point: Point | undefined, box: Box | undefined): boolean =>
+    point !== undefined &&
+    box !== undefined &&
+    Math.abs(point.x - box.x - box.width / 2) <= box.width / 2 + 2 &&
+    Math.abs(point.y - box.y - box.height / 2) <= box.height / 2 + 2;
+  return lines.every(
+    ({ arrow, points }) =>
+      touches(points[0], byId.get(arrow.from)) && touches(points.at(-1), byId.get(arrow.to)),
+  );
 }
 
 /** Whether both ends of the arrow are descendants of the node. */
@@ -132,6 +162,8 @@ interface Level {
   /** Descendants that are already laid out, by id. */
   readonly inner: ReadonlyMap<string, Layout>;
   readonly direction: Direction;
+  /** One of `WRAP_FACTORS`. */
+  readonly wrap?: number;
 }
 
 /** ELK does not pass these on to nested states, so each gets them. */
@@ -148,8 +180,8 @@ const spacing = {
   'elk.layered.spacing.edgeEdgeBetweenLayers': '8',
 };
 
-async function layered(parent: DiagramNode, level: Level, { engine, measure }: Job): Promise<Layout> {
-  const { arrows, inner, direction } = level;
+async function layered(parent: DiagramNode, level: Level, { engine, measure, room }: Job): Promise<Layout> {
+  const { arrows, inner, direction, wrap } = level;
   const nodes: DiagramNode[] = [];
   const elkNodeOf = (node: DiagramNode): ElkNode => {
     const id = `n${nodes.push(node) - 1}`;
@@ -175,7 +207,13 @@ async function layered(parent: DiagramNode, level: Level, { engine, measure }: J
     ...spacing,
     'elk.algorithm': 'layered',
     'elk.direction': direction,
-    'elk.hierarchyHandling': 'INCLUDE_CHILDREN',
+    ...(wrap === undefined
+      ? { 'elk.hierarchyHandling': 'INCLUDE_CHILDREN' }
+      : {
+          'elk.layered.wrapping.strategy': 'MULTI_EDGE',
+          'elk.layered.wrapping.correctionFactor': String(wrap),
+          'elk.aspectRatio': String(room.width / room.height),
+        }),
     'elk.json.edgeCoords': 'ROOT',
     'elk.json.shapeCoords': 'ROOT',
     'elk.padding': '[top=2,left=2,bottom=2,right=2]',

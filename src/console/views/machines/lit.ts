@@ -16,6 +16,12 @@ export interface Position {
   readonly states: readonly string[];
   /** Newest first. */
   readonly moves: readonly Move[];
+  /** States that it was in, besides those of the moves. */
+  readonly visited?: readonly string[];
+  /** It has failed in its states. */
+  readonly hasFailed?: boolean;
+  /** Earlier moves are missing. */
+  readonly isPartial?: boolean;
 }
 
 export interface Lit {
@@ -56,17 +62,27 @@ export function arrowsOf(diagram: Diagram, { from, to, event }: Omit<Move, 'at'>
 
 export function litBy(diagram: Diagram, position: Position | null): Lit {
   if (position === null) return { state: () => '', arrow: () => '' };
-  const { states, moves } = position;
-  const been = [...new Set(moves.flatMap(({ from, to }) => [...from, ...to]))];
-  const [last = [], ...before] = moves.map((move) => arrowsOf(diagram, move));
-  const taken = new Set(before.flat());
+  const { states, moves, visited = [] } = position;
+  const distinct = new Map(moves.map((move) => [JSON.stringify([move.event, move.from, move.to]), move]));
+  const [last = [], ...before] = [...distinct.values()].map((move) => arrowsOf(diagram, move));
+  const taken = new Set([...last, ...before.flat()]);
+  // An arrow may end in a state that the same event left again.
+  const passed = [...taken].map(({ to }) => to);
+  const been = [...new Set([...visited, ...passed, ...moves.flatMap(({ from, to }) => [...from, ...to])])];
   return {
     state(id) {
       if (states.includes(id)) return 'active';
       if (states.some((each) => isInside(diagram, each, id))) return 'around';
       return been.some((each) => isInside(diagram, each, id)) ? 'been' : '';
     },
-    arrow: (arrow) => (last.includes(arrow) ? 'last' : taken.has(arrow) ? 'been' : ''),
+    arrow(arrow) {
+      const parts = arrow.parts ?? [arrow];
+      return parts.some((each) => last.includes(each))
+        ? 'last'
+        : parts.some((each) => taken.has(each))
+          ? 'been'
+          : '';
+    },
   };
 }
 
@@ -75,9 +91,15 @@ export function nextOf(diagram: Diagram, states: readonly string[]): Arrow[] {
   return diagram.arrows.filter(({ source }) => states.some((id) => isInside(diagram, id, source)));
 }
 
-/** A state that the chart does not have, as after a change of the code, is shown by its id. */
-export function labelOf({ nodes }: Diagram, id: string): string {
-  return nodes.get(id)?.label ?? id;
+/**
+ * A user's state is shown by its path, as in lists and filters, since two regions may have states of one name. A state that the chart
+ * does not have, as after a change of the code, is shown by its id.
+ */
+export function labelOf(diagram: Diagram, id: string): string {
+  const label = diagram.nodes.get(id)?.label ?? id;
+  const parent = diagram.parents.get(id) ?? '';
+  const isNested = diagram.isUsers && parent !== '' && id.startsWith(`${parent}.`);
+  return isNested ? `${labelOf(diagram, parent)}.${label}` : label;
 }
 
 /** The label of a move's event. */

@@ -40,39 +40,56 @@ export function Moves(props: {
   readonly diagram: Diagram;
   readonly of: readonly Move[];
   readonly none: string;
+  readonly title?: string;
 }) {
-  const { diagram, of, none } = props;
+  const { diagram, of, none, title = 'Transitions' } = props;
   return (
-    <Section title="Transitions" extra={<span>newest first</span>}>
+    <Section title={title} extra={<span>newest first</span>}>
       {of.length === 0 && <p class="dim">{none}</p>}
       <ol class="steps">
-        {of.map((move, index) => {
-          // Regions that did not change are left out.
-          const left = move.from.filter((id) => !move.to.includes(id));
-          const entered = move.to.filter((id) => !move.from.includes(id));
-          return (
-            <li key={of.length - index} class={index === 0 ? 'last' : ''}>
-              <time>{timeOf(move)}</time>
-              <p>
-                {left.length > 0 && (
-                  <>
-                    {labelsOf(diagram, left)} <Icon of="on" label="to" />{' '}
-                  </>
-                )}
-                {entered.length === 0 && 'stayed in '}
-                <b>{labelsOf(diagram, entered.length === 0 ? move.to : entered)}</b>
-                <small>{move.detail ?? causeOf(diagram, move) ?? wordsOf(move.event)}</small>
-              </p>
-            </li>
-          );
-        })}
+        {of.map((move, index) => (
+          <li key={of.length - index} class={index === 0 ? 'last' : ''}>
+            <time>{timeOf(move)}</time>
+            <p>
+              <Change diagram={diagram} of={move} />
+              <small>
+                {move.detail ??
+                  causeOf(diagram, move) ??
+                  (diagram.isUsers ? move.event : wordsOf(move.event))}
+              </small>
+            </p>
+          </li>
+        ))}
       </ol>
     </Section>
   );
 }
 
+/** Regions that did not change are left out. */
+export function Change({
+  diagram,
+  of: { from, to },
+}: {
+  readonly diagram: Diagram;
+  readonly of: Pick<Move, 'from' | 'to'>;
+}) {
+  const left = from.filter((id) => !to.includes(id));
+  const entered = to.filter((id) => !from.includes(id));
+  return (
+    <>
+      {left.length > 0 && (
+        <>
+          {labelsOf(diagram, left)} <Icon of="on" label="to" />{' '}
+        </>
+      )}
+      {entered.length === 0 && 'stayed in '}
+      <b>{labelsOf(diagram, entered.length === 0 ? to : entered)}</b>
+    </>
+  );
+}
+
 /** A time of today is shown with milliseconds, a time of another day with its day. */
-function timeOf({ at }: Move): string {
+export function timeOf({ at }: Pick<Move, 'at'>): string {
   const now = shownAt.value;
   return clock(at, now) === clock(at, at) ? clockWithMs(at) : clock(at, now);
 }

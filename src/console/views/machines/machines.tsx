@@ -16,7 +16,7 @@ export function Machines() {
   const { data, problem } = useFetched<{ readonly items: readonly Statechart[] }>('statecharts');
   const charts = useLast(data)?.items ?? (problem === null ? null : []);
   const kind = kinds.find((each) => each === id);
-  const type = kind === undefined ? (typeIn(id) ?? charts?.[0]?.task_type) : undefined;
+  const type = kind === undefined ? (typeIn(id) ?? id ?? charts?.[0]?.task_type) : undefined;
   if (type !== undefined) {
     return (
       <div class="sheet machines">

@@ -23,6 +23,8 @@ export const NAME_HEIGHT = 34;
 export const SQUARES_HEIGHT = 12;
 export const SQUARES_MAX = 12;
 export const SQUARE_STEP = 8;
+/** The button that folds a state, before its name. */
+export const FOLD_WIDTH = 16;
 const COUNT_WIDTH = 44;
 const LABEL_WIDTH = 168;
 const TEXT_LENGTH_MAX = 40;
@@ -34,25 +36,30 @@ export function shortened(text: string): string {
 }
 
 /** Final states have none: their numbers only grow, and would dwarf the others. */
-export function hasSquares({ isCounted, kind }: DiagramNode): boolean {
-  return isCounted && kind === 'atomic';
+export function hasSquares({ isCounted, kind, folded = 0 }: DiagramNode): boolean {
+  return isCounted && (kind === 'atomic' || folded > 0);
 }
 
 /** The size of a leaf, or of the heading of a node with children. */
 export function sizeOf(node: DiagramNode, measure: Measure): Extent {
-  const { kind, label, actors, isCounted } = node;
+  const { kind, label, actors, isCounted, folded } = node;
   if (kind === 'start') return { width: 10, height: 10 };
   if (kind === 'history') return { width: 28, height: 28 };
   if (kind === 'any') return { width: Math.ceil(measure(label, 'small')) + 2 * INSET, height: 22 };
   const widths = [
-    measure(shortened(label), 'name') + (isCounted ? COUNT_WIDTH : 0),
+    measure(shortened(label), 'name') +
+      (isCounted ? COUNT_WIDTH : 0) +
+      (folded === undefined ? 0 : FOLD_WIDTH),
     kind === 'parallel' ? measure(`${shortened(label)} in parallel`, 'name') + COUNT_WIDTH : 0,
     hasSquares(node) ? SQUARES_MAX * SQUARE_STEP : 56,
     ...actors.map((actor) => ICON + measure(shortened(actor), 'small')),
   ];
   return {
     width: Math.ceil(Math.max(...widths)) + 2 * INSET,
-    height: NAME_HEIGHT + actors.length * LINE + (hasSquares(node) ? SQUARES_HEIGHT : 0),
+    height:
+      NAME_HEIGHT +
+      (actors.length + Math.min(1, folded ?? 0)) * LINE +
+      (hasSquares(node) ? SQUARES_HEIGHT : 0),
   };
 }
 

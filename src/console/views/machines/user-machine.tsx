@@ -1,21 +1,26 @@
 /** A user's statechart, with the number of instances in each state or with one instance. */
-import { useMemo } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { Page, Statechart, Task, Workflow } from '../../api/shapes.ts';
 import { Nothing } from '../../parts/nothing.tsx';
 import { count, duration, plural } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
-import { hrefOf, route } from '../../state/route.ts';
-import { shownAt } from '../../state/shown.ts';
+import { at, hrefOf, route } from '../../state/route.ts';
+import { overview, shownAt } from '../../state/shown.ts';
 import { Canvas } from './canvas.tsx';
 import { diagramOf, isOfChild, type Diagram } from './diagram.ts';
-import { instanceOf, timersByState, versionOf, type Instance } from './instance.ts';
+import { History } from './history.tsx';
+import { HISTORY_PAGE, useHistory } from './history-pages.ts';
+import { instanceOf, positionAfter, takenMoves, timersByState, versionOf } from './instance.ts';
 import { InstanceAside, timeLeft } from './instance-aside.tsx';
 import { useLast } from './last.ts';
-import { labelsOf, Offers, Section, SelectedState } from './machine-aside.tsx';
+import { labelsOf, Offers, Section, SelectedState, timeOf } from './machine-aside.tsx';
 import { OFFERED } from './offers.ts';
 import { routeIdOf } from './route-id.ts';
 
 type LinkTo = (change: Readonly<Record<string, string>>) => string;
+
+/** Events that are listed at first. */
+const LISTED = 50;
 
 /** Give each type its own `key`. */
 export function UserMachine({ type }: { readonly type: string }) {
@@ -34,13 +39,32 @@ export function UserMachine({ type }: { readonly type: string }) {
   // The drawing stays, with its zoom, while another moment or version loads.
   const chart = useLast(current);
   const shape = useMemo(() => chart?.shape ?? null, [chart?.digest]);
-  const diagram = useMemo(() => shape && diagramOf({ chart: shape, name: type, isCounted: true }), [shape]);
+  const diagram = useMemo(
+    () => shape && diagramOf({ chart: shape, name: type, isCounted: true, isUsers: true }),
+    [shape],
+  );
   const instance = useMemo(() => shape && instanceOf(saved, shape), [saved, shape]);
+  const [length, setLength] = useState(LISTED);
+  const until = at.value === null ? null : (overview.value?.at ?? null);
+  const { data: history, problem: noHistory } = useHistory(of, Math.max(length, HISTORY_PAGE), until);
+  const events = useMemo(
+    () => history?.entries.filter((each) => each.at <= (until ?? Infinity)) ?? [],
+    [history, until],
+  );
+  const event = events.find(({ number }) => String(number) === filter['event']);
   const position = useMemo(() => {
-    if (workflow === null || instance === null) return null;
+    if (workflow === null || instance === null || diagram === null) return null;
+    const isPartial = events.at(-1)?.number !== 1 && instance.moves.at(-1)?.from.length !== 0;
+    if (event !== undefined) return { ...positionAfter(diagram, events, event), isPartial };
     const ofChildren = instance.machines.flatMap(({ states }) => states);
-    return { states: [...workflow.states, ...new Set(ofChildren)], moves: instance.moves };
-  }, [workflow, instance]);
+    return {
+      states: [...workflow.states, ...new Set(ofChildren)],
+      moves: [...instance.moves, ...takenMoves(diagram, events)],
+      visited: until === null ? (history?.visited ?? []) : [],
+      isPartial,
+      hasFailed: workflow.status === 'failed',
+    };
+  }, [workflow, instance, diagram, events, event]);
   const linkTo: LinkTo = (change) =>
     hrefOf({ view: 'machines', id: routeIdOf(type), filter: { ...filter, ...change } });
   if (diagram === null || instance === null) {
@@ -57,19 +81,31 @@ export function UserMachine({ type }: { readonly type: string }) {
   const selected =
     diagram.nodes.has(filter['state'] ?? '') && filter['state'] !== '' ? (filter['state'] ?? null) : null;
   const timers =
-    workflow === null || hasEnded(workflow)
+    workflow === null || hasEnded(workflow) || event !== undefined
       ? []
       : timersByState(diagram, position?.states ?? [], instance.timers);
   return (
     <>
       <section class="canvas">
         <h1>
-          {of === null ? type : <a href={linkTo({ of: '', state: '' })}>{type}</a>} {workflow?.name ?? of}
+          {of === null ? type : <a href={linkTo({ of: '', state: '', event: '' })}>{type}</a>}{' '}
+          {workflow?.name ?? of}
         </h1>
         <p>
-          {workflow !== null && <Now {...{ diagram, workflow, instance }} />}
+          {workflow !== null && event === undefined && (
+            <Now {...{ diagram, workflow }} since={task?.entered_at} />
+          )}
+          {event !== undefined && (
+            <>
+              <b class="accent">{labelsOf(diagram, event.to)}</b> at {timeOf(event)}
+              {' · '}
+              <a class="accent" href={linkTo({ event: '' })}>
+                Show the latest state
+              </a>
+            </>
+          )}
           {of === null && current !== null && <Totals of={current} />}
-          <span class="dim">{problem ?? noInstance}</span>
+          <span class="dim">{problem ?? noInstance ?? noHistory}</span>
         </p>
         <Canvas
           name={type}
@@ -88,7 +124,16 @@ export function UserMachine({ type }: { readonly type: string }) {
       <aside>
         {selected !== null && <SelectedState diagram={diagram} id={selected} close={linkTo({ state: '' })} />}
         {workflow !== null && selected === null && (
-          <InstanceAside {...{ diagram, task, workflow, instance }} />
+          <InstanceAside {...{ diagram, task, workflow, instance }}>
+            {history !== null && history.total > 0 && (
+              <History
+                task={workflow.task_id}
+                selected={event}
+                onMore={() => setLength(length + HISTORY_PAGE)}
+                {...{ diagram, history, events, length }}
+              />
+            )}
+          </InstanceAside>
         )}
         {current !== null && (selected === null ? of === null : !isOfChild(selected)) && (
           <Instances chart={current} {...{ diagram, selected, linkTo }} />
@@ -115,10 +160,13 @@ function Totals({ of: { open, failed, completed } }: { readonly of: Statechart }
   );
 }
 
-function Now(props: { readonly diagram: Diagram; readonly workflow: Workflow; readonly instance: Instance }) {
-  const { diagram, workflow, instance } = props;
+function Now(props: {
+  readonly diagram: Diagram;
+  readonly workflow: Workflow;
+  readonly since: number | undefined;
+}) {
+  const { diagram, workflow, since } = props;
   const { states, status, task_id: id } = workflow;
-  const since = instance.moves.find(({ from, to }) => from.join() !== to.join())?.at;
   return (
     <>
       {hasEnded(workflow) && <b class={status === 'failed' ? 'bad' : ''}>{status} in </b>}
@@ -126,7 +174,7 @@ function Now(props: { readonly diagram: Diagram; readonly workflow: Workflow; re
       {since !== undefined && !hasEnded(workflow) && ` for ${duration(shownAt.value - since)}`}
       {' · '}
       <a class="accent" href={hrefOf({ view: 'tasks', id })}>
-        View its task
+        View its timeline
       </a>
     </>
   );
@@ -180,7 +228,7 @@ function Group({
       title={`${count(total)} ${status}`}
       of={offers ?? null}
       open={route.value.filter['of'] ?? null}
-      hrefOf={(id) => linkTo({ of: id, state: '', version: '' })}
+      hrefOf={(id) => linkTo({ of: id, state: '', version: '', event: '' })}
       all={<a href={hrefOf({ view: 'tasks', filter })}>View in Tasks</a>}
     />
   );

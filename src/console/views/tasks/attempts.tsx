@@ -2,19 +2,16 @@
 import type { Task, Term } from '../../api/shapes.ts';
 import { useSize } from '../../parts/size.ts';
 import { duration } from '../../parts/wording.ts';
+import { useFetched } from '../../state/fetched.ts';
 import { shownAt } from '../../state/shown.ts';
 import { fitted, halfOf, timelineOf, type Timeline } from './timeline.ts';
 
-interface Props {
-  readonly task: Task;
-  readonly terms: readonly Term[];
+export function Attempts({ task }: { readonly task: Task }) {
+  return task.attempts.length === 0 ? null : <Line task={task} />;
 }
 
-export function Attempts({ task, terms }: Props) {
-  return task.attempts.length === 0 ? null : <Line task={task} terms={terms} />;
-}
-
-function Line({ task, terms }: Props) {
+function Line({ task }: { readonly task: Task }) {
+  const terms = useFetched<{ readonly terms: readonly Term[] }>('election').data?.terms ?? [];
   const [box, { width }] = useSize<HTMLDivElement>();
   const last = task.attempts.at(-1);
   const now = shownAt.value;

@@ -1,4 +1,5 @@
 /** A failed task's error, with its causes and stack. */
+import type { ComponentChildren } from 'preact';
 import type { Task } from '../../api/shapes.ts';
 import { Sentence } from '../../parts/sentence.tsx';
 
@@ -6,11 +7,14 @@ export function Failure({
   error,
   task,
   isExpanded = false,
+  children,
 }: {
   readonly error: Task['error'];
   /** Adds the step that threw, and advice on a retry. */
   readonly task?: Task;
   readonly isExpanded?: boolean;
+  /** What can be done about it. */
+  readonly children?: ComponentChildren;
 }) {
   if (error === undefined) return null;
   const { causes = [], stack } = error;
@@ -42,6 +46,7 @@ export function Failure({
           <b>Retry:</b> <Sentence text={task.retry_advice.text} />
         </p>
       )}
+      {children}
     </section>
   );
 }

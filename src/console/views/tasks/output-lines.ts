@@ -10,6 +10,7 @@ export type StreamedPiece = { readonly attempt: number; readonly cursor: string 
       readonly text: string;
       readonly fields?: object;
       readonly isRepeat?: true;
+      readonly step?: string;
     }
   | { readonly kind: 'gap'; readonly from: number; readonly to: number | null; readonly reason: string }
   | { readonly kind: 'restart'; readonly kept: number }

@@ -10,12 +10,19 @@ const pieceKinds = ['value', 'log', 'gap', 'restart'] as const;
 const REDRAW_MS = 50;
 const REOPEN_MS = 3_000;
 
-export function Output({ task }: { readonly task: Task }) {
-  return at.value === null ? <Live task={task} /> : <Past task={task} />;
+interface Props {
+  readonly task: Task;
+  /** Shows only the log of this step, with that of its failed tries. */
+  readonly step?: string | undefined;
 }
 
-function Live({ task }: { readonly task: Task }) {
-  const { lines, problem } = useOutput(task);
+export function Output({ task, step }: Props) {
+  if (at.value === null) return <Live task={task} step={step} />;
+  return step === undefined ? <Past task={task} /> : null;
+}
+
+function Live({ task, step }: Props) {
+  const { lines, problem } = useOutput({ task, step });
   const { values, log, logged, hasWithdrawn } = lines;
   const state = task.ended_at === null && problem === null ? 'live' : '';
   return (
@@ -40,7 +47,11 @@ function Live({ task }: { readonly task: Task }) {
           <Text label="Log" runs={log.runs()} />
         </section>
       )}
-      <StoredLogs attempts={task.attempts.filter(({ attempt }) => !logged.has(attempt))} />
+      <StoredLogs
+        attempts={task.attempts.filter(
+          ({ attempt, blame }) => !logged.has(attempt) && (step === undefined || blame?.step === step),
+        )}
+      />
     </>
   );
 }
@@ -99,7 +110,7 @@ function Text({ label, runs }: { readonly label: string; readonly runs: readonly
   );
 }
 
-function useOutput(task: Task): { readonly lines: OutputLines; readonly problem: string | null } {
+function useOutput({ task, step }: Props): { readonly lines: OutputLines; readonly problem: string | null } {
   const lines = useMemo(() => new OutputLines(), []);
   const [, setDraws] = useState(0);
   const [problem, setProblem] = useState<string | null>(null);
@@ -117,7 +128,8 @@ function useOutput(task: Task): { readonly lines: OutputLines; readonly problem:
     };
     for (const kind of pieceKinds)
       source.addEventListener(kind, ({ data }: MessageEvent<string>) => {
-        lines.add(JSON.parse(data) as StreamedPiece);
+        const piece = JSON.parse(data) as StreamedPiece;
+        if (step === undefined || (piece.kind === 'log' && piece.step === step)) lines.add(piece);
         redraw ??= setTimeout(draw, REDRAW_MS);
       });
     source.addEventListener('open', () => setProblem(null));

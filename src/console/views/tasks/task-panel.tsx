@@ -1,9 +1,10 @@
-/** The detail panel of a task: its status and explanation, attempts, payload and result. */
+/** The detail panel of a plain task: its status and explanation, attempts, payload and result. The page of a run shares its parts. */
 import { taskVersionText } from '../../../domain/versions/version-text.ts';
 import type { ComponentChildren } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import { runningStepsText } from '../../../domain/workflows/running-steps-text.ts';
 import { change } from '../../api/request.ts';
-import type { Explanation, Task, Term } from '../../api/shapes.ts';
+import type { Explanation, Task } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Icon } from '../../parts/icon.tsx';
@@ -19,41 +20,50 @@ import { overview, shownAt } from '../../state/shown.ts';
 import { Attempts } from './attempts.tsx';
 import { impactOf, questionOf } from './bulk.ts';
 import { Chances, clausesOf } from './chances.tsx';
-import { taskHref } from './children.tsx';
 import { Share } from './columns.tsx';
 import { Failure } from './failure.tsx';
 import { canChange, type Change } from './filter.ts';
 import { Output } from './output.tsx';
 import { isStuck, lifetimeText, markOf, retriesText, sentenceOf } from './standing.ts';
-import { WorkflowSections } from './workflow.tsx';
+import { isRun, taskHref, titleOf } from './task-link.ts';
 import { optionFacts } from '../../../domain/tasks/option-fields.ts';
 import { snakeCase } from '../../../lib/snake-case.ts';
-import { routeIdOf } from '../machines/route-id.ts';
+import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
 
-export function TaskPanel({ id }: { readonly id: string }) {
+/** `onRun` is called if the task turns out to need a page. */
+export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
   const path = `tasks/${encodeURIComponent(id)}`;
-  const exact = `${path}?exact=true`;
-  const { data: task, problem } = useFetched<Task>(`${exact}&previews=true`);
+  const { data: task, problem } = useFetched<Task>(path, { exact: true, previews: true });
   const { data: why } = useFetched<Explanation>(`${path}/explanation`);
-  const terms = useTerms();
-  if (task === null) return <Panel title="Task" state={problem ?? '…'} />;
+  const needsPage = task !== null && isRun(task);
+  useLayoutEffect(() => {
+    if (needsPage) onRun();
+  }, [needsPage]);
+  if (task === null || needsPage) return <Panel title="Task" state={problem ?? '…'} />;
   return (
     <Panel
-      title={`${task.task_type} ${task.target ?? ''}`}
+      title={titleOf(task)}
       state={<Standing task={task} why={why} />}
       actions={<Actions task={task} />}
       facts={factsOf(task)}
     >
       <Holds limits={why?.limits} />
-      {task.waiting !== undefined && <Failure error={task.error} task={task} />}
-      <WorkflowSections key={`workflow ${id}`} task={task} />
-      <Attempts task={task} terms={terms} />
-      {task.waiting === undefined && <Failure error={task.error} task={task} />}
+      <Attempts task={task} />
+      <Failure error={task.error} task={task} />
       <Output key={id} task={task} />
       {why !== null && (
         <Chances task={task} why={why} isPending={task.status === 'pending' && why.limits === undefined} />
       )}
+      <Values task={task} />
+    </Panel>
+  );
+}
+
+export function Values({ task }: { readonly task: Task }) {
+  const exact = `tasks/${task.task_id}?exact=true`;
+  return (
+    <>
       {task.result !== undefined && task.successor === undefined && (
         <section class="region">
           <header>
@@ -69,18 +79,11 @@ export function TaskPanel({ id }: { readonly id: string }) {
         </header>
         <Json value={task.payload} preview={task.payload_preview} from={exact} />
       </section>
-    </Panel>
+    </>
   );
 }
 
-const noTerms: readonly Term[] = [];
-
-/** The leader terms, to mark changes of leader on the attempts' timeline. */
-function useTerms(): readonly Term[] {
-  return useFetched<{ readonly terms: readonly Term[] }>('election').data?.terms ?? noTerms;
-}
-
-function Standing({ task, why }: { readonly task: Task; readonly why: Explanation | null }) {
+export function Standing({ task, why }: { readonly task: Task; readonly why: Explanation | null }) {
   const { glyph, tone } = markOf(task, isStuck(task, overview.value));
   const text =
     lifetimeText(task, shownAt.value) ??
@@ -116,18 +119,22 @@ function Standing({ task, why }: { readonly task: Task; readonly why: Explanatio
 }
 
 /** Omits the error message and what wakes the task, which have their own sections. */
-function briefOf({ error, status, waiting }: Task, why: Explanation): string {
+function briefOf({ error, status, waiting, attempts }: Task, why: Explanation): string {
   if (status === 'suspended' && why.text.startsWith('is suspended')) {
     const where = waiting?.note ?? waiting?.states.join(', ') ?? '';
     return where === '' ? status : `${status}: ${where}`;
   }
   const [first] = clausesOf(why);
-  return error === undefined ? first : (first.split(': ')[0] ?? first);
+  const step = attempts.at(-1)?.blame?.step;
+  if (error === undefined) return first;
+  if (step === undefined && waiting !== undefined && waiting.states.length > 0)
+    return `failed in state ${waiting.states.join(', ')}`;
+  return step === undefined ? (first.split(': ')[0] ?? first) : `failed in step ${step}`;
 }
 
 type Fact = readonly [string, ComponentChildren];
 
-function factsOf(task: Task): readonly Fact[] {
+export function factsOf(task: Task): readonly Fact[] {
   const { required_capabilities: required, run_timeout_ms: timeout, ended_at: endedAt } = task;
   const now = shownAt.value;
   const facts: Fact[] = [
@@ -171,7 +178,7 @@ function factsOf(task: Task): readonly Fact[] {
   return [...facts, ...optionFacts(task, 'console', snakeCase)];
 }
 
-function Actions({ task }: { readonly task: Task }) {
+export function Actions({ task }: { readonly task: Task }) {
   const { isBusy, problem, act } = useActing();
   const path = `tasks/${task.task_id}`;
   const cancel = (): void => {
@@ -179,14 +186,14 @@ function Actions({ task }: { readonly task: Task }) {
     const command = `conclave cancel ${task.task_id}`;
     ask({
       ...questionOf('cancel', { impact, selected: 1, command }),
-      title: `Cancel ${task.task_type} ${task.target ?? ''}?`,
+      title: `Cancel ${titleOf(task)}?`,
       yes: 'Cancel the task',
       act: () => change('DELETE', path),
     });
   };
   const cancelChildren = (): void =>
     ask({
-      title: `Cancel the children of ${task.task_type} ${task.target ?? ''}?`,
+      title: `Cancel the children of ${titleOf(task)}?`,
       detail: 'The task stays failed, and can still be retried.',
       yes: 'Cancel its children',
       no: 'Keep them',
@@ -195,7 +202,7 @@ function Actions({ task }: { readonly task: Task }) {
     });
   const force = (): void =>
     ask({
-      title: `End ${task.task_type} ${task.target ?? ''} now?`,
+      title: `End ${titleOf(task)} now?`,
       points: [
         task.cleanup === undefined
           ? { glyph: 'cancelled', tone: 'warn', text: 'Its handler may still be running' }
@@ -273,16 +280,16 @@ function Actions({ task }: { readonly task: Task }) {
 /** The link from a task to its statechart: its machine's if it is an instance, otherwise that of every task. */
 function ChartLink({ task }: { readonly task: Task }) {
   const states = task.waiting?.states ?? [];
-  const id = states.length === 0 ? 'task' : routeIdOf(task.task_type);
+  const lifecycle = hrefOf({ view: 'machines', id: 'task', filter: { of: task.task_id } });
   return (
-    <a class="accent" href={hrefOf({ view: 'machines', id, filter: { of: task.task_id } })}>
+    <a class="accent" href={states.length === 0 ? lifecycle : instanceHref(task)}>
       {states.length === 0 ? 'task lifecycle' : states.join(', ')}
     </a>
   );
 }
 
 /** The limits that hold a task, and when each will have room. */
-function Holds({ limits = [] }: { readonly limits: Explanation['limits'] | undefined }) {
+export function Holds({ limits = [] }: { readonly limits: Explanation['limits'] | undefined }) {
   if (limits.length === 0) return null;
   const now = shownAt.value;
   return (

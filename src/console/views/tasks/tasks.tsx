@@ -1,4 +1,4 @@
-/** The tasks view: a list, with one task's panel beside it. */
+/** The tasks view: a list, with one task's panel beside it, or the page of a run. */
 import { useEffect, useState } from 'preact/hooks';
 import { codesOf } from '../../../domain/tasks/root-cause.ts';
 import type { Limits, Task } from '../../api/shapes.ts';
@@ -10,17 +10,26 @@ import { useFetched } from '../../state/fetched.ts';
 import { usePages } from '../../state/pages.ts';
 import { go, hrefOf, route } from '../../state/route.ts';
 import { overview } from '../../state/shown.ts';
+import { RunPage } from '../run/run-page.tsx';
 import { BulkBar } from './bulk-bar.tsx';
 import { knownLimits, useColumns } from './columns.tsx';
 import { isNarrow, queryOf, statusOf } from './filter.ts';
 import { Filters } from './filters.tsx';
 import { NewTask } from './new-task.tsx';
+import { isRun } from './task-link.ts';
 import { TaskPanel } from './task-panel.tsx';
 
 const idOf = ({ task_id: id }: Task): string => id;
 const nothing = {};
 
 export function Tasks() {
+  const { id } = route.value;
+  const [run, setRun] = useState<string | null>(null);
+  return id !== null && id === run ? <RunPage key={id} id={id} /> : <TaskList onRun={setRun} />;
+}
+
+/** `onRun` is told of a task that has a page instead of a panel. */
+function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
   const { id, filter } = route.value;
   const tasks = usePages<Task>('tasks', { ...queryOf(filter), preview: 0 }, idOf);
   const [ticks, setTicks] = useTicks(tasks.key);
@@ -58,7 +67,10 @@ export function Tasks() {
             columns={columns}
             total={total}
             open={id}
-            onOpen={(task) => go({ id: task.task_id })}
+            onOpen={(task) => {
+              if (isRun(task)) onRun(task.task_id);
+              go({ id: task.task_id });
+            }}
             ticks={ticks}
             onTick={setTicks}
             onSee={tasks.see}
@@ -69,7 +81,7 @@ export function Tasks() {
       {id === 'new' ? (
         <NewTask types={Object.keys(statistics?.by_type ?? nothing)} />
       ) : (
-        id !== null && <TaskPanel key={id} id={id} />
+        id !== null && <TaskPanel key={id} id={id} onRun={() => onRun(id)} />
       )}
     </div>
   );

@@ -6,6 +6,9 @@ import { useFetched } from '../../state/fetched.ts';
 import { isMoving } from '../../state/shown.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { Json } from '../../parts/json.tsx';
+import { proposingTask } from '../../../domain/base/proposal.ts';
+import { hrefOf } from '../../state/route.ts';
+import { titleOf } from '../tasks/task-link.ts';
 import type { Decision } from './ballot.ts';
 
 const TITLE_MAX = 160;
@@ -24,6 +27,19 @@ export function AwaitingTask({ task: id, proposer }: Pick<Proposal, 'task' | 'pr
   return task === null ? null : <TaskFacts task={task} submitter={proposer} />;
 }
 
+/** Who proposed a vote. A task is named and linked. */
+export function Proposer({ name }: { readonly name: string }) {
+  const id = proposingTask(name);
+  const path = id === null || isMoving.value ? null : `tasks/${id}`;
+  const { data: task } = useFetched<Task>(path, { previews: true, exact: true }, { isConstant: true });
+  if (id === null) return <>{name}</>;
+  return (
+    <a class="accent" href={hrefOf({ view: 'tasks', id })}>
+      {task === null ? 'a task' : titleOf(task)}
+    </a>
+  );
+}
+
 function TaskFacts({ task, submitter }: { readonly task: Task; readonly submitter: string }) {
   return (
     <div class="approval">
@@ -33,7 +49,9 @@ function TaskFacts({ task, submitter }: { readonly task: Task; readonly submitte
         <dt>Target</dt>
         <dd>{task.target ?? 'none'}</dd>
         <dt>Submitter</dt>
-        <dd>{submitter}</dd>
+        <dd>
+          <Proposer name={submitter} />
+        </dd>
       </dl>
       {task.payload !== null && <Json value={task.payload} from={`tasks/${task.task_id}`} width={36} />}
     </div>
@@ -53,7 +71,15 @@ export async function confirmBallot(
   const { verb, yes } = wording[decision];
   ask({
     title: `${verb} ${truncated(name.trim(), TITLE_MAX)}?`,
-    ...(task === null ? { detail: `Proposed by ${proposer}` } : {}),
+    ...(task === null
+      ? {
+          detail: (
+            <>
+              Proposed by <Proposer name={proposer} />
+            </>
+          ),
+        }
+      : {}),
     body:
       task === null ? (
         data !== null && <Json value={data} from={path} />

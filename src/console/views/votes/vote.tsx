@@ -4,7 +4,7 @@ import { Icon } from '../../parts/icon.tsx';
 import { clock, countdown } from '../../parts/wording.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { forecastOf } from './ballot.ts';
-import { AwaitingTask } from './approval.tsx';
+import { AwaitingTask, Proposer } from './approval.tsx';
 import { Ballots } from './ballots.tsx';
 import { markOf, titleOf } from './vote-list.tsx';
 import { barsOf } from './shares.ts';
@@ -21,7 +21,7 @@ export function Vote({ proposal }: { readonly proposal: Proposal }) {
           <div>
             <h1>{titleOf(proposal)}</h1>
             <p class="dim">
-              {type}, proposed by {proposer} at {clock(openedAt, shownAt.value)}
+              {type}, proposed by <Proposer name={proposer} /> at {clock(openedAt, shownAt.value)}
             </p>
           </div>
           {status === 'open' ? <Left proposal={proposal} /> : <Outcome proposal={proposal} />}

@@ -1,6 +1,5 @@
-/** The retries that discard something: everything, a message, or a step with what followed it. Each asks first. */
+/** The retries that discard something: everything, a message, or cancelled children. Each asks first. */
 import type { Discards } from '../../../domain/base/events.ts';
-import { shellQuoted } from '../../../lib/suggestions.ts';
 import { change } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
@@ -18,14 +17,12 @@ interface RepairProps {
 
 function Repair({ task, request, name, detail }: RepairProps) {
   const { task_id: id } = task;
-  const flag =
-    request.from === undefined ? Object.keys(request).join('') : `from ${shellQuoted(request.from)}`;
   const question = {
     title: `${name}?`,
     detail,
     yes: name,
     no: 'Leave it',
-    command: `conclave retry ${id} --${flag}`,
+    command: `conclave retry ${id} --${Object.keys(request).join('')}`,
     act: () => change('POST', `tasks/${id}/retry`, request),
   };
   return (
@@ -35,35 +32,26 @@ function Repair({ task, request, name, detail }: RepairProps) {
   );
 }
 
-function isRepairable({ status, retry_advice: advice }: Task): boolean {
+export function isRepairable({ status, retry_advice: advice }: Task): boolean {
   return (
     time.value !== 'past' && (status === 'suspended' || (status === 'failed' && advice?.allows !== 'none'))
   );
 }
 
-/** The alternatives to the panel's Retry. */
+/** The alternatives to a plain Retry. */
 export function Repairs({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
   if (task.status !== 'failed' || !isRepairable(task)) return null;
-  const needsRestart = task.retry_advice?.allows === 'restart';
-  const hasSteps = workflow.saved.some(({ kind }) => kind !== 'machine');
-  const hints = [
-    needsRestart ? '' : 'Retry keeps what is saved, and retries the failed children that the task waits for.',
-    hasSteps ? 'Open a step to retry from there.' : '',
-  ];
   const skip = skipOf(task, workflow);
   return (
-    <section class="region">
-      <p class="dim">{hints.join(' ').trim()}</p>
-      <div class="restarts">
-        <Repair
-          task={task}
-          request={{ fresh: true }}
-          name="Retry from the start"
-          detail={`This discards ${plural(workflow.totals.saved, 'saved value')} and cancels its open children. Every step runs again.`}
-        />
-        {skip !== null && <Repair task={task} request={{ skip: true }} {...skip} />}
-      </div>
-    </section>
+    <>
+      <Repair
+        task={task}
+        request={{ fresh: true }}
+        name="Retry from the start"
+        detail={`This discards ${plural(workflow.totals.saved, 'saved value')} and cancels its open children. Every step runs again.`}
+      />
+      {skip !== null && <Repair task={task} request={{ skip: true }} {...skip} />}
+    </>
   );
 }
 
@@ -85,26 +73,4 @@ function skipOf(task: Task, { messages, children }: Workflow): Pick<RepairProps,
   const isEnd = messages.some((each) => each.number === number && each.kind !== 'sent');
   if (number === undefined || isEnd) return null;
   return { name: `Retry without message ${number}`, detail: 'The task never reads that message.' };
-}
-
-/** `step` is a row of the task's steps. */
-export function RetryFrom({
-  task,
-  step,
-}: {
-  readonly task: Task;
-  readonly step: { readonly name: string; readonly kind: string };
-}) {
-  if (!isRepairable(task) || step.kind === 'machine') return null;
-  const from = step.name;
-  return (
-    <div class="restarts">
-      <Repair
-        task={task}
-        request={{ from }}
-        name="Retry from this step"
-        detail={`${from} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`}
-      />
-    </div>
-  );
 }

@@ -1,6 +1,5 @@
-/** A task's unread messages, and the form that sends it one. */
+/** The form that sends a task a message. */
 import { useState } from 'preact/hooks';
-import { listedMessages, messageLabel, valueLine } from '../../../domain/workflows/workflow-outline.ts';
 import { parseJson } from '../../../lib/parse/json.ts';
 import { change } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
@@ -8,36 +7,18 @@ import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Field } from '../../parts/field.tsx';
 import { useKeyOf } from '../../parts/request-key.ts';
-import { clock, count } from '../../parts/wording.ts';
 import { whyNot } from '../../state/session.ts';
-import { shownAt, time } from '../../state/shown.ts';
+import { time } from '../../state/shown.ts';
 
-const SHOWN = 10;
-
-export function Messages({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
-  const unread = listedMessages(workflow);
-  const canSend = task.ended_at === null && time.value !== 'past';
-  if (unread.length === 0 && !canSend) return null;
+/** The form is folded away unless the task waits for a message of a certain type. */
+export function SendMessage({ task, wake }: { readonly task: Task; readonly wake: Workflow['wake'] }) {
+  if (task.ended_at !== null || time.value === 'past') return null;
   return (
-    <section class="region" aria-label="Messages">
-      <header>
-        <h2>Messages</h2>
-        <span>
-          {unread.length === 0 ? 'none' : count(unread.length)} unread
-          {unread.length > SHOWN && `, the oldest ${SHOWN} shown`}
-        </span>
-      </header>
-      <ol class="mailbox">
-        {unread.slice(0, SHOWN).map((message) => (
-          <li key={message.number}>
-            <span class="dim">{message.number}</span>
-            <b>{messageLabel(message)}</b>
-            <code title={valueLine(message)}>{message.error?.message ?? valueLine(message)}</code>
-            <span class="dim">{clock(message.at, shownAt.value)}</span>
-          </li>
-        ))}
-      </ol>
-      {canSend && <SendForm id={task.task_id} wake={workflow.wake} />}
+    <section class="region">
+      <details open={typeof wake?.messages === 'object' && wake.messages.length > 0}>
+        <summary>Send it a message</summary>
+        <SendForm id={task.task_id} wake={wake} />
+      </details>
     </section>
   );
 }

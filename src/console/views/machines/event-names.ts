@@ -1,0 +1,23 @@
+/** Names the entries of an instance's history as their author would: without XState's own prefixes and generated ids. */
+import { actorLabel } from '../../../domain/workflows/workflow-outline.ts';
+import type { InstanceEvent, Workflow } from '../../api/shapes.ts';
+import { duration } from '../../parts/wording.ts';
+
+/** `children` give the type of an actor whose id is generated. */
+export function eventName(
+  { kind, type }: Pick<InstanceEvent, 'kind' | 'type'>,
+  children: Workflow['children'] = [],
+): string {
+  if (kind === 'start') return 'started';
+  if (kind === 'migration') return 'migrated';
+  const [, end, id = ''] = /^xstate\.(done\.actor|error\.actor|snapshot)\.(.*)$/s.exec(type) ?? [];
+  if (end !== undefined) {
+    const verb = end === 'snapshot' ? 'changed' : end === 'done.actor' ? 'done' : 'failed';
+    const child = /^(\d+\.|x:)/.test(id) ? children.find(({ key }) => key.startsWith(`${id}#`)) : undefined;
+    return `${child?.type ?? actorLabel(id, 'actor')} ${verb}`;
+  }
+  const delay = /^(?:after |xstate\.after\.)([^.]+)/.exec(type)?.[1];
+  if (delay !== undefined)
+    return `after ${/^\d+$/.test(delay) ? duration(Number(delay)).replace('.0 ', ' ') : delay}`;
+  return type.replace(/^xstate\./, '');
+}

@@ -1,0 +1,84 @@
+/** What can be done from a row: run again from its step, and see the fleet at its moment. */
+import { useState } from 'preact/hooks';
+import { errorMessage } from '../../../lib/error-message.ts';
+import { shellQuoted } from '../../../lib/suggestions.ts';
+import { change, read } from '../../api/request.ts';
+import type { Page } from '../../api/shapes.ts';
+import { Icon, type Glyph } from '../../parts/icon.tsx';
+import { ask } from '../../parts/question.tsx';
+import { go } from '../../state/route.ts';
+import { whyNot } from '../../state/session.ts';
+import { isRepairable } from './repairs.tsx';
+import type { RunRow } from './rows.ts';
+import { failedStep } from './run.ts';
+
+/** `isBrief`: icons only, for the row itself. */
+export function RowActions({ row, isBrief = false }: { readonly row: RunRow; readonly isBrief?: boolean }) {
+  const [problem, setProblem] = useState<string | null>(null);
+  const button = (
+    glyph: Glyph,
+    text: string,
+    act: () => Promise<unknown> | undefined,
+    why: string | null = null,
+  ) => (
+    <button
+      type="button"
+      class={isBrief ? 'button plain' : 'button'}
+      // The panel has the same buttons for the keyboard.
+      tabIndex={isBrief ? -1 : 0}
+      aria-label={isBrief ? `${text}: ${row.label}` : undefined}
+      aria-disabled={why !== null}
+      title={why ?? (isBrief ? text : undefined)}
+      onClick={() => {
+        setProblem(null);
+        if (why === null) act()?.catch((error: unknown) => setProblem(errorMessage(error)));
+      }}
+    >
+      <Icon of={glyph} />
+      {!isBrief && text}
+    </button>
+  );
+  if (row.subject.kind === 'more') return null;
+  const from = rerunStep(row);
+  return (
+    <div class={isBrief ? 'acts' : 'restarts'}>
+      {problem !== null && (
+        <span class="bad" role="alert" title={problem}>
+          {isBrief ? <Icon of="attention" label={problem} /> : problem}
+        </span>
+      )}
+      {from !== null && button('again', 'Retry from this step', () => rerun(row, from), whyNot.value)}
+      {button('past', 'The fleet at that moment', () => showFleet(row))}
+    </div>
+  );
+}
+
+/** Null unless the leader would accept the row as the step to retry from. */
+function rerunStep({ run: { task }, subject }: RunRow): string | null {
+  if (subject.kind !== 'step' || subject.attempt !== undefined || !isRepairable(task)) return null;
+  return subject.step.name;
+}
+
+/** Asks first, unless the step is the one that failed and nothing that is saved would be lost. */
+function rerun({ run: { task, workflow }, label }: RunRow, from: string): Promise<unknown> | undefined {
+  const id = task.task_id;
+  const act = () => change('POST', `tasks/${id}/retry`, { from });
+  if (failedStep(task) === from && !workflow.saved.some(({ name, kind }) => name === from && kind !== 'try'))
+    return act();
+  ask({
+    title: `Retry from ${label}?`,
+    detail: `${label} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`,
+    yes: 'Retry',
+    no: 'Leave it',
+    command: `conclave retry ${id} --from ${shellQuoted(from)}`,
+    act,
+  });
+  return undefined;
+}
+
+/** The moment of a failure is its end, and that of anything else its start. */
+async function showFleet({ state, from, to }: RunRow): Promise<void> {
+  const time = new Date(Math.ceil(state === 'failed' ? (to ?? from) : from)).toISOString();
+  const { as_of: then } = await read<Pick<Page<unknown>, 'as_of'>>('election', { time });
+  go({ view: 'overview', id: null, filter: {}, at: then.sequence });
+}

@@ -1,0 +1,157 @@
+/** The page of a run: where it stands and why, its waterfall, and its values. */
+import { useCallback, useMemo, useState } from 'preact/hooks';
+import type { Query } from '../../api/request.ts';
+import type { Explanation, Workflow } from '../../api/shapes.ts';
+import { Icon } from '../../parts/icon.tsx';
+import { Json } from '../../parts/json.tsx';
+import { Nothing } from '../../parts/nothing.tsx';
+import { useFetched } from '../../state/fetched.ts';
+import { useKeys } from '../../state/keys.ts';
+import { go, route } from '../../state/route.ts';
+import { shownAt } from '../../state/shown.ts';
+import { useLast } from '../machines/last.ts';
+import { instanceHref } from '../machines/route-id.ts';
+import { Chances } from '../tasks/chances.tsx';
+import { Output } from '../tasks/output.tsx';
+import { taskHref } from '../tasks/task-link.ts';
+import { Actions, factsOf, Holds, Standing, Values } from '../tasks/task-panel.tsx';
+import { BlockerChances, Failed, Waiting } from './cause.tsx';
+import { RowPanel } from './row-panel.tsx';
+import { rowsOf, type RunRow } from './rows.ts';
+import { originOf, type RunTree } from './run.ts';
+import { RunLoader } from './run-loader.ts';
+import { SendMessage } from './send-message.tsx';
+import { Waterfall } from './waterfall.tsx';
+
+const select = (row: string): void => go({ filter: { ...route.value.filter, row } }, false);
+
+/** Give each run its own `key`. */
+export function RunPage({ id }: { readonly id: string }) {
+  const loader = useMemo(() => new RunLoader(), []);
+  const [choices, setChoices] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const reader = (_: string, { at }: Query, abort: AbortSignal) =>
+    loader.load(id, { moment: { at }, abort, choices });
+  const { data, problem } = useFetched<RunTree>(id, { choices: JSON.stringify([...choices]) }, { reader });
+  const { data: why } = useFetched<Explanation>(`tasks/${encodeURIComponent(id)}/explanation`);
+  const last = useLast(data);
+  const run = data === null && problem !== null ? null : last;
+  const now = shownAt.value;
+  const rows = useMemo(() => (run === null ? [] : rowsOf(run, { now, choices })), [run, now, choices]);
+  const onFold = useCallback(
+    ({ key, foldKey = key, isUnfolded }: RunRow) =>
+      setChoices((before) => new Map(before).set(foldKey, isUnfolded !== true)),
+    [],
+  );
+  useKeys({ Escape: () => go({ id: null, filter: { ...route.value.filter, row: '' } }) });
+  const open = rows.find(({ key }) => key === route.value.filter['row']);
+  if (run === null)
+    return (
+      <div class="region">
+        <Back />
+        <h1 class="sr">Task</h1>
+        <Nothing isKnown={false} problem={problem} />
+      </div>
+    );
+  const { task, workflow } = run;
+  // The log of what has failed belongs beside its error.
+  const loud = task.status === 'failed' ? originOf(run).task : null;
+  return (
+    <div class="sheet run">
+      <article>
+        <Heading run={run} why={why} problem={problem} />
+        <div class="beside">
+          {task.status === 'failed' && <Failed run={run} rows={rows} />}
+          {task.status === 'suspended' && <Waiting run={run} why={why} />}
+          <Holds limits={why?.limits} />
+          {why !== null && (
+            <Chances
+              task={task}
+              why={why}
+              isPending={task.status === 'pending' && why.limits === undefined}
+            />
+          )}
+          <BlockerChances of={why?.blockers} />
+          {loud !== null && <Output key={loud.task_id} task={loud} />}
+        </div>
+        <Waterfall rows={rows} open={open?.key ?? null} onOpen={({ key }) => select(key)} onFold={onFold} />
+        <div class="beside">
+          {loud !== task && <Output task={task} />}
+          {workflow.states.length > 0 && <Context id={task.task_id} />}
+          <Values task={task} />
+          <SendMessage task={task} wake={workflow.wake} />
+        </div>
+      </article>
+      {open !== undefined && <RowPanel key={open.key} row={open} onClose={() => select('')} />}
+    </div>
+  );
+}
+
+function Back() {
+  return (
+    <a class="back" href={taskHref(null)}>
+      <Icon of="back" /> Tasks
+    </a>
+  );
+}
+
+function Heading(props: {
+  readonly run: RunTree;
+  readonly why: Explanation | null;
+  readonly problem: string | null;
+}) {
+  const { run, why, problem } = props;
+  const name = run.task.name ?? run.task.target ?? '';
+  const { task, workflow } = run;
+  return (
+    <section class="region">
+      <Back />
+      <div class="title">
+        <div>
+          <h1>
+            {name === '' ? (
+              task.task_type
+            ) : (
+              <>
+                <span class="dim">{task.task_type}</span> {name}
+              </>
+            )}
+          </h1>
+          <p>
+            <Standing task={task} why={why} /> {problem !== null && <span class="bad">{problem}</span>}
+          </p>
+        </div>
+        <div class="pair">
+          {workflow.states.length > 0 && (
+            <a class="button" href={instanceHref(task)}>
+              Chart and history
+            </a>
+          )}
+          <Actions task={task} />
+        </div>
+      </div>
+      <dl class="run-facts">
+        {factsOf(task)
+          .filter(([label]) => label !== 'Name')
+          .map(([label, value]) => (
+            <div key={label}>
+              <dt>{label}</dt>
+              <dd>{value}</dd>
+            </div>
+          ))}
+      </dl>
+    </section>
+  );
+}
+
+function Context({ id }: { readonly id: string }) {
+  const path = `tasks/${id}/workflow`;
+  const saved = useFetched<Workflow>(path, { value: 'machine' }).data?.saved[0];
+  if (saved === undefined) return null;
+  const { snapshot } = (saved.value ?? {}) as { readonly snapshot?: { readonly context?: unknown } | null };
+  return (
+    <section class="region">
+      <h2>Context</h2>
+      <Json value={snapshot?.context ?? null} preview={saved.preview} from={`${path}?value=machine`} />
+    </section>
+  );
+}
