@@ -26,7 +26,10 @@ export function writeLog(output: Output, running: RunningAttempt, text: unknown,
 
 /** Reports what the attempt has written since the last call, if its task keeps output. Call before a commit and before the last report. */
 export function storeOutput(
-  { output, report }: { readonly output: Pick<AgentOutput, 'takeChunk'>; report(report: AgentReport): void },
+  {
+    output,
+    report,
+  }: { readonly output: Pick<AgentOutput, 'takeChunk'>; readonly report: (report: AgentReport) => void },
   running: RunningAttempt | undefined,
 ): void {
   if (running === undefined) return;

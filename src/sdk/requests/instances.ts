@@ -157,8 +157,7 @@ export function decoded(snapshot: InstanceRecord): InstanceRecord {
 /** One page of an instance's history. */
 export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery>): Promise<InstanceHistory> {
   return caller.call('workflow', { ...query, history: true }).catch((error: unknown) => {
-    const isOlder =
-      error instanceof ConclaveError && error.fields?.some(({ field }) => field === 'history') === true;
+    const isOlder = error instanceof ConclaveError && error.fields.some(({ field }) => field === 'history');
     if (!isOlder) throw error;
     throw new ConclaveError(
       'CONFLICT',
