@@ -89,6 +89,7 @@ export const longFiles: readonly string[] = [
   'test/limits/limits.test.ts',
   'test/simulation/full-fleet.test.ts',
   'test/simulation/ended-runs.test.ts',
+  'test/simulation/capacity-rule.test.ts',
   'test/simulation/chart-edges.test.ts',
   'test/simulation/task-timing.test.ts',
   'test/simulation/waiting.test.ts',

@@ -66,9 +66,10 @@ describe('keepMs', () => {
 });
 
 test('after 29 days, a run has its steps and result, and is found by id, name, type and time', async () => {
-  const { fleet, pass, outcome } = await stage(handlers);
+  const { fleet, pass, outcome, world } = await stage(handlers, { settings: { warmBytes: 1 } });
   const { id } = await outcome('order', { name: 'o-1', payload: 'tea' });
   await pass(29 * DAY);
+  expect(world.ledger('default').values.bytes).toBeGreaterThan(0);
   expect(await fleet.handle(id).result()).toBe('done');
   expect(await fleet.named('order', 'o-1').result()).toBe('done');
   expect(JSON.stringify(await fleet.workflow(id))).toMatch(/"tea".*done/);
@@ -107,7 +108,14 @@ describe('delete', () => {
   ])(
     'erases its bytes from the ledger, snapshots and values within two days, in %s',
     async (_, everyHours) => {
-      const settings = { ...smallSettings, snapshotLookMs: 500, valueGraceMs: HOUR, snapshotEntries: 12 };
+      const settings = {
+        ...smallSettings,
+        snapshotLookMs: 500,
+        valueGraceMs: HOUR,
+        snapshotEntries: 12,
+        coldAfterMs: 3_000,
+        warmBytes: 1,
+      };
       const { fleet, outcome, pass, world, worker, report } = await stage(handlers, { settings });
       const ledger = world.ledger('default');
       const inStream = (text: string) =>
@@ -115,10 +123,12 @@ describe('delete', () => {
       // Too little is deleted for compaction to pay.
       const others = [1, 2, 3].map((salt) => textOf(20_000, salt));
       const waiting = await fleet.submitMany(others.map((payload) => ({ type: 'later', payload })));
-      const { id } = await outcome('order', { payload: 'secret' });
+      const { id } = await outcome('order', { payload: 'secret-steps' });
+      const neighbour = await outcome('order', { payload: 'innocent' });
       const large = await outcome('flow', { payload: textOf(20_000, 'secret') });
-      await pass(2_000);
-      expect([inStream('secret'), ledger.snapshots.complete.length > 0]).toEqual([true, true]);
+      for (let i = 0; i < 8; i += 1) await pass(1_000);
+      expect([inStream('secret·'), inStream('secret-steps')]).toEqual([true, true]);
+      expect(ledger.snapshots.complete).not.toEqual([]);
       for (const each of [id, large.id]) await fleet.delete(each);
       const { sequence } = await fleet.status();
       for (let hour = 1; hour <= 48; hour += 1) {
@@ -131,6 +141,7 @@ describe('delete', () => {
       expect(inStream('secret')).toBe(false);
       expect(ledger.first).toBeGreaterThan(sequence);
       expect(ledger.snapshots.complete.filter((each) => each.sequence < sequence)).toEqual([]);
+      expect(JSON.stringify(await fleet.workflow(neighbour.id))).toContain('innocent');
       await worker('bob', { later: ({ payload }) => payload });
       expect(await Promise.all(waiting.map((task) => task.result()))).toEqual(others);
       expect(report().problems).toEqual([]);

@@ -297,7 +297,10 @@ describe('suspending', () => {
       );
     let refusal;
     for (; count < 150 && (refusal = await submitted()) === null; count += 1) await pass(20);
-    expect(refusal).toMatchObject({ code: 'LIMIT_REACHED', message: expect.stringContaining('keptBytesMax') });
+    expect(refusal).toMatchObject({
+      code: 'LIMIT_REACHED',
+      message: expect.stringContaining('keptBytesMax'),
+    });
     expect(count).toBeGreaterThan(90);
     await pass(400_000);
     expect((await fleet.tasks({ status: 'open' })).total).toBe(0);

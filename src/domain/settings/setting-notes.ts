@@ -174,7 +174,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   endedTasksMax: {
     unit: 'tasks',
-    reason: 'Maximum retained completed and cancelled tasks. At least 5% below `tasksMax`.',
+    reason: 'Maximum retained completed and cancelled plain tasks. At least 5% below `tasksMax`.',
   },
   endedTasksBytesMax: {
     unit: 'bytes',
@@ -183,7 +183,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   endedTasksMs: {
     unit: 'ms',
-    reason: 'Maximum age of a retained ended task.',
+    reason: 'Maximum age of a retained ended plain task.',
   },
   requestWindowMs: {
     unit: 'ms',
@@ -192,7 +192,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   failedTasksMax: {
     unit: 'tasks',
-    reason: 'Maximum retained failed tasks, in addition to `endedTasksMax`. Requires ledger format 3.',
+    reason: 'Maximum retained failed plain tasks, in addition to `endedTasksMax`. Requires ledger format 3.',
   },
   endedRunsMax: {
     unit: 'tasks',

@@ -50,7 +50,7 @@ export const metricList = {
   ),
   conclave_capacity_used_ratio: gauge(
     'fleet',
-    'Share of a limit that is in use, without completed and cancelled tasks: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',
+    'Share of a limit that is in use, without the ended tasks that give way: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',
     'setting',
   ),
   conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has room'),

@@ -454,7 +454,7 @@ export const StatusViewSchema = Described('fleet status', {
       limits: Type.Array(
         Closed({
           setting: Text('the setting that is the limit, such as keptBytesMax'),
-          used: Count('in use, without completed and cancelled tasks, which give way'),
+          used: Count('in use, without the ended tasks that give way'),
           max: Type.Number(described('the value in force')),
         }),
         described('the limits on what the fleet holds'),
