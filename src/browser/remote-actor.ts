@@ -59,6 +59,7 @@ export interface RemoteActor<Machine extends AnyStateMachine = AnyStateMachine> 
 
 /** What the server has told of the instance. */
 interface Stored {
+  readonly task_id?: string;
   readonly status?: string;
   readonly value?: unknown;
   readonly context?: object | null;
@@ -85,11 +86,15 @@ export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
   // oxlint-disable-next-line no-console -- a page has no other log
   const { onError = console.error } = options;
   const actor: RemoteActor = {
-    send: (event) => void sender.send('messages', event).then(() => instance.resume(), onError),
+    send: (event) =>
+      void sender.send('messages', event).then((receipt) => {
+        if (instance.isNew(receipt as Stored)) instance.resume();
+      }, onError),
     request: async (event, sending) => {
       const stored = (await sender.send('requests', event, sending)) as Stored;
+      const isNew = instance.isNew(stored);
       instance.update(stored);
-      if (stored.status !== 'completed') instance.resume();
+      if (isNew) instance.resume();
       return snapshotOf(stored, { connection: instance.snapshot.connection, error: undefined });
     },
     getSnapshot: () => instance.snapshot,
@@ -98,7 +103,7 @@ export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
         typeof next === 'object' ? next : ({ next, error, complete } as Observer<RemoteSnapshot>),
       ),
   };
-  return actor as unknown as RemoteActor<Machine>;
+  return actor;
 }
 
 class Instance {
@@ -127,7 +132,12 @@ class Instance {
     };
   }
 
-  /** Opens the stream if it is wanted. After the end that is useful too, since an event may have started the name again. */
+  /** Whether a reply is about another task than the known one, as when an event has started the name again. */
+  isNew({ task_id: id }: Stored): boolean {
+    return id !== this.#stored.task_id;
+  }
+
+  /** Opens the stream if it is wanted, and not open. */
   resume(): void {
     if (this.#following !== null || this.#observers.size === 0) return;
     this.#following = new AbortController();
@@ -146,7 +156,7 @@ class Instance {
     // An unchanged part keeps its identity, so that its selector renders nothing.
     for (const part of ['value', 'context', 'output'] as const)
       if (JSON.stringify(next[part]) === JSON.stringify(last[part]))
-        Object.assign(next, { [part]: last[part] });
+        Object.assign(next, { [part]: last[part] as unknown });
     this.snapshot = next;
     this.#tell((observer) => observer.next?.(next));
     if (next.status === 'error' && last.status !== 'error')

@@ -24,7 +24,7 @@ function project(): string {
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(root, join(folder, 'node_modules/conclave'));
-  for (const name of ['xstate', '@xstate', 'react', 'react-dom', 'tsx'])
+  for (const name of ['xstate', '@xstate', 'react', 'react-dom', 'tsx', '@types'])
     symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
   return folder;
 }
@@ -60,10 +60,16 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
         .replace('http://127.0.0.1:8200', http);
       writeFileSync(join(folder, step.file), text);
     }
+    const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
+    const flags = '--strict --noEmit --skipLibCheck --jsx react-jsx --module nodenext --types node';
+    // Against the sources, since `make e2e` builds no declarations.
+    const sources = '--customConditions conclave-source --allowImportingTsExtensions';
+    await execa(tsc, `${flags} ${sources} backend.ts page.tsx`.split(' '), { cwd: folder });
     writeFileSync(join(folder, 'page.js'), await bundle(join(folder, 'page.tsx')));
     const backend = execa(process.execPath, ['--import', 'tsx', 'backend.ts'], {
       cwd: folder,
       reject: false,
+      stderr: 'inherit',
     });
     onTestFinished(async () => {
       backend.kill('SIGKILL');

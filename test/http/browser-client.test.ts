@@ -100,6 +100,18 @@ test('the snapshot is stable before the first reply, and follows the instance to
   expect(minted).toHaveLength(1);
 });
 
+test('a subscriber follows a name that its event has started again', async () => {
+  const { options } = await start({ once: false });
+  const actor = remoteActor(options);
+  const heard = observe(actor);
+  actor.send({ type: 'close' });
+  await expect.poll(() => heard.at(-1)).toBe('complete');
+  actor.send(add(1));
+  await expect
+    .poll(actor.getSnapshot)
+    .toMatchObject({ status: 'active', context: { items: [1] }, output: undefined, connection: 'open' });
+});
+
 test('it reconnects after an outage, and stores the events of that time once and in order', async () => {
   const { here, fleet, options, restart } = await start();
   const actor = remoteActor(options);

@@ -257,7 +257,7 @@ test('the output of descendants is a grant, which includes neither their logs no
   const events = await allEvents(await stream(token, path));
   expect(events.map(({ event, data }) => data.value ?? event).toSorted()).toEqual(['end', 'hello', SECRET]);
   const { task: childId } = events.find(({ data }) => data.value === SECRET).data;
-  expect((await call(token, `/${childId}`)).status).toBe(403);
+  expect((await call(token, `/${String(childId)}`)).status).toBe(403);
 });
 
 test("the text of an instance's failure reaches neither a request nor a stream", async () => {
@@ -306,6 +306,14 @@ test('a token sends only the granted types, within its size, and without referen
   expect((await fleet.named(order, 'own').request({ type: 'look' })).context.total).toBe(2);
 });
 
+test('a token may be granted messages of megabytes', async () => {
+  const { mint, call, begin } = await start();
+  await begin('own');
+  const token = await mint({ ...own, send: ['add'], context: ['total'], messageBytes: 6_000_000 });
+  const message = { ...add, file: 'a'.repeat(5_000_000) };
+  expect((await call(token, '/requests', { ...address, message })).body.context).toEqual({ total: 2 });
+});
+
 test('starting is a grant, with the payload and options that the backend chose', async () => {
   const { fleet, mint, call } = await start();
   const request = async (grants, type) =>
@@ -333,7 +341,7 @@ test('a token for an id follows its task through continueAsNew', async () => {
   const { id } = await fleet.submit({ type: 'endless' });
   const token = await mint({ id, send: ['next'] });
   await call(token, `/${id}/messages`, { message: { type: 'next' } });
-  const latest = async () => (await call(token, `/${id}`)).body.task_id;
+  const latest = async () => String((await call(token, `/${id}`)).body.task_id);
   await expect.poll(latest).not.toBe(id);
   expect((await call(token, `/${await latest()}/messages`, { message: { type: 'next' } })).status).toBe(201);
 });
