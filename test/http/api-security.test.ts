@@ -244,6 +244,7 @@ describe('API4, resources', () => {
 
 describe('API5, function level', () => {
   const needs: Readonly<Record<string, Scope | 'read and operate'>> = {
+    mintTaskToken: 'read',
     createTask: 'operate',
     cancelTask: 'operate',
     retryTask: 'operate',

@@ -1,5 +1,6 @@
 /** Checks the rules that every response must follow, and counts responses by kind. */
 import { isDeepStrictEqual } from 'node:util';
+import { decodeText } from '../../src/files/decode-text.ts';
 import type { Answer } from './fuzz-client.ts';
 import type { ApiDocument } from './fuzz-document.ts';
 import type { FuzzRequest } from './fuzz-request.ts';
@@ -104,7 +105,7 @@ const kept = [
 function echoProblems({ request, answer }: Judged): readonly string[] {
   if (answer.status !== 201 || !['createTask', 'propose'].includes(request.operation.id)) return [];
   // Compare as JSON, ignoring differences that only JavaScript has, such as -0.
-  const [given, shown] = [new TextDecoder().decode(request.body ?? Buffer.from('{}')), answer.text].map(
+  const [given, shown] = [decodeText(request.body ?? Buffer.from('{}')), answer.text].map(
     (text) => JSON.parse(JSON.stringify(JSON.parse(text))) as Readonly<Record<string, unknown>>,
   );
   if (given === undefined || shown === undefined || 'task_ids' in shown) return [];
