@@ -50,9 +50,9 @@ if (executablePath === null) throw new Error('there is no Chromium: install the 
 const visitor = makeToken('oncall', ['read', 'operate', 'admin']);
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
+  await takeRuns();
   await takeAll(perimeter(), pictures);
   await takeAll(await incidents(), incidentPictures);
-  await takeRuns();
 } finally {
   await browser.close();
 }

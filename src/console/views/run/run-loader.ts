@@ -1,6 +1,6 @@
 /** Loads a run again and again. Its cost depends on what is unfolded, never on the other tasks of the fleet. */
 import { OUTLINE_PREVIEW_LENGTH } from '../../../domain/workflows/workflow-outline.ts';
-import { read, type Query } from '../../api/request.ts';
+import { read, Refusal, type Query } from '../../api/request.ts';
 import type { InstanceHistory, Task, Workflow } from '../../api/shapes.ts';
 import type { Child, RunTree } from './run.ts';
 
@@ -32,7 +32,7 @@ export class RunLoader {
     const query = { limit: EVENTS_SHOWN, preview: OUTLINE_PREVIEW_LENGTH };
     const [workflow, history] = await Promise.all([
       this.#workflow(task, load),
-      isInstance ? read<InstanceHistory>(`${path}/history`, query, load.abort) : null,
+      isInstance ? read<InstanceHistory>(`${path}/history`, query, load.abort).catch(unlessRefused) : null,
     ]);
     const wanted = this.#toUnfold(workflow.children, load);
     const children = await Promise.all(
@@ -63,6 +63,12 @@ export class RunLoader {
       if (this.#unfolded.size < UNFOLDED_MAX) this.#unfolded.add(id);
     return workflows.filter(({ id }) => choices.get(id) ?? this.#unfolded.has(id));
   }
+}
+
+/** A task of the past may have been dropped with its history. */
+function unlessRefused(error: unknown): null {
+  if (error instanceof Refusal && error.status === 404) return null;
+  throw error;
 }
 
 async function readPages(id: string, only: Query, { moment, abort }: Load): Promise<Workflow> {

@@ -143,15 +143,22 @@ function Heading(props: {
   );
 }
 
+/** A larger state is only linked, since it is read again whenever the fleet changes. */
+const STATE_LENGTH = 65_536;
+
 function Context({ id }: { readonly id: string }) {
   const path = `tasks/${id}/workflow`;
-  const saved = useFetched<Workflow>(path, { value: 'machine' }).data?.saved[0];
+  const saved = useFetched<Workflow>(path, { value: 'machine', preview: STATE_LENGTH }).data?.saved[0];
   if (saved === undefined) return null;
   const { snapshot } = (saved.value ?? {}) as { readonly snapshot?: { readonly context?: unknown } | null };
   return (
     <section class="region">
       <h2>Context</h2>
-      <Json value={snapshot?.context ?? null} preview={saved.preview} from={`${path}?value=machine`} />
+      <Json
+        value={snapshot?.context ?? null}
+        preview={saved.preview && { ...saved.preview, text: '' }}
+        from={`${path}?value=machine`}
+      />
     </section>
   );
 }
