@@ -24,7 +24,7 @@ REQUESTS ?= 10000
 MESSAGES ?= 20000
 MINUTES ?= 5
 # For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
-# limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads.
+# limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
 .PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-all test-integration e2e scenarios-update simulate replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
 
@@ -158,7 +158,7 @@ bench-short: build ## check that every benchmark runs, without meaningful figure
 bench-million: build ## check that memory stays flat over five million tasks (minutes; TASKS)
 	node dist/bench/million.js
 
-bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, KEPT_MIB, LIMIT_MIB)
+bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, SCALE, KEPT_MIB, LIMIT_MIB)
 	node dist/bench/memory.js $(subst $(comma), ,$(ROWS))
 
 bench-console: build ## measure the console with 10,000 agents, and the time to show a past state (a minute)

@@ -15,6 +15,8 @@ export interface Usage {
   readonly id: string;
   readonly isLeader: boolean;
   readonly cpuMs: number;
+  /** The longest stall of its event loop since it joined. */
+  readonly stallMsMax: number;
   readonly residentBytes: number;
   /** Peak resident memory. */
   readonly peakBytes: number;

@@ -6,6 +6,7 @@ import { ownTally, resultFor } from './contestants/values.ts';
 import type { AgentOptions, Question, Usage } from './agent-pool.ts';
 import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 
 const { library, isDurable, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
 const { joinFleet } = moduleOf('conclave', library);
@@ -16,6 +17,8 @@ const tasks: JoinOptions['tasks'] =
 const agent = await joinFleet({ slots: 200, tasks, ...given });
 let profile: Profile | undefined;
 
+const stalls = monitorEventLoopDelay({ resolution: 20 });
+stalls.enable();
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
@@ -38,7 +41,8 @@ function usage(): Usage {
   const { rss: residentBytes, heapUsed: heapBytes, external: bufferBytes } = process.memoryUsage();
   const cpuMs = (user + system) / 1_000;
   const peakBytes = process.resourceUsage().maxRSS * 1_024;
-  return { id: agent.id, isLeader: agent.isLeader, cpuMs, residentBytes, peakBytes, heapBytes, bufferBytes };
+  const sizes = { residentBytes, peakBytes, heapBytes, bufferBytes };
+  return { id: agent.id, isLeader: agent.isLeader, cpuMs, stallMsMax: stalls.max / 1e6, ...sizes };
 }
 
 process.on('message', (question: Question) => {

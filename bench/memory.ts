@@ -3,7 +3,7 @@
  * server, and an agent that starts from a snapshot. docs/internals/performance.md has the results.
  *
  * `KEPT_MIB` sets `keptBytesMax`. `LIMIT_MIB` gives each process half of that as its heap, as Node does in a container.
- * Arguments name the payloads to measure; default: all.
+ * Arguments name the rows; default: the payloads. `machines` and `conversations` are idle fleets, whose size `SCALE` multiplies.
  */
 import { ConclaveError, connectFleet, defaultSettings, startPrivateServer, type Fleet } from 'conclave';
 import { connect } from 'nats';
@@ -12,6 +12,7 @@ import { startAgent, type Usage } from './agent-pool.ts';
 import { startWatchedHttp } from './http-process.ts';
 import { ask, endProcess } from './processes.ts';
 import { machineText } from './report/machine.ts';
+import { idleColumns, idleKinds, measureIdle } from './idle-fleet.ts';
 
 const MIB = 2 ** 20;
 /** A full fleet refuses a submit only after the client has retried for this long. */
@@ -35,8 +36,8 @@ const shapes: Readonly<Record<string, Shape>> = {
 
 const keptBytesMax = Number(process.env['KEPT_MIB'] ?? defaultSettings.keptBytesMax / MIB) * MIB;
 const limitMib = Number(process.env['LIMIT_MIB'] ?? 3_072);
-/** Snapshots come sooner than by default, and a long pause does not change who leads. Neither changes their size. */
-const settings = { keptBytesMax, snapshotEntries: 2_000, leaderSilenceMs: 60_000, deadAfterIntervals: 60 };
+/** Nothing leaves memory, as without a value stream. Snapshots come sooner than by default, and a long pause does not change who leads. */
+const settings = { keptBytesMax, coldAfterMs: 0, snapshotEntries: 2_000, leaderSilenceMs: 60_000, deadAfterIntervals: 60 };
 process.env['NODE_OPTIONS'] = `--max-old-space-size=${limitMib / 2}`;
 
 /** Submits until the fleet refuses. */
@@ -94,13 +95,18 @@ async function measure(name: string, shape: Shape): Promise<void> {
   await server.stop();
 }
 
-const asked = process.argv.slice(2);
-const unknown = asked.find((name) => !Object.hasOwn(shapes, name));
-if (unknown !== undefined)
-  throw new Error(`no payload ${unknown}; there are ${Object.keys(shapes).join(', ')}`);
+const all = [...Object.keys(shapes), ...Object.keys(idleKinds)];
+const asked = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(shapes);
+const unknown = asked.find((name) => !all.includes(name));
+if (unknown !== undefined) throw new Error(`no row ${unknown}; there are ${all.join(', ')}`);
 console.log(
-  `${machineText()}; keptBytesMax ${keptBytesMax / MIB} MiB; limit ${limitMib} MiB. All figures in MiB.`,
+  `${machineText()}; keptBytesMax ${keptBytesMax / MIB} MiB; limit ${limitMib} MiB. Memory is in MiB.`,
 );
-console.log('| payload | tasks | live heap | peak: leader | standby | new agent | HTTP server |');
-for (const [name, shape] of Object.entries(shapes))
-  if (asked.length === 0 || asked.includes(name)) await measure(name, shape);
+const backlogs = Object.entries(shapes).filter(([name]) => asked.includes(name));
+if (backlogs.length > 0)
+  console.log('| payload | tasks | live heap | peak: leader | standby | new agent | HTTP server |');
+for (const [name, shape] of backlogs) await measure(name, shape);
+const idle = Object.entries(idleKinds).filter(([name]) => asked.includes(name));
+if (idle.length > 0) console.log(`| ${idleColumns.join(' | ')} |`);
+for (const [name, kind] of idle)
+  console.log(`| ${(await measureIdle(name, kind, Number(process.env['SCALE'] ?? 1))).join(' | ')} |`);

@@ -15,6 +15,7 @@ import type { TypeView } from '../../wire/views/task-types.ts';
 import { EXPIRED } from '../../domain/tasks/expiry.ts';
 import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
 import { timeFor } from '../../domain/base/schedule-time.ts';
+import { sumOf } from '../../lib/sum.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<
@@ -126,7 +127,10 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     backlogs.reduce((sum, { messages }) => sum + messages.length, 0),
   );
   fleet.setOne('conclave_large_values', readReplica.state.values.size);
-  fleet.setOne('conclave_large_value_bytes', readReplica.state.liveValueBytes);
+  const segmentBytes = sumOf(readReplica.state.packs.values(), ({ liveBytes }) => liveBytes);
+  fleet.setOne('conclave_large_value_bytes', readReplica.state.liveValueBytes - segmentBytes);
+  fleet.setOne('conclave_segment_bytes', segmentBytes);
+  fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.packedSize);
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);
   fillStates(fleet, readReplica);

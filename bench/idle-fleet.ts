@@ -1,0 +1,132 @@
+/**
+ * A fleet of idle machines or waiting conversations, with default settings apart from the size of its value stream: the memory of each
+ * process, their longest stall, a fail-over, and what a message to a cold task costs beside one to a warm task.
+ */
+import { connectFleet, startPrivateServer, type Fleet } from 'conclave';
+import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
+import { startAgent, type Usage } from './agent-pool.ts';
+import { durableTypesOf } from './contestants/durable-types.ts';
+import { startWatchedHttp } from './http-process.ts';
+import { ask, endProcess } from './processes.ts';
+
+interface Kind {
+  readonly count: number;
+  /** Tasks that are started together. */
+  readonly wave: number;
+  readonly start: (fleet: Fleet, name: string) => Promise<unknown>;
+  /** Sends a message, and resolves when the task has stored its effect. */
+  readonly poke: (fleet: Fleet, name: string) => Promise<unknown>;
+}
+
+const MIB = 2 ** 20;
+const EVENTS = 12;
+/** Of 5 KB each. */
+const ANSWERS = 20;
+const SAMPLES = 101;
+const { reminder, conversation } = durableTypesOf();
+const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+
+export const idleKinds: Readonly<Record<string, Kind>> = {
+  machines: {
+    count: 1_000_000,
+    wave: 160,
+    start: (fleet, name) => {
+      const instance = fleet.named(reminder, name);
+      return Promise.all(times(EVENTS, () => instance.send({ type: 'snooze' }, { orStart: {} })));
+    },
+    poke: (fleet, name) => fleet.named(reminder, name).request({ type: 'snooze' }),
+  },
+  conversations: {
+    count: 100_000,
+    wave: 50,
+    start: (fleet, name) => {
+      const task = fleet.named(conversation, name);
+      return Promise.all(times(ANSWERS, () => task.send({ type: 'ask' }, { orStart: {} })));
+    },
+    poke: async (fleet, name) => {
+      const { id } = await fleet.named(conversation, name).send({ type: 'ask' });
+      while ((await fleet.explain(id)).status !== 'suspended');
+    },
+  },
+};
+
+export const idleColumns = [
+  'row',
+  'tasks',
+  'filled in s',
+  'live heap',
+  'peak: leader',
+  'standby',
+  'new agent',
+  'HTTP server',
+  'longest stall in ms',
+  'fail-over in ms',
+  'message in ms: cold',
+  'warm',
+];
+
+async function fill(fleet: Fleet, { start, wave }: Kind, count: number): Promise<void> {
+  const untilWaiting = async (least: number): Promise<void> => {
+    while ((await fleet.status()).tasks.byStatus.suspended < least) await delay(10);
+  };
+  for (let from = 0; from < count; from += wave) {
+    await Promise.all(times(Math.min(wave, count - from), (i) => start(fleet, `idle-${from + i}`)));
+    await untilWaiting(from - 2 * wave);
+  }
+  await untilWaiting(count);
+}
+
+async function timed(run: () => Promise<unknown>): Promise<number> {
+  const began = performance.now();
+  await run();
+  return performance.now() - began;
+}
+
+/** The medians for the first and the second message to tasks of the older half, which lie in different messages of the stream. */
+async function pokeTimes(fleet: Fleet, { poke }: Kind, count: number): Promise<string[]> {
+  const [cold, warm] = [[] as number[], [] as number[]];
+  for (const name of new Set(times(SAMPLES, (i) => `idle-${Math.floor((i * count) / SAMPLES / 2)}`))) {
+    cold.push(await timed(() => poke(fleet, name)));
+    warm.push(await timed(() => poke(fleet, name)));
+  }
+  return [cold, warm].map((all) => (all.sort((a, b) => a - b)[all.length >> 1] ?? NaN).toFixed(1));
+}
+
+/** Returns a row of `idleColumns`. `scale` multiplies the number of tasks. */
+export async function measureIdle(name: string, kind: Kind, scale: number): Promise<unknown[]> {
+  const count = Math.ceil(kind.count * scale);
+  const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
+  const servers = server.url;
+  const options = { servers, isDurable: true, settings: { valueStreamBytesMax: 32 * 2 ** 30 } };
+  const leader = await startAgent({ ...options, id: 'leader', priority: 9 });
+  const standby = await startAgent({ ...options, id: 'standby', priority: 5 });
+  const http = await startWatchedHttp({ servers, fleet: 'default' });
+  const fleet = await connectFleet({ servers, timeoutMs: 300_000 });
+  const fillMs = await timed(() => fill(fleet, kind, count));
+  const pokes = await pokeTimes(fleet, kind, count);
+  const late = await startAgent({ ...options, id: 'late' });
+  while ((await fleet.agents()).every(({ id, isStandby }) => id !== 'late' || !isStandby)) await delay(250);
+  // The collection that measures the heap is a stall of its own.
+  const first = await ask<Usage>(leader, 'usage');
+  const { heapBytes } = await ask<Usage>(leader, 'heap');
+  const killed = once(leader, 'exit');
+  leader.kill('SIGKILL');
+  const failOverMs = await timed(() => killed.then(() => fleet.pause('type:other')));
+  await delay(5_000);
+  await fleet.tasks({ limit: 1 });
+  const others = await Promise.all([standby, late].map((agent) => ask<Usage>(agent, 'usage')));
+  const usages = [first, ...others, await http.usage()];
+  await fleet.close();
+  await http.end();
+  for (const agent of [standby, late]) await endProcess(agent);
+  await server.stop();
+  const figures = [
+    fillMs / 1_000,
+    heapBytes / MIB,
+    ...usages.map(({ peakBytes }) => peakBytes / MIB),
+    Math.max(...usages.map(({ stallMsMax }) => stallMsMax)),
+    failOverMs,
+  ];
+  return [name, count, ...figures.map(Math.round), ...pokes];
+}
