@@ -37,7 +37,13 @@ const shapes: Readonly<Record<string, Shape>> = {
 const keptBytesMax = Number(process.env['KEPT_MIB'] ?? defaultSettings.keptBytesMax / MIB) * MIB;
 const limitMib = Number(process.env['LIMIT_MIB'] ?? 3_072);
 /** Nothing leaves memory, as without a value stream. Snapshots come sooner than by default, and a long pause does not change who leads. */
-const settings = { keptBytesMax, coldAfterMs: 0, snapshotEntries: 2_000, leaderSilenceMs: 60_000, deadAfterIntervals: 60 };
+const settings = {
+  keptBytesMax,
+  coldAfterMs: 0,
+  snapshotEntries: 2_000,
+  leaderSilenceMs: 60_000,
+  deadAfterIntervals: 60,
+};
 process.env['NODE_OPTIONS'] = `--max-old-space-size=${limitMib / 2}`;
 
 /** Submits until the fleet refuses. */

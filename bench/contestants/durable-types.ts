@@ -38,7 +38,10 @@ export function durableTypesOf(library?: string) {
     createMachine({
       context: { text: 'x'.repeat(1_000) },
       initial: 'waiting',
-      states: { waiting: { on: { snooze: { target: 'waiting', reenter: true } }, after: { [DAY_MS]: 'due' } }, due: { type: 'final' } },
+      states: {
+        waiting: { on: { snooze: { target: 'waiting', reenter: true } }, after: { [DAY_MS]: 'due' } },
+        due: { type: 'final' },
+      },
     }),
   );
 

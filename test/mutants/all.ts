@@ -30,6 +30,7 @@ import { writing } from './writing.ts';
 import { taskOptions } from './task-options.ts';
 import { versions } from './versions.ts';
 import { waiting } from './waiting.ts';
+import { cold } from './cold.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -53,6 +54,7 @@ export const mutants: readonly Mutant[] = [
   ...repairs,
   ...lifetime,
   ...values,
+  ...cold,
   ...machines,
   ...instanceMessages,
   ...versions,

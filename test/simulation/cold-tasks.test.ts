@@ -39,13 +39,14 @@ const talk: Handler = async ({ payload, target }, { receive, step }) => {
   }
 };
 
+/** Agents keep no saved values, so every attempt reads them. */
 async function coldFleet({ settings, ...options }: Parameters<typeof valueFleet>[0] = {}) {
   const [tasks, machines] = [{ talk, ...options.tasks }, [counter.handle()]];
   const simulation = await valueFleet({
     ...options,
     tasks,
     machines,
-    settings: { formatDelayMs: 1, ...eager, ...settings },
+    settings: { formatDelayMs: 1, cacheBytesMax: 1, ...eager, ...settings },
   });
   const { fleet, pass, state } = simulation;
   const stored = (id: string) => state.tasks.get(id as TaskId)!;
@@ -143,6 +144,26 @@ describe('an idle task', () => {
     await fleet.retry(task.id, { skip: true });
     await task.send('end');
     expect(await task.result()).toMatchObject({ isWhole: true, turns: 6 });
+  });
+
+  test('keeps its large saved values, and their order among the others', async () => {
+    const sizes = [100, 20_000, 5_000, 30_000, 5_000];
+    const mixed: Handler = async (_, { step, receive }) => {
+      const texts = [];
+      for (const size of sizes) texts.push(await step(`s${texts.length}`, () => textOf(size)));
+      await receive('go');
+      return texts.every((text, i) => text === textOf(sizes[i]!));
+    };
+    const { fleet, cool, pass, stored } = await coldFleet({ tasks: { mixed } });
+    const task = await fleet.submit({ type: 'mixed' });
+    await pass(SECOND);
+    const before = await fleet.workflow(task.id);
+    await cool();
+    expect(stored(task.id).cold).toBeDefined();
+    expect(await fleet.workflow(task.id)).toEqual(before);
+    await task.send('go');
+    expect(await task.result()).toBe(true);
+    expect([...stored(task.id).durable!.saved.keys()]).toEqual(['s0', 's1', 's2', 's3', 's4', 'go']);
   });
 
   test('is cancelled without a read', async () => {

@@ -48,8 +48,9 @@ test('ended tasks never take the room of new ones', () => {
   expect(settingsWithin(defaultSettings, 1024 * MIB)).toBe(defaultSettings);
 });
 
-test('a backlog that three snapshots could not hold is refused', async () => {
+test('a backlog that three snapshots could not hold is refused without a value stream', async () => {
   const stage = await smallFleet();
+  stage.world.ledger('default').values.refusal = 'maximum number of streams reached';
   const flood = async (): Promise<void> => {
     for (let i = 0; i < 30; i += 1)
       await stage.ask(stage.client.submit({ type: 'work', payload, delayMs: 3_600_000 }), 60_000);

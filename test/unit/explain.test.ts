@@ -5,12 +5,12 @@ import { decideDeath, decideDrain, decideLeave } from '../../src/domain/members/
 import { explain, type LiveFacts } from '../../src/domain/placement/explain.ts';
 import type { Explanation } from '../../src/domain/placement/explanation.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
-import { IdMap } from '../../src/domain/base/id-map.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
 import type { FleetState, Member, MemberStatus, Task } from '../../src/domain/base/state.ts';
 import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
 import { accept, agent, Harness, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
+import { TaskTable } from '../../src/domain/fleet/task-table.ts';
 
 function sightOf({ state, at }: Harness, given: Partial<LiveFacts> = {}): LiveFacts {
   const pending = [...state.tasks.values()].filter(({ status }) => status === 'pending');
@@ -238,7 +238,7 @@ function isGiven(
 ): boolean {
   const alone: FleetState = {
     ...state,
-    tasks: new IdMap([[task.spec.id, task]]),
+    tasks: new TaskTable([task]),
     members: new Map([[member.id, member]]),
   };
   const placement = new Placement(alone, { loadOf: () => 0, isEligible: () => seen === 'alive' });

@@ -60,7 +60,10 @@ export const metricList = {
     'Size of the large values, without the garbage that the stream still holds',
   ),
   conclave_cold_tasks: gauge('fleet', 'Suspended, completed and cancelled tasks that rest in packed form'),
-  conclave_segment_bytes: gauge('fleet', 'Size of what tasks have moved to the value stream, without garbage'),
+  conclave_segment_bytes: gauge(
+    'fleet',
+    'Size of what tasks have moved to the value stream, without garbage',
+  ),
   conclave_schedules: gauge('fleet', 'Schedules by state: active, paused', 'state'),
   conclave_schedule_ticks_total: counterBy(
     'fleet',

@@ -175,6 +175,7 @@ export class Replica {
     this.#restarts = 0;
     this.#commit(entry.genesis, sequence);
     this.#options.onEntry(entry, sequence);
+    state.tasks.pack();
     if (!hadReadMuch && this.#hasReadMuch()) this.#lookAhead(entry.genesis);
   }
 

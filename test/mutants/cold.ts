@@ -1,0 +1,69 @@
+/** The rules by which tasks move to the value stream and come back. */
+import { of, type Mutant, type Tests } from './mutant.ts';
+
+const fleet = (title: string): Tests => of('simulation/cold-tasks', title);
+const unit = (title: string): Tests => of('unit/cold-tasks', title);
+const departures = 'src/domain/cold/departures.ts';
+
+const rows: readonly Omit<Mutant, 'rule'>[] = [
+  {
+    breaks: 'a task that changed while its core was written goes cold',
+    file: departures,
+    find: ' && areSame(piecesOf(task), plan.pieces)',
+    replace: '',
+    tests: fleet('that gets a message while it is being written stays in memory'),
+  },
+  {
+    breaks: 'a saved value that was replaced while it was written becomes a stub',
+    file: departures,
+    find: 'task.durable?.saved.get(each.name) === each',
+    replace: 'task.durable?.saved.has(each.name) === true',
+    tests: unit('a saved value that was replaced while it was written stays in memory'),
+  },
+  {
+    breaks: 'segments below the seal are recorded',
+    file: departures,
+    find: 'task === undefined || isSealed',
+    replace: 'task === undefined',
+    tests: unit('segments that the seal has overtaken are not recorded'),
+  },
+  {
+    breaks: 'the copy of a part that is no longer there is recorded',
+    file: departures,
+    find: 'parts.some((part) => isAt(part, from))',
+    replace: 'parts.length > 0',
+    tests: unit('a pack is released only when its live parts have been copied'),
+  },
+  {
+    breaks: 'a pack with live parts is released',
+    file: 'src/domain/values/apply-values.ts',
+    find: 'for (const sequence of packs.keys()) lowest = Math.min(lowest, sequence);',
+    replace: '',
+    tests: unit('a pack is released only when its live parts have been copied'),
+  },
+  {
+    breaks: 'a retry makes a stub an unread message',
+    file: 'src/domain/tasks/decide-retry.ts',
+    find: 'return lacked.length === 0 ? null : lacked;',
+    replace: 'return null;',
+    tests: fleet('is retried from a step, which makes its message unread again'),
+  },
+  {
+    breaks: 'cold tasks are assigned while the stream cannot be read',
+    file: 'src/domain/placement/placement.ts',
+    find: 'this.#options.canRecall?.() !== false',
+    replace: 'true',
+    tests: fleet('a missing one holds cold tasks, which use neither slots nor retries, until it is restored'),
+  },
+  {
+    breaks: 'a new leader forgets the timers of packed tasks',
+    file: 'src/domain/fleet/timers.ts',
+    find: 'if (state.tasks.packedSize > 0) this.#loadResting(state.at);',
+    replace: '',
+    tests: fleet(
+      'share messages, take events, and keep their timers under a leader that starts from a snapshot',
+    ),
+  },
+];
+
+export const cold: readonly Mutant[] = rows.map((row) => ({ rule: 'value stream', ...row }));
