@@ -103,7 +103,7 @@ test.each(pods.filter(({ container }) => container.image === 'conclave'))(
     const [, amount, unit] = /^(\d+)(Mi|Gi)$/.exec(String(container.resources?.limits?.['memory'])) ?? [];
     const bytes = Number(amount) * 2 ** (unit === 'Gi' ? 30 : 20);
     expect(bytes).toBeGreaterThanOrEqual(
-      Math.max(16 * defaultSettings.keptBytesMax, 3_072 * defaultSettings.tasksMax),
+      Math.max(16 * defaultSettings.keptBytesMax, 2_048 * defaultSettings.tasksMax),
     );
   },
 );

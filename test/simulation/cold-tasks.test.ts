@@ -200,6 +200,7 @@ describe('cold instances', () => {
     hostOf('ada').crash();
     await pass(10 * SECOND);
     expect((await fleet.tasks({ state: 'open' })).total).toBe(40);
+    expect(await fleet.cancelMany({ state: 'open' }, { dryRun: true })).toMatchObject({ count: 40 });
     expect((await fleet.tasks({ name: 'c😀7' })).tasks).toMatchObject([{ payload: textOf(1_000, 'c😀7') }]);
     await pass(3 * MINUTE);
     const { attempts, submittedAt } = await fleet.task(ids[39]!);

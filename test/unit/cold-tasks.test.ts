@@ -84,7 +84,7 @@ test('a pack is released only when its live parts have been copied', () => {
 
 test('a packed task unpacks as it was, also from a snapshot, and counts as little', () => {
   const { fleet, state, waiting, written } = stage();
-  const notes = ['waits', 'waits, and waits', 'wait😀', 'wait😁', 'wa"it\\', '', '語,'];
+  const notes = ['waits', 'waits, and waits', 'wait😀', 'wait😁', 'wa"it\\', '', '語,', '$& \u0001'];
   const ids = notes.map((note) => waiting(text('a', 20_000), note));
   const open = fleet.running('ada');
   ids.forEach((id, i) => written(id, 1, 200 * i)());

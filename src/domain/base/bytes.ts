@@ -48,14 +48,9 @@ function savedByPacking({ spec, attempts, result, durable }: Task): number {
   for (const stored of [spec.payload, result]) if (isMoved(stored)) bytes += valueBytes(stored);
   if (durable === undefined) return bytes;
   if (isMoved(durable.saved.get('machine')?.value)) bytes += savedValue;
-  return (
-    bytes +
-    workflow +
-    Math.min(
-      bytesInPage.shared,
-      valueBytes(durable.wake) + valueBytes(durable.states) + valueBytes(durable.visited),
-    )
-  );
+  if (durable.enteredAt !== undefined) bytes += bytesInSnapshot.enteredAt;
+  const { wake, note, states, visited } = durable;
+  return bytes + workflow + Math.min(bytesInPage.shared, sumOf([wake, note, states, visited], valueBytes));
 }
 
 function attemptBytes({ agent, error, blame }: Attempt): number {

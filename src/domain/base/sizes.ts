@@ -37,7 +37,7 @@ export const bytesInSnapshot = {
 export const bytesInPage = {
   /** A task at rest, with one attempt and an empty workflow. */
   task: 30,
-  /** How much of its wake condition and its current and visited states it is taken to share with similar tasks. */
+  /** How much of its wake condition, note, and current and visited states it is taken to share with similar tasks. */
   shared: 200,
   /** A part of a segment. */
   part: 20,

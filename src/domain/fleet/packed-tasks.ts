@@ -43,8 +43,18 @@ export class TaskPacker {
     const row = JSON.stringify(taskRow(task, FORMAT_LATEST));
     if (row.length > ROW_LENGTH_MAX) return null;
     if (this.#shapes.size >= SHAPES_MAX) for (const table of [this.#shapes, this.#models]) table.clear();
-    const tokens = row.split(',');
     const [timer, timerAt] = timerOf(task);
+    const { ordinal, submittedAt } = task;
+    const own = {
+      id: spec.id,
+      name: spec.options?.name ?? null,
+      submittedAt,
+      enteredAt: enteredAtOf(task),
+      timerAt,
+    };
+    const tokens = markedIn(own)
+      .reduce((text, [value, mark]) => text.replaceAll(value, mark), row)
+      .split(',');
     const common = {
       ...traitsOf(task),
       isRun: isRun(task),
@@ -56,16 +66,7 @@ export class TaskPacker {
       ...common,
       model: getOrMake(this.#models, `${spec.type} ${status} ${tokens.length}`, () => tokens),
     }));
-    return new PackedTask({
-      id: spec.id,
-      shape,
-      difference: differenceOf(tokens, shape.model),
-      name: spec.options?.name ?? null,
-      ordinal: task.ordinal,
-      submittedAt: task.submittedAt,
-      enteredAt: enteredAtOf(task),
-      timerAt,
-    });
+    return new PackedTask({ ...own, ordinal, shape, difference: differenceOf(tokens, shape.model) });
   }
 }
 
@@ -79,7 +80,8 @@ function timerOf(task: Task): [TaskShape['timer'], number | null] {
 }
 
 /** A new object each time. */
-export function unpackTask({ shape, difference }: PackedTask): Task {
+export function unpackTask(packed: PackedTask): Task {
+  const { shape, difference } = packed;
   const tokens = [...shape.model];
   let place = -1;
   for (let at = 0; at < difference.length;) {
@@ -89,7 +91,20 @@ export function unpackTask({ shape, difference }: PackedTask): Task {
     tokens[place] = (tokens[place] as string).slice(0, common) + difference.slice(at + 2, end);
     at = end + 1;
   }
-  return taskIn(JSON.parse(tokens.join(',')), FORMAT_LATEST);
+  const row = markedIn(packed).reduce(
+    (text, [value, mark]) => text.replaceAll(mark, () => value),
+    tokens.join(','),
+  );
+  return taskIn(JSON.parse(row), FORMAT_LATEST);
+}
+
+/** The texts of the fields beside the row, each with the control character that stands for it there. JSON has none of those. */
+function markedIn(
+  task: Pick<PackedTask, 'id' | 'name' | 'submittedAt' | 'enteredAt' | 'timerAt'>,
+): [string, string][] {
+  return [task.id, task.name, task.submittedAt, task.enteredAt, task.timerAt].flatMap((value, i) =>
+    value === null ? [] : [[JSON.stringify(value), String.fromCharCode(1 + i)]],
+  );
 }
 
 function differenceOf(tokens: readonly string[], model: readonly string[]): string {

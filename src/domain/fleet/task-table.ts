@@ -29,6 +29,8 @@ export class TaskTable implements Tasks<Task> {
   readonly #loose = new Set<TaskId>();
   readonly #packer = new TaskPacker();
   #packed = 0;
+  /** A new leader asks for these many times in a row. Null after any change. */
+  #unpacked: Task[] | null = null;
 
   constructor(tasks: Iterable<StoredTask> = []) {
     for (const task of tasks) this.set(idOf(task), task);
@@ -65,12 +67,14 @@ export class TaskTable implements Tasks<Task> {
   set(id: TaskId, task: StoredTask): void {
     if (this.isPacked(id)) this.#packed -= 1;
     this.#tasks.set(id, task);
+    this.#unpacked = null;
     if (task instanceof PackedTask) this.#packed += 1;
     else this.mayPack(task);
   }
 
   delete(id: TaskId): boolean {
     if (this.isPacked(id)) this.#packed -= 1;
+    this.#unpacked = null;
     return this.#tasks.delete(id);
   }
 
@@ -97,7 +101,8 @@ export class TaskTable implements Tasks<Task> {
   }
 
   unpacked(): Task[] {
-    return this.heads((stored) => !(stored instanceof PackedTask)) as Task[];
+    this.#unpacked ??= this.heads((stored) => !(stored instanceof PackedTask)) as Task[];
+    return [...this.#unpacked];
   }
 
   *where(test: (packed: PackedTask) => boolean): IterableIterator<Task> {

@@ -171,8 +171,7 @@ export class Replica {
     }
     this.#lastHash = hash;
     this.#count(data);
-    this.#adoptTries = 0;
-    this.#restarts = 0;
+    this.#adoptTries = this.#restarts = 0;
     this.#commit(entry.genesis, sequence);
     this.#options.onEntry(entry, sequence);
     state.tasks.pack();

@@ -40,7 +40,7 @@ import { traitsOf } from '../../domain/fleet/packed-tasks.ts';
 import { idOf, readable, type StoredTask } from '../../domain/fleet/task-table.ts';
 import { itself } from './cursor.ts';
 import { ProposalList } from './proposal-list.ts';
-import { mayMatch, scanFor } from './task-scan.ts';
+import { isSureMatch, mayMatch, scanFor } from './task-scan.ts';
 
 export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
 
@@ -202,13 +202,17 @@ export class Catalog {
     return ordinal === undefined ? undefined : this.taskAt(ordinal);
   }
 
-  /** All matching tasks, oldest first. The state must not change during iteration. */
-  *each(filter: CatalogFilter): Iterable<Task> {
+  /** All matching tasks, oldest first. The state must not change during iteration. `onPacked` may stand in for a packed one. */
+  *each(filter: CatalogFilter, onPacked?: () => void): Iterable<Task> {
     const sets = this.#setsFor(filter) ?? [];
     const matches = matcherOf(filter, scanned);
     for (const ordinal of positionsIn(sets)) {
       const stored = this.#stored(ordinal);
       if (!mayMatch(stored, filter)) continue;
+      if (onPacked !== undefined && isSureMatch(stored, filter)) {
+        onPacked();
+        continue;
+      }
       const task = readable(stored);
       if (matches?.(task) !== false) yield task;
     }

@@ -75,7 +75,10 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
 
 function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
   let count = 0;
-  for (const _ of selected(catalog, selection, change)) count += 1;
+  // A packed task that is open can be cancelled, and unpacking a million would take seconds.
+  const isAnyTime = (selection.before ?? Infinity) >= catalog.state.sequence;
+  const onPacked = isAnyTime ? (): void => void (count += 1) : undefined;
+  for (const _ of selected(catalog, selection, change, onPacked)) count += 1;
   return count;
 }
 
@@ -97,9 +100,14 @@ function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange
   return found;
 }
 
-function* selected(catalog: Catalog, selection: Selection, change: BulkChange): Iterable<Task> {
+function* selected(
+  catalog: Catalog,
+  selection: Selection,
+  change: BulkChange,
+  onPacked?: () => void,
+): Iterable<Task> {
   const { before = Infinity } = selection;
-  for (const task of candidates(catalog, selection, change))
+  for (const task of candidates(catalog, selection, change, onPacked))
     if (task.changed <= before && canBeChanged(catalog.state, task, change)) yield task;
 }
 
@@ -107,9 +115,11 @@ function* candidates(
   catalog: Catalog,
   { ids, before: _before, status, ...filter }: Selection,
   change: BulkChange,
+  onPacked?: () => void,
 ): Iterable<Task> {
   const statuses = status === undefined ? changeable[change] : [status];
-  if (ids === undefined) for (const each of statuses) yield* catalog.each({ ...filter, status: each });
+  if (ids === undefined)
+    for (const each of statuses) yield* catalog.each({ ...filter, status: each }, onPacked);
   for (const task of new Set(ids?.map((id) => latestOf(catalog.state, id as TaskId)))) {
     if (task !== undefined && statuses.includes(task.status)) yield task;
   }

@@ -54,3 +54,11 @@ export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
   if ((filter.parent ?? filter.schedule) !== undefined && !stored.shape.hasOrigin) return false;
   return state === undefined || isInState(stored.shape.states, state);
 }
+
+/** Whether this is a packed task for which `mayMatch` has tested every filter. */
+export function isSureMatch(
+  stored: StoredTask,
+  { group, text, search, parent, schedule }: ResolvedChoice,
+): boolean {
+  return stored instanceof PackedTask && (group ?? text ?? search ?? parent ?? schedule) === undefined;
+}

@@ -136,6 +136,16 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   },
 };
 
+/** The operations that use the index of tasks. */
+const listings = new Set<OperationName>([
+  'tasks',
+  'failures',
+  'types',
+  'explain',
+  'proposals',
+  'limits',
+  'statecharts',
+]);
 const requestValidators = new Map(
   operationNames.map((operation) => [operation, requestValidator(operation)]),
 );
@@ -180,7 +190,12 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
         else if (operation === 'remove' && 'lostValues' in (body as object))
           leader.values.acceptLoss(message);
         else if (isAdminCommand(operation)) order(leader, operation, body as AdminMessage, message);
-        else handlers[operation](leader, body as never, message);
+        else {
+          const handle = (): void => handlers[operation](leader, body as never, message);
+          const isBulk = (operation === 'cancel' || operation === 'retry') && !('id' in (body as object));
+          if (isBulk || listings.has(operation)) leader.values.whenIndexed(message, handle);
+          else handle();
+        }
       },
     );
   return [

@@ -36,6 +36,9 @@ const STATES_KEPT = 1_000;
 /** A client's transfers go to the subject of the request that names the value or shows it, and so need the same permission. */
 const uploadOperations: ReadonlySet<string> = new Set(['submit', 'send', 'schedule']);
 const INDEXED_AT_ONCE = 10_000;
+/** Requests that wait for the index. */
+const LISTINGS_MAX = 1_000;
+const indexing = problem('LIMIT_REACHED', 'the leader is indexing its tasks; retry later');
 const busy = problem('LIMIT_REACHED', 'too many large values are being read; retry later');
 const notAssigned = problem('CONFLICT', 'the attempt is not assigned to this agent any more');
 const uploadValidator = validatorFor(UploadSchema);
@@ -58,6 +61,7 @@ export class LeaderValues {
     isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
   };
   #indexing: Timeout | null = null;
+  readonly #listings: (() => void)[] = [];
   #reads = 0;
 
   constructor(leader: ValuesLeader) {
@@ -88,12 +92,20 @@ export class LeaderValues {
     if (this.#indexing === null && this.#leader.state.tasks.packedSize >= INDEXED_AT_ONCE) this.#index();
   }
 
+  /** Handles a request that uses the index of tasks, once that is built. */
+  whenIndexed(message: Incoming, handle: () => void): void {
+    if (this.#indexing?.isSet !== true) handle();
+    else if (this.#listings.length < LISTINGS_MAX) this.#listings.push(handle);
+    else this.#leader.requestQueue.refuse(message, indexing);
+  }
+
   /** The first list would otherwise block the leader for as long as it takes to index all cold tasks. */
   #index(): void {
     const { options, queries } = this.#leader;
     this.#indexing ??= new Timeout(options.clock);
     this.#indexing.set(1, () => {
-      if (!queries.prepareSome(INDEXED_AT_ONCE)) this.#index();
+      if (queries.prepareSome(INDEXED_AT_ONCE)) for (const run of this.#listings.splice(0)) run();
+      else this.#index();
     });
   }
 
