@@ -32,7 +32,7 @@ import { addHistoryRoutes } from './routes/history.ts';
 import { addMachineRoutes } from './routes/machines.ts';
 import { addMcpRoute } from './routes/mcp.ts';
 import { addOperationRoutes } from './routes/operations.ts';
-import { addOutputRoute } from './routes/output.ts';
+import { addOutputRoutes } from './routes/output.ts';
 import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
 import { addSnapshotRoutes } from './routes/snapshots.ts';
@@ -142,7 +142,7 @@ async function guard(app: FastifyInstance, options: AppOptions): Promise<void> {
 function addRoutes(app: FastifyInstance, { backend, tokens, taskTokens, shutdown }: AppOptions): void {
   addMachineRoutes(app, backend);
   addOperationRoutes(app, backend);
-  addOutputRoute(app, backend, shutdown);
+  addOutputRoutes(app, backend, shutdown);
   addSnapshotRoutes(app, backend, shutdown);
   addHistoryRoutes(app, backend);
   addSessionRoutes(app, tokens);

@@ -83,6 +83,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /coordination/statecharts/{task_type}',
     'GET /coordination/status',
     'GET /coordination/tasks',
+    'GET /coordination/tasks/output',
     'GET /coordination/tasks/snapshots',
     'GET /coordination/tasks/{task_id}',
     'GET /coordination/tasks/{task_id}/explanation',

@@ -57,6 +57,7 @@ const socketPaths = new Set([
   '/coordination/recent',
   '/coordination/tasks/{task_id}/output',
   '/coordination/tasks/{task_id}/snapshots',
+  '/coordination/tasks/output',
   '/coordination/tasks/snapshots',
 ]);
 const JSON_TYPE = 'application/json';

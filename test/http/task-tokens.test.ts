@@ -93,6 +93,7 @@ const accepting = [
   'GET /coordination/tasks/:task_id',
   'GET /coordination/tasks/:task_id/output',
   'GET /coordination/tasks/:task_id/snapshots',
+  'GET /coordination/tasks/output',
   'GET /coordination/tasks/snapshots',
   'POST /coordination/tasks/:task_id/messages',
   'POST /coordination/tasks/:task_id/requests',

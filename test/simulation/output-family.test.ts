@@ -1,9 +1,10 @@
 /** The output of a chain of `continueAsNew`, and of descendants, as one stream. */
 import { expect, test } from 'vitest';
+import type { OutputPiece } from '../../src/index.ts';
 import { stage } from './support/workflow-stage.ts';
 
 async function all(pieces) {
-  const read: any[] = [];
+  const read: OutputPiece[] = [];
   for await (const piece of pieces) read.push(piece);
   return read;
 }
@@ -74,7 +75,7 @@ test("shows a child's output while it runs, with its restart and its successor",
     parent: (_, { call }) => call('child', { type: 'child', payload: 1 }),
     child: async ({ payload }, { step, write, receive, continueAsNew }) => {
       const flaky = ({ attempt }) => {
-        write(`${payload}, try ${attempt}`);
+        write(`${String(payload)}, try ${String(attempt)}`);
         if (attempt < payload) throw new Error('again');
       };
       await step('write', flaky, { retries: 1 });

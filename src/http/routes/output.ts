@@ -1,6 +1,7 @@
 /** A task's output as server-sent events. */
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, renamed } from '../../domain/base/errors.ts';
+import { noNamedTask } from '../../domain/workflows/names.ts';
 import {
   CURSOR_PATTERN,
   FAMILY_CURSOR_PATTERN,
@@ -16,10 +17,11 @@ import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import type { Shutdown } from '../shutdown.ts';
+import { nameParameters } from './snapshots.ts';
 
 interface OutputRequest {
-  readonly Params: { readonly task_id: string };
-  readonly Querystring: Omit<OutputOptions, 'signal'>;
+  readonly Params: { readonly task_id?: string };
+  readonly Querystring: Omit<OutputOptions, 'signal'> & { readonly task_type: string; readonly name: string };
   readonly Headers: { readonly 'last-event-id'?: string };
 }
 
@@ -61,50 +63,67 @@ const schema = {
   },
 };
 
-export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {
+const { params: _, ...common } = schema;
+const schemaOfName = {
+  ...common,
+  operationId: 'getTaskOutputByName',
+  summary: 'Stream the output and log of the task that has a name, or had it last',
+  querystring: {
+    ...schema.querystring,
+    properties: { ...nameParameters, ...schema.querystring.properties },
+    required: Object.keys(nameParameters),
+  },
+};
+
+export function addOutputRoutes(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {
   const { reads, queries } = backend;
   const stream = streamerOf(shutdown, OUTPUT_STREAMS_MAX, 'output streams');
+  const find = ({ params, query }: FastifyRequest<OutputRequest>): string | undefined => {
+    const { task_id: id } = params;
+    if (id === undefined) return queries.namedTask(query.task_type, query.name) ?? undefined;
+    // A dropped task that was continued gives its successor.
+    const found = queries.task(id, 0)?.id;
+    return query.chain === true || found === id ? found : undefined;
+  };
   const preHandler = async (request: FastifyRequest<OutputRequest>): Promise<void> => {
     await reads.prepare(request);
     // A stream is usually opened right after the submit, which this replica may not have yet.
-    await backend.until(
-      request,
-      NEW_TASK_WAIT_MS,
-      () => queries.task(request.params.task_id, 0) ?? undefined,
-    );
+    await backend.until(request, NEW_TASK_WAIT_MS, () => find(request));
   };
-  app.get<OutputRequest>(
-    '/coordination/tasks/:task_id/output',
-    {
-      config: { isStream: true, taskToken: { query: ['after', 'follow', 'chain', 'descendants'] } },
-      schema,
-      preHandler,
-    },
-    (request, reply) => {
-      const { task_id: id } = request.params;
-      const { after, follow, chain = false, descendants } = request.query;
-      if (descendants === true) checkGrant(request, 'descendants');
-      const resumed = request.headers['last-event-id'];
-      const stop = new AbortController();
-      let pieces: AsyncIterable<OutputPiece>;
-      try {
-        pieces = backend.output(id, {
-          after: resumed ?? after,
-          follow,
-          chain,
-          descendants,
-          signal: stop.signal,
-        });
-      } catch (error) {
-        throw renamed(error, (field) => (resumed === undefined ? field : 'Last-Event-ID'));
-      }
-      const found = queries.task(id, 0)?.id;
-      if (chain ? found === undefined : found !== id)
-        throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
-      const statusOf = (): string | null => queries.task(id, 0, { latest: chain })?.status ?? null;
-      return stream({ request, reply }, eventsOf(request, pieces, statusOf), stop);
-    },
-  );
+  const follow = (request: FastifyRequest<OutputRequest>, reply: FastifyReply): FastifyReply => {
+    const { after, follow, chain = false, descendants, task_type: type, name } = request.query;
+    if (descendants === true) checkGrant(request, 'descendants');
+    const resumed = request.headers['last-event-id'];
+    const id = find(request);
+    const stop = new AbortController();
+    let pieces: AsyncIterable<OutputPiece>;
+    try {
+      pieces = backend.output(id ?? '', {
+        after: resumed ?? after,
+        follow,
+        chain,
+        descendants,
+        signal: stop.signal,
+      });
+    } catch (error) {
+      throw renamed(error, (field) => (resumed === undefined ? field : 'Last-Event-ID'));
+    }
+    if (id === undefined) {
+      const { task_id: missing } = request.params;
+      throw new ConclaveError(
+        'NOT_FOUND',
+        missing === undefined ? noNamedTask(type, name) : queries.missingTask(missing),
+      );
+    }
+    const statusOf = (): string | null => queries.task(id, 0, { latest: chain })?.status ?? null;
+    return stream({ request, reply }, eventsOf(request, pieces, statusOf), stop);
+  };
+  const config = {
+    isStream: true,
+    taskToken: { query: ['after', 'follow', 'chain', 'descendants'] },
+  } as const;
+  app.get<OutputRequest>('/coordination/tasks/:task_id/output', { config, schema, preHandler }, follow);
+  app.get<OutputRequest>('/coordination/tasks/output', { config, schema: schemaOfName, preHandler }, follow);
 }
 
 async function* eventsOf(

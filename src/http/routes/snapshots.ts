@@ -25,6 +25,11 @@ interface SnapshotsRequest {
 }
 
 const { type, name } = InstancePollSchema.properties as object as Record<'type' | 'name', JsonSchema>;
+/** The query parameters that address a task by its name. */
+export const nameParameters = {
+  task_type: { ...type, description: 'type of the task', examples: ['order'] },
+  name: { ...name, description: 'name of the task', examples: ['order-17'] },
+};
 const consistent = querySchemas.one.properties?.['consistent'] as JsonSchema;
 const common = {
   tags: ['tasks'],
@@ -88,8 +93,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdo
     summary: 'Stream the snapshots of the instance that has a name, or will get it',
     querystring: {
       ...someOf({
-        task_type: { ...type, description: 'type of the task', examples: ['order'] },
-        name: { ...name, description: 'name of the task', examples: ['order-17'] },
+        ...nameParameters,
         consistent,
       }),
       required: ['task_type', 'name'],

@@ -55,6 +55,7 @@ import { schedulesPage } from './schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/messages/send.ts';
 import { addressedTask, withAdvice, workflowView } from './workflow-views.ts';
 import { keptOrLatest, latestOf } from '../../domain/workflows/chains.ts';
+import { latestNamed } from '../../domain/workflows/names.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
@@ -119,6 +120,11 @@ export class Queries {
     return task === undefined
       ? null
       : withAdvice(shownTask(task, this.#source, this.cold, preview), task, this.#stateNow());
+  }
+
+  /** The id of the task that has this name or, if it is free, had it last. */
+  namedTask(type: string, name: string): string | null {
+    return latestNamed(this.#stateNow(), type, name)?.spec.id ?? null;
   }
 
   /** The message for an id that names no task. It says whether the task was dropped. */
