@@ -15,7 +15,7 @@ build := node infra/scripts/build.mjs
 comma := ,
 vitest = $(bin)/vitest run $(VITEST_FLAGS)
 # Includes folders, because deleting a file changes only its folder's timestamp.
-sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 \( -name '*.ts' -o -type d \) 2>/dev/null)
+sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 \( -name '*.ts' -o -path 'examples/*' -o -type d \) 2>/dev/null)
 
 # Variables, as in `make simulate SEEDS=500`. The help of each target names those that it reads.
 SEEDS ?= 50
@@ -75,6 +75,7 @@ types: setup ## type-check the source, and check that the core needs neither Nod
 	$(tsc) -p tsconfig.json
 	$(tsc) -p tsconfig.pure.json
 	$(tsc) -p src/console
+	$(tsc) -p examples/chat/page
 
 package: build dist/lib/index.d.cts ## check the package's exports and types
 	$(bin)/publint --strict

@@ -1,5 +1,5 @@
 /** Builds the programs of this repository into dist, in folders of the same names: examples, benchmarks, and what tests start. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
 import { lean } from './lean.ts';
 
@@ -9,7 +9,8 @@ export default defineConfig([
   {
     input: [
       ...programsIn('examples'),
-      'examples/planner/main.ts',
+      'examples/chat/agent.ts',
+      'examples/chat/server.ts',
       'examples/threat-hunt/main.ts',
       'examples/threat-hunt/agent.ts',
       'examples/threat-hunt/assassin.ts',
@@ -23,6 +24,23 @@ export default defineConfig([
     platform: 'node',
     // The programs start each other by relative path.
     output: { ...programs, preserveModules: true, preserveModulesRoot: '.' },
+  },
+  {
+    input: 'examples/chat/page/main.tsx',
+    platform: 'browser',
+    // 'use client' means nothing in a bundle for a browser.
+    onLog: (level, log, report) => (log.code === 'MODULE_LEVEL_DIRECTIVE' ? undefined : report(level, log)),
+    transform: { define: { 'process.env.NODE_ENV': "'production'" } },
+    output: { dir: 'dist/examples/chat/page', format: 'esm', minify: true },
+    plugins: [
+      {
+        name: 'page',
+        generateBundle() {
+          const source = readFileSync('examples/chat/page/index.html');
+          this.emitFile({ type: 'asset', fileName: 'index.html', source });
+        },
+      },
+    ],
   },
   {
     ...lean,

@@ -14,6 +14,7 @@ const server = {
   // A user's machine is assignable only to the types of their own XState, so `conclave/machines` imports those.
   external: (id, importer = '') =>
     id.startsWith('node:') ||
+    id === 'ai' ||
     (id === 'xstate' && /[/\\]src[/\\](machines[/\\]|lib[/\\]state-paths)/.test(importer)),
   plugins: [dts({ respectExternal: true }), sameValues()],
   output: { dir: 'dist/lib', entryFileNames: '[name].d.cts', chunkFileNames: 'shared.d.cts' },

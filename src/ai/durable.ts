@@ -2,6 +2,7 @@
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { Round } from './chat.ts';
 import { anyOf, Generation } from './generation.ts';
 import { durableModel, type Model } from './model-call.ts';
 import { checkOptions, type DurableOptions } from './options.ts';
@@ -13,6 +14,9 @@ interface CallOptions {
   readonly toolApproval?: unknown;
   readonly maxRetries?: number;
   readonly abortSignal?: AbortSignal;
+  readonly onStepFinish?: (round: Round) => unknown;
+  /** Its name in version 7. */
+  readonly onStepEnd?: (round: Round) => unknown;
   readonly prepareStep?: (options: { readonly model: Model }) => unknown;
 }
 
@@ -39,7 +43,8 @@ export function durable<Target extends object>(
   checkOptions(options);
   const run = (call: (generation: Generation, options: CallOptions) => unknown) => (given: CallOptions) => {
     const generation = new Generation(context as WorkflowContext, options);
-    const result = call(generation, { ...given, abortSignal: anyOf(generation.signal, given.abortSignal) });
+    const abortSignal = anyOf(generation.signal, given.abortSignal);
+    const result = call(generation, { ...given, ...roundHooks(generation, given), abortSignal });
     // A loop that has reached its last round makes no further call that could throw.
     return result instanceof Promise ? result.finally(() => generation.signal.throwIfAborted()) : result;
   };
@@ -54,6 +59,16 @@ export function durable<Target extends object>(
     generate: run((generation, given) => agentFor(generation, target).generate(given)),
     stream: run((generation, given) => agentFor(generation, target).stream(given)),
   });
+}
+
+/** A chat needs the messages of the rounds that have ended, which the result of a failed call does not give. */
+function roundHooks({ chat }: Generation, { onStepEnd, onStepFinish }: CallOptions): CallOptions {
+  if (chat === undefined) return {};
+  const hook = (round: Round): unknown => {
+    chat.roundEnded(round);
+    return (onStepEnd ?? onStepFinish)?.(round);
+  };
+  return onStepEnd === undefined ? { onStepFinish: hook } : { onStepEnd: hook };
 }
 
 function isAgent(target: unknown): target is Agent {

@@ -1,8 +1,8 @@
 /** One call of a function of the AI SDK: the names of its steps, and the conditions that must end it. */
-import { deferralOf } from '../runtime/agent/retry-later.ts';
 import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflow-attempt.ts';
-import { Cancelled } from '../sdk/steps/cancelled.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { Chat } from './chat.ts';
+import { isCondition } from './conditions.ts';
 import type { DurableOptions } from './options.ts';
 
 /** How often each attempt has used each name. */
@@ -11,6 +11,7 @@ const usesByAttempt = new WeakMap<WorkflowAttempt, Map<string, number>>();
 export class Generation {
   readonly context: WorkflowContext;
   readonly options: DurableOptions;
+  readonly chat: Chat | undefined;
   readonly #uses: Map<string, number>;
   readonly #name: string;
   readonly #stop = new AbortController();
@@ -20,6 +21,8 @@ export class Generation {
     const attempt = workflowOf(context);
     this.context = context;
     this.options = options;
+    this.chat = options.chat as Chat | undefined;
+    this.chat?.began(this.signal);
     this.#uses = usesByAttempt.get(attempt) ?? new Map<string, number>();
     usesByAttempt.set(attempt, this.#uses);
     this.#name = this.#unique(options.name ?? 'ai');
@@ -52,8 +55,7 @@ export class Generation {
     try {
       return await work();
     } catch (error) {
-      if (error instanceof Cancelled || deferralOf(error) !== null || this.context.signal.aborted)
-        this.stop(error);
+      if (isCondition(error, this.context)) this.stop(error);
       throw error;
     }
   }

@@ -1,4 +1,5 @@
 /** The entry point `conclave/ai`: the AI SDK's own functions and agents, with each model call and tool call as a step. */
+export { chatSession, recentTurns, type ChatOptions, type ChatSession } from './chat.ts';
 export { durable } from './durable.ts';
 export { permits } from './model-call.ts';
 export { stepOf, type ToolStep } from './tool-call.ts';

@@ -7,6 +7,7 @@ import { isRecord } from '../domain/base/fields.ts';
 import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { anyOf, type Generation } from './generation.ts';
 import { loaded, stored, withMarks } from './stored.ts';
+import { chunksOf } from './ui-chunks.ts';
 
 interface CallOptions {
   readonly prompt: unknown;
@@ -55,7 +56,7 @@ export function durableModel(generation: Generation, given: Model | string, retr
     typeof given === 'string'
       ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model)
       : given;
-  const { context, options } = generation;
+  const { context, options, chat } = generation;
 
   const step = <T>(call: CallOptions, run: (call: CallOptions) => Promise<T>): Promise<T> =>
     generation.guarded(async () => {
@@ -82,18 +83,41 @@ export function durableModel(generation: Generation, given: Model | string, retr
       }
     });
 
+  const show = (part: Part, index = 0): void => {
+    if (chat !== undefined) for (const chunk of chunksOf(part, index)) chat.write(chunk);
+  };
+  const startRound = (): void => {
+    chat?.closeRound();
+    chat?.write({ type: 'start-step' });
+  };
+
   const methods: Model & { readonly [isDurable]: true } = {
     [isDurable]: true,
-    doGenerate: (call) =>
-      step(call, async (call) => {
+    doGenerate: async (call) => {
+      const answer = await step(call, async (call) => {
         const answer = await model.doGenerate(call);
-        return { ...withoutBodies(answer), content: answer.content.map(withBase64) };
-      }),
+        const content = answer.content.map(withBase64);
+        startRound();
+        content.forEach(show);
+        chat?.write({ type: 'finish-step' });
+        return { ...withoutBodies(answer), content };
+      });
+      chat?.modelAnswered(answer.content);
+      return answer;
+    },
     doStream: async (call) => {
       const { parts, ...answer } = await step(call, async (call) => {
         const { stream, ...exchange } = await model.doStream(call);
-        return { ...withoutBodies(exchange), parts: await partsOf(stream, options.onText) };
+        startRound();
+        const parts = await partsOf(stream, (part) => {
+          const { type, delta = '' } = part;
+          if (type === 'text-delta' && delta !== '') options.onText?.(delta);
+          show(part);
+        });
+        chat?.write({ type: 'finish-step' });
+        return { ...withoutBodies(exchange), parts };
       });
+      chat?.modelAnswered(parts);
       return { ...answer, stream: streamOf(parts) };
     },
   };
@@ -122,18 +146,19 @@ function withBase64(part: Part): Part {
 }
 
 /** Reads the whole stream, and joins consecutive deltas. An error in it fails the try. */
-async function partsOf(stream: ReadableStream<Part>, onText?: (text: string) => void): Promise<Part[]> {
+async function partsOf(stream: ReadableStream<Part>, onPart: (part: Part) => void): Promise<Part[]> {
   const parts: Part[] = [];
-  for await (const part of stream) {
+  for await (const given of stream) {
+    const part = withBase64(given);
     if (part.type === 'error') throw part.error;
     if (part.type === 'raw' || part.type === 'ping') continue;
     const { type, id, delta, providerMetadata } = part;
-    if (type === 'text-delta' && delta !== undefined && delta !== '') onText?.(delta);
+    onPart(part);
     const last = parts.at(-1);
     const isContinued = last?.delta !== undefined && last.type === type && last.id === id;
     if (isContinued && last.providerMetadata === undefined && providerMetadata === undefined)
       parts[parts.length - 1] = { ...last, delta: last.delta + (delta ?? '') };
-    else parts.push(withBase64(part));
+    else parts.push(part);
   }
   return parts;
 }

@@ -3,10 +3,13 @@ import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { checkedOptions, checkedStepOptions } from '../sdk/steps/options.ts';
 import type { StepOptions } from '../sdk/steps/steps.ts';
+import { Chat, type ChatSession } from './chat.ts';
 
 export interface DurableOptions {
   /** Begins the names of its steps, and has up to 80 characters. Each further use in a task adds a number. Default `ai`. */
   readonly name?: string | undefined;
+  /** A `chatSession`, whose pages get the answer as it arrives, with its tool calls and approvals. Default none. */
+  readonly chat?: ChatSession | undefined;
   /** Gets the text of a streamed model call as it arrives, inside its step, and not on replay. Pass `write`. Default none. */
   readonly onText?: ((text: string) => void) | undefined;
   /**
@@ -50,13 +53,15 @@ const NAME_LENGTH_MAX = 80;
 
 /** Throws `INVALID`. */
 export function checkOptions(options: DurableOptions): void {
-  const known = { name: true, onText: true, approve: true, tools: true, limits: true } as const;
+  const known = { name: true, chat: true, onText: true, approve: true, tools: true, limits: true } as const;
   const { name = 'ai', tools = {}, limits = [] } = checkedOptions(options, known, "{ name: 'answer' }");
   if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
     throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
   for (const field of ['onText', 'approve'] as const)
     if (options[field] !== undefined && typeof options[field] !== 'function')
       throw invalidField(field, 'must be a function');
+  if (options.chat !== undefined && !(options.chat instanceof Chat))
+    throw invalidField('chat', 'must be the result of chatSession(context)');
   if (!isRecord(tools)) throw invalidField('tools', 'must be an object like { search: { retries: 3 } }');
   for (const [toolName, tool] of Object.entries(tools)) checkTool(toolName, tool);
   const isLimit = (limit: unknown): boolean =>

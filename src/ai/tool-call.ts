@@ -4,11 +4,12 @@ import { isRecord } from '../domain/base/fields.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
 import { DoNotRetry } from '../runtime/agent/attempts.ts';
 import { deferralOf } from '../runtime/agent/retry-later.ts';
-import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import { digestOf } from '../wire/encoding/digest.ts';
+import { anyMessage, isCondition } from './conditions.ts';
 import { anyOf, type Generation } from './generation.ts';
-import type { Approval, ApprovalRequest } from './options.ts';
+import type { ApprovalRequest } from './options.ts';
 import { loaded, stored, withMarks } from './stored.ts';
+import { shown } from './ui-chunks.ts';
 
 interface ExecuteOptions {
   readonly toolCallId: string;
@@ -16,6 +17,7 @@ interface ExecuteOptions {
 }
 
 export interface AiTool {
+  readonly type?: string;
   readonly execute?: (input: unknown, options: ExecuteOptions) => unknown;
   readonly needsApproval?: unknown;
 }
@@ -75,7 +77,10 @@ export class ToolCalls {
   #wrap(toolName: string, tool: AiTool): AiTool {
     const { execute, needsApproval } = tool;
     // The client or the provider runs it.
-    if (execute === undefined) return tool;
+    if (execute === undefined) {
+      if (this.#generation.chat === undefined || tool.type === 'provider') return tool;
+      throw invalidField(`tools.${toolName}`, 'needs execute, because a chat page runs no tools');
+    }
     return {
       ...tool,
       ...(needsApproval !== undefined && {
@@ -86,14 +91,24 @@ export class ToolCalls {
         this.#generation.guarded(async () => {
           const name = this.#nameOf(toolName, '');
           const { toolCallId } = options;
-          if (this.#gated.has(`${this.#generation.round} ${toolCallId}`))
-            await this.#approve({ name: `${name}/approval`, toolName, toolCallId, input });
+          const { chat, round } = this.#generation;
+          chat?.toolBegan(toolCallId);
+          const isGated = this.#gated.has(`${round} ${toolCallId}`);
+          if (isGated) await this.#approve({ name: `${name}/approval`, toolName, toolCallId, input });
+          // Takes the request for approval off every page.
+          const begin = (): void => {
+            if (isGated)
+              chat?.write({ type: 'tool-input-available', toolCallId, toolName, input: shown(input) });
+          };
           const run = (step: ToolStep, abortSignal = options.abortSignal): Promise<unknown> =>
             lastOf(execute.call(tool, input, { ...options, abortSignal, [stepKey]: step } as ExecuteOptions));
-          if (this.#generation.options.tools?.[toolName]?.workflow === true) return run({ name, key: null });
-          return this.#step(name, toolName, (key, signal) =>
-            run({ name, key }, anyOf(signal, options.abortSignal)),
-          );
+          if (this.#generation.options.tools?.[toolName]?.workflow !== true)
+            return this.#step({ name, toolName, toolCallId }, (key, signal) => {
+              begin();
+              return run({ name, key }, anyOf(signal, options.abortSignal));
+            });
+          if (isGated) await this.#showInStep(`${name} begun`, begin);
+          return this.#workflow(name, toolCallId, () => run({ name, key: null }));
         }),
     };
   }
@@ -129,24 +144,54 @@ export class ToolCalls {
     const { approve = this.#receiveApproval.bind(this) } = this.#generation.options;
     const approval: unknown = await approve(request);
     if (isRecord(approval) && approval['approved'] === true) return;
+    const { toolCallId, name } = request;
+    await this.#showInStep(`${name} denied`, () =>
+      this.#generation.chat?.write({ type: 'tool-output-denied', toolCallId }),
+    );
     const reason = isRecord(approval) ? approval['reason'] : undefined;
     throw new Error(`The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`);
   }
 
-  async #receiveApproval({ name, toolName, toolCallId, input }: ApprovalRequest): Promise<Approval> {
-    const { step, write, receive } = this.#generation.context;
+  async #receiveApproval({ name, toolName, toolCallId, input }: ApprovalRequest): Promise<unknown> {
+    const { chat, context } = this.#generation;
+    const { step, write, receive } = context;
     // The type is unique in the fleet, so that a repeated answer cannot approve another call.
     const { type } = await step(`${name} request`, ({ key }) => {
       const request = { type: `approval:${digestOf(key)}`, toolName, toolCallId, input };
-      write(request);
+      if (chat === undefined) write(request);
+      else chat.write({ type: 'tool-approval-request', approvalId: request.type, toolCallId });
       return request;
     });
-    return receive(name, { type, schema: anyApproval });
+    return receive(name, { type, schema: anyMessage });
+  }
+
+  async #showInStep(name: string, write: () => void): Promise<void> {
+    const { chat, context } = this.#generation;
+    if (chat !== undefined) await context.step(name, write);
+  }
+
+  #show(toolCallId: string, outcome: Outcome): void {
+    const { chat } = this.#generation;
+    if ('error' in outcome)
+      chat?.write({ type: 'tool-output-error', toolCallId, errorText: chat.errorText(outcome.error) });
+    else chat?.write({ type: 'tool-output-available', toolCallId, output: shown(outcome.output) });
+  }
+
+  async #workflow(name: string, toolCallId: string, run: () => Promise<unknown>): Promise<unknown> {
+    let outcome: Outcome;
+    try {
+      outcome = { output: await run() };
+    } catch (error) {
+      if (isCondition(error, this.#generation.context)) throw error;
+      outcome = { error };
+    }
+    await this.#showInStep(`${name} shown`, () => this.#show(toolCallId, outcome));
+    if ('error' in outcome) throw outcome.error;
+    return outcome.output;
   }
 
   async #step(
-    name: string,
-    toolName: string,
+    { name, toolName, toolCallId }: Omit<ApprovalRequest, 'input'>,
     run: (key: string, signal: AbortSignal) => Promise<unknown>,
   ): Promise<unknown> {
     const { workflow: _, ...options } = this.#generation.options.tools?.[toolName] ?? {};
@@ -162,7 +207,9 @@ export class ToolCalls {
           if (!isLast || signal.aborted || deferralOf(error) !== null) throw error;
           outcome = { error };
         }
-        return this.#stored(outcome, field);
+        const result = this.#stored(outcome, field);
+        this.#show(toolCallId, outcome);
+        return result;
       },
       options,
     );
@@ -183,11 +230,6 @@ export class ToolCalls {
     }
   }
 }
-
-/** Replaces the type's `messages`. Anything but `approved: true` is a denial. */
-const anyApproval: StandardSchema<unknown, Approval> = {
-  '~standard': { version: 1, vendor: 'conclave', validate: (value) => ({ value: value as Approval }) },
-};
 
 /** The result of a tool that yields preliminary results is the last one. */
 async function lastOf(result: unknown): Promise<unknown> {

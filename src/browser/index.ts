@@ -8,3 +8,4 @@ export {
   type RemoteSnapshot,
 } from './remote-actor.ts';
 export { remoteTask, type RemoteOutputOptions, type RemotePiece, type RemoteTask } from './remote-task.ts';
+export { remoteChat, type RemoteChatOptions } from './remote-chat.ts';

@@ -27,7 +27,7 @@ test('conclave/ai works with version 7 of the AI SDK on Node 22', async ({ skip,
     skip();
   }
   const env = { AI_PACKAGE: join(cwd, 'node_modules/ai/dist/index.js'), TESTS: 'quick', NO_COLOR: '1' };
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', 'test/ai/durable.test.ts'];
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', 'test/ai/durable.test.ts', 'test/ai/chat.test.ts'];
   const { all, exitCode } = await execa(node, vitest, {
     cwd: root,
     env,

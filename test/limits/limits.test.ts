@@ -49,6 +49,8 @@ const unmeasured = {
     'waiting for a slow reader',
     'withheld during a replay',
     'unsaved steps whose pieces',
+    'descendants that a reader reads',
+    'shown on a chat page',
     'log stored with a failed attempt',
     'attempts whose piece counts',
     'tasks that one page scans',

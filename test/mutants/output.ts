@@ -58,6 +58,17 @@ export const output: readonly Mutant[] = [
   },
   {
     rule,
+    breaks: "a page's file may be a URL for the agent to download",
+    file: 'src/ai/question.ts',
+    find: "url.includes(':', url.indexOf(','))",
+    replace: 'false',
+    tests: of(
+      'ai/chat',
+      'answers an invalid question with an error, and never gives the model a URL to download',
+    ),
+  },
+  {
+    rule,
     breaks: 'a cursor leads to the output of an unrelated task',
     file: 'src/runtime/output/family-reader.ts',
     find: 'await this.#checkChildren(root);',

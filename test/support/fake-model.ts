@@ -1,29 +1,51 @@
-/** A language model behind OpenAI's `/chat/completions`, which streams what a test wants to hear. */
-import { createServer, type ServerResponse } from 'node:http';
+/** A language model behind OpenAI's `/chat/completions`, whose streamed answers a test writes. */
+import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { text } from 'node:stream/consumers';
+import { json } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 
-interface Asked {
-  readonly system: string;
-  readonly user: string;
+export interface Asked {
+  readonly model: string;
+  readonly messages: readonly { readonly role: string; readonly content: string | readonly object[] }[];
 }
 
-/** Tokens to stream, or an HTTP status. With `isCut`, the stream stays open after the tokens. */
-type Answer = { readonly tokens: readonly string[]; readonly isCut?: boolean } | number;
+export interface Answer {
+  /** Streams the text word by word. */
+  say(text: string): void;
+  callTool(name: string, input: object): void;
+  /** Resets the connection. */
+  reset(): void;
+}
 
-/** Call it inside a test. Returns the base URL. */
-export async function startFakeModel(answer: (asked: Asked) => Answer): Promise<string> {
+/** Call it inside a test. An answer ends when `script` resolves. Returns the base URL. */
+export async function startFakeModel(script: (asked: Asked, answer: Answer) => unknown): Promise<string> {
   const server = createServer((request, response) => {
-    void text(request).then(
-      (body) => {
-        const { messages } = JSON.parse(body) as {
-          readonly messages: readonly { readonly content: string }[];
-        };
-        respond(response, answer({ system: messages[0]?.content ?? '', user: messages[1]?.content ?? '' }));
+    const send = (choice: object): void =>
+      void response.write(`data: ${JSON.stringify({ choices: [choice] })}\n\n`);
+    let calls = 0;
+    const answer: Answer = {
+      say(text) {
+        for (const content of text.split(/(?<= )/)) send({ delta: { content } });
       },
-      () => response.destroy(),
-    );
+      callTool(name, input) {
+        const call = {
+          index: calls,
+          id: `call_${calls}`,
+          function: { name, arguments: JSON.stringify(input) },
+        };
+        calls += 1;
+        send({ delta: { tool_calls: [call] } });
+      },
+      reset: () => void request.socket.resetAndDestroy(),
+    };
+    response.setHeader('Content-Type', 'text/event-stream');
+    json(request)
+      .then(async (asked) => {
+        await script(asked as Asked, answer);
+        send({ delta: {}, finish_reason: calls === 0 ? 'stop' : 'tool_calls' });
+        response.end('data: [DONE]\n\n');
+      })
+      .catch(() => response.destroy());
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {
@@ -31,15 +53,4 @@ export async function startFakeModel(answer: (asked: Asked) => Answer): Promise<
     server.close();
   });
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`;
-}
-
-function respond(response: ServerResponse, answer: Answer): void {
-  if (typeof answer === 'number') {
-    response.writeHead(answer, { 'Retry-After': '1' }).end();
-    return;
-  }
-  response.setHeader('Content-Type', 'text/event-stream');
-  for (const content of answer.tokens)
-    response.write(`data: ${JSON.stringify({ choices: [{ delta: { content } }] })}\n\n`);
-  if (answer.isCut !== true) response.end('data: [DONE]\n\n');
 }

@@ -1,0 +1,52 @@
+/** The agent of a support chat, for any OpenAI-compatible endpoint. docs/guides/chat.md says how to run it with `server.ts`. */
+import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
+import { stepCountIs, streamText, tool, type ModelMessage } from 'ai';
+import { defineTask, joinFleet } from 'conclave';
+import { chatSession, durable, recentTurns, stepOf } from 'conclave/ai';
+import { z } from 'zod';
+
+const {
+  MODEL_URL = 'http://127.0.0.1:11434/v1',
+  MODEL_NAME = 'llama3.2',
+  MODEL_KEY = '',
+  NATS_URL,
+} = process.env;
+const model = createOpenAICompatible({ name: 'model', baseURL: MODEL_URL, apiKey: MODEL_KEY })(MODEL_NAME);
+const system = 'You are the support agent of a shop. Be brief.';
+
+const tools = {
+  findOrder: tool({
+    description: 'Looks up an order',
+    inputSchema: z.object({ order: z.number() }),
+    execute: ({ order }) => {
+      console.log(`looking up order ${order}`);
+      return { order, status: order % 2 === 0 ? 'delivered' : 'lost' };
+    },
+  }),
+  refund: tool({
+    description: 'Refunds an order',
+    inputSchema: z.object({ order: z.number() }),
+    needsApproval: true,
+    execute: ({ order }, options) => {
+      console.log(`refunding order ${order} with the idempotency key ${stepOf(options).key}`);
+      return { refunded: order };
+    },
+  }),
+};
+
+const support = defineTask<ModelMessage[]>('chat').handle(async ({ payload }, context) => {
+  const chat = chatSession(context);
+  const stream = durable(context, streamText, { chat });
+  const messages = [...payload];
+  for (let turn = 0; turn < 10; turn += 1) {
+    const question = await chat.question();
+    const answer = await chat.answer(
+      stream({ model, system, tools, messages: [...messages, question], stopWhen: stepCountIs(50) }),
+    );
+    // A question that the model has refused would make every later call fail too.
+    if (answer.length > 0) messages.push(question, ...answer);
+  }
+  return context.continueAsNew(recentTurns(messages, 100_000));
+});
+
+await joinFleet({ servers: NATS_URL, id: `chat-${process.pid}`, slots: 50, tasks: [support] });
