@@ -1,7 +1,7 @@
 /** Measures a task with a large payload, beside putting the same value into NATS's object store and getting it. */
 import { connect } from 'nats';
 import { randomBytes } from 'node:crypto';
-import type { Contestant } from '../contestants/contestant.ts';
+import { PATIENCE_MS, type Contestant } from '../contestants/contestant.ts';
 import { inTurns } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';
 
@@ -15,7 +15,7 @@ export async function largePayloadOf(
   { rounds }: { readonly rounds: number },
 ): Promise<readonly Finding[]> {
   const connection = await connect({ servers });
-  const store = await connection.jetstream().views.os('large-payloads');
+  const store = await connection.jetstream({ timeout: PATIENCE_MS }).views.os('large-payloads');
   const throughStore = async (payload: object): Promise<void> => {
     await store.putBlob({ name: 'payload' }, Buffer.from(JSON.stringify(payload)));
     const data = await store.getBlob('payload');

@@ -54,6 +54,8 @@ const settingsFor = (isLowPriority: boolean): Record<string, number> => ({
   endedTasksMax: 20_000,
   valueStreamBytesMax: 128 * 2 ** 20,
   valueGraceMs: 10_000,
+  coldAfterMs: 2_000,
+  warmBytes: 1,
 });
 
 const options = JSON.parse(process.argv[2] ?? '') as RunOptions;

@@ -35,6 +35,7 @@ export class Workflows {
     if (event.type === 'task.saved') this.#saved(event);
     if (event.type === 'task.completed') this.#completed(event);
     if (event.type === 'task.cancelled') this.#sagaEnded(event.id);
+    if (event.type === 'segments.written') this.movedOut += event.tasks.length;
     if (event.type === 'task.failed' && event.error.code === 'LEDGER_BROKEN')
       this.#values.note(`task ${event.id}: ${event.error.message}`);
   }

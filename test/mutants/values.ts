@@ -154,6 +154,13 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: workflows('is not overtaken by later ones, starts its task, and is stored once under a key'),
   },
   {
+    breaks: 'one interrupted round of compaction uses up the room for all others',
+    file: 'src/domain/values/stream-room.ts',
+    find: 'room / 4',
+    replace: 'room',
+    tests: unit('rounds of compaction whose leaders die leave room for another'),
+  },
+  {
     breaks: 'a damaged record is served',
     file: endpoints,
     find: 'isIntact(data, record)',

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { MINUTE, SECOND, STREAM_BYTES, textOf, valueFleet } from './support/value-fleet.ts';
 import type { ValueContents } from '../../src/simulation/broker/value-shelf.ts';
-import type { ConclaveError } from '../../src/index.ts';
+import type { ConclaveError, TaskHandle } from '../../src/index.ts';
 
 const big = textOf(100_000);
 const HOUR = 60 * MINUTE;
@@ -66,7 +66,7 @@ describe('collection', () => {
   test('ended tasks give way, so far more than the stream holds passes through it', async () => {
     const { connectFleet, shelf } = await valueFleet();
     const fleet = await connectFleet({ timeoutMs: 5 * MINUTE });
-    for (let i = 0; i < 15; i += 1) {
+    for (let i = 0; i < 22; i += 1) {
       const payload = textOf(200_000, i);
       expect((await (await fleet.submit({ type: 'echo', payload })).result()) === payload).toBe(true);
     }
@@ -289,7 +289,7 @@ describe('under all faults, with compaction running', () => {
       const simulation = await valueFleet({
         seed,
         ids: ['ada', 'bo', 'cy'],
-        settings: { endedTasksMs: 5 * SECOND, valueGraceMs: 1, snapshotLookMs: SECOND, maxRetries: 100 },
+        settings: { endedTasksMs: MINUTE, valueGraceMs: 1, snapshotLookMs: SECOND, maxRetries: 100 },
         tasks: {
           check: ({ payload, target }) => {
             if (payload !== textOf(50_000, target!)) wrong.push(target!);
@@ -304,12 +304,20 @@ describe('under all faults, with compaction running', () => {
         // Every fourth task waits, so that its payload is in the way of compaction.
         const delayMs = i % 4 === 0 ? 70 * SECOND : 1;
         try {
-          const task = await fleet.submit({
+          const input = {
             type: 'check',
             target: `${i}`,
             payload: textOf(50_000, i),
             delayMs,
-          });
+            idempotencyKey: `${i}`,
+          };
+          // The stream may be full for a while, but never for good.
+          const submit = (): Promise<TaskHandle> =>
+            fleet.submit(input).catch((error: unknown) => {
+              if ((error as ConclaveError).isRetryable) return submit();
+              throw error;
+            });
+          const task = await submit();
           if ((await task.result()) !== textOf(40_000, `result ${i}`)) wrong.push(`result ${i}`);
           return 1;
         } catch (thrown) {

@@ -13,7 +13,7 @@ import {
   storeValue,
 } from '../../src/domain/values/decide-values.ts';
 import { uploadedBytes, type UploadedValue } from '../../src/domain/values/references.ts';
-import { liveRecords, planCompaction } from '../../src/domain/values/stream-room.ts';
+import { liveRecords, planCompaction, roundBytesOf } from '../../src/domain/values/stream-room.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 
 function uploadAt(sequences: readonly number[], hash = `value-${sequences[0]}`): UploadedValue {
@@ -88,4 +88,10 @@ test.each([1, 1_024])('the room that is reserved for an upload of %i records is 
   };
   const records = upload.records.map((record) => ({ ...record, length: 262_144 }));
   expect(encode({ ...upload, records }, 'msgpack').length).toBeLessThan(uploadedBytes(upload));
+});
+
+test('rounds of compaction whose leaders die leave room for another', () => {
+  const stream = { bytes: 1_600_000, bytesMax: 2_000_000 };
+  for (let round = 0; round < 6; round += 1) stream.bytes += roundBytesOf(stream, 32_768);
+  expect(roundBytesOf(stream, 32_768)).toBe(32_768);
 });

@@ -67,6 +67,15 @@ export interface CompactionLimits {
   readonly erase?: number;
 }
 
+/** The room for one round's copies: a quarter of what is left. They are garbage if the leader dies, and a stream without room is stuck. */
+export function roundBytesOf(
+  { bytes, bytesMax }: Pick<StreamFacts, 'bytes' | 'bytesMax'>,
+  recordBytes: number,
+): number {
+  const room = streamShares.compaction * bytesMax - bytes;
+  return Math.min(room, Math.max(recordBytes, room / 4));
+}
+
 /** Records that one round copies at most, so that its event fits into any entry. */
 const COPIES_MAX = 64;
 

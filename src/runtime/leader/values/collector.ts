@@ -7,7 +7,7 @@ import {
   decideSeal,
   purgeableUpTo,
 } from '../../../domain/values/decide-values.ts';
-import { planCompaction, streamShares } from '../../../domain/values/stream-room.ts';
+import { planCompaction, streamShares, roundBytesOf } from '../../../domain/values/stream-room.ts';
 import type { Move, Pack } from '../../../domain/values/values-model.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
@@ -109,7 +109,7 @@ export class Collector {
     const plan = planCompaction(state, {
       erase: hasRoom ? valuesToErase(state) : 0,
       last: Math.min(facts.last, this.#lowestUnrecorded() - 1),
-      bytesMax: streamShares.compaction * facts.bytesMax - facts.bytes,
+      bytesMax: roundBytesOf(facts, keeper.recordBytes),
       isUrgent: keeper.isFull && isIdle,
     });
     if (plan === null) return false;
