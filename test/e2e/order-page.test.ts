@@ -63,8 +63,9 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
     const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
     const flags = '--strict --noEmit --skipLibCheck --jsx react-jsx --module nodenext --types node';
     // Against the sources, since `make e2e` builds no declarations.
-    const sources = '--customConditions conclave-source --allowImportingTsExtensions';
-    await execa(tsc, `${flags} ${sources} backend.ts page.tsx`.split(' '), { cwd: folder });
+    const sources =
+      '--customConditions conclave-source --allowImportingTsExtensions --exactOptionalPropertyTypes';
+    await execa(tsc, `${flags} ${sources} page.tsx`.split(' '), { cwd: folder });
     writeFileSync(join(folder, 'page.js'), await bundle(join(folder, 'page.tsx')));
     const backend = execa(process.execPath, ['--import', 'tsx', 'backend.ts'], {
       cwd: folder,

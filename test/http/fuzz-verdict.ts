@@ -116,8 +116,8 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   if (!document.allowsBody(operation, value)) return 'refused';
   // The rules for combining people and fleet votes are only in the descriptions.
   if (deciders.test(body.toString('utf8')) || choosing.has(operation.id)) return 'open';
-  // So are the valid field combinations of limits and schedules.
-  if (operation.id === 'setLimit' || operation.id === 'setSchedule') return 'open';
+  // So are the valid field combinations of limits, schedules and task tokens.
+  if (['setLimit', 'setSchedule', 'mintTaskToken'].includes(operation.id)) return 'open';
   if (breaksDescription(value)) return 'refused';
   if (operation.id === 'createTask' && relatedOptions.test(body.toString('utf8'))) return 'open';
   if (operation.id === 'sendMessageByName' && /"(run_at|backoff|once)"\s*:/.test(body.toString('utf8')))
