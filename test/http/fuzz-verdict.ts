@@ -19,7 +19,18 @@ const deciders = /"(people|approvals|agents)"\s*:/;
 /** Task options that exclude or need others, also within a batch. Only their descriptions say so. */
 const relatedOptions = /"(run_at|backoff|idempotency_key|name|replaces|max_delay_ms|to_each)"\s*:/;
 /** Parameters whose rules are only in their descriptions: times, time zones and event kinds. */
-const saidInWords = new Set(['at', 'time', 'from', 'to', 'since', 'until', 'around', 'timezone', 'kinds']);
+const saidInWords = new Set([
+  'at',
+  'time',
+  'from',
+  'to',
+  'since',
+  'until',
+  'entered_before',
+  'around',
+  'timezone',
+  'kinds',
+]);
 /** Operations that select tasks by ids or by a filter. */
 const choosing = new Set(['cancelTasks', 'retryTasks']);
 
@@ -61,7 +72,9 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   if (new Set(names).size < names.length) return 'refused';
   const all = query.map(([name, text]): Verdict => {
     const parameter = known.find((each) => each.name === decoded(name));
-    if (parameter === undefined) return isBlank(name, text) ? 'open' : 'refused';
+    // Cancelling ignores unknown parameters, as it did before it had any.
+    if (parameter === undefined)
+      return isBlank(name, text) || operation.id === 'cancelTask' ? 'open' : 'refused';
     return ofParameter(document, request, parameter, decoded(text));
   });
   if (all.includes('refused')) return 'refused';
@@ -111,6 +124,8 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   if (operation.body === null) return body === null ? 'valid' : 'open';
   if (body === null || body.length === 0) return document.allowsBody(operation, {}) ? 'open' : 'refused';
   if (!isGoodType(contentType)) return 'refused';
+  // The server also reads UTF-16, which the document does not promise.
+  if (body[1] === 0) return 'open';
   const value = parsed(body);
   if (value === undefined || !isSendable(value, DEPTH_MAX) || changesIntegers(body)) return 'refused';
   if (!document.allowsBody(operation, value)) return 'refused';
