@@ -2,7 +2,7 @@
  * A fleet of idle machines or waiting conversations, with default settings apart from the size of its value stream: the memory of each
  * process, their longest stall, a fail-over, and what a message to a cold task costs beside one to a warm task.
  */
-import { connectFleet, startPrivateServer, type Fleet } from 'conclave';
+import { connectFleet, defaultSettings, startPrivateServer, type Fleet } from 'conclave';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startAgent, type Usage } from './agent-pool.ts';
@@ -77,6 +77,18 @@ async function fill(fleet: Fleet, { start, wave }: Kind, count: number): Promise
   await untilWaiting(count);
 }
 
+/** Until the older half is cold, unless the fleet is so small that it stays in memory. */
+async function untilCold(url: string, count: number): Promise<void> {
+  for (
+    const until = performance.now() + 2 * defaultSettings.coldAfterMs;
+    performance.now() < until;
+    await delay(1_000)
+  ) {
+    const metrics = await (await fetch(`${url}/metrics`)).text();
+    if (Number(/^conclave_cold_tasks\S* (\d+)$/m.exec(metrics)?.[1]) >= count / 2) return;
+  }
+}
+
 async function timed(run: () => Promise<unknown>): Promise<number> {
   const began = performance.now();
   await run();
@@ -104,6 +116,7 @@ export async function measureIdle(name: string, kind: Kind, scale: number): Prom
   const http = await startWatchedHttp({ servers, fleet: 'default' });
   const fleet = await connectFleet({ servers, timeoutMs: 300_000 });
   const fillMs = await timed(() => fill(fleet, kind, count));
+  await untilCold(http.url, count);
   const pokes = await pokeTimes(fleet, kind, count);
   const late = await startAgent({ ...options, id: 'late' });
   while ((await fleet.agents()).every(({ id, isStandby }) => id !== 'late' || !isStandby)) await delay(250);

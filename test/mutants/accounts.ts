@@ -16,7 +16,10 @@ export const accounts: readonly Mutant[] = [
     file: 'src/domain/capacity/ledger-size.ts',
     find: 'if (share >= 1) return settings;',
     replace: 'if (share >= 0) return settings;',
-    tests: of('simulation/small-ledger', 'a backlog that three snapshots could not hold is refused'),
+    tests: of(
+      'simulation/small-ledger',
+      'a backlog that three snapshots could not hold is refused without a value stream',
+    ),
   },
   {
     rule: '3, the stream',

@@ -60,8 +60,8 @@ export const operations: readonly Mutant[] = [
     rule: 'health',
     breaks: 'a new leader forgets that a task type is failing',
     file: `${health}/failing-types.ts`,
-    find: '>= since) this.#count(task);',
-    replace: '>= Infinity) this.#count(task);',
+    find: '>= since)) this.#count(task);',
+    replace: '>= Infinity)) this.#count(task);',
     tests,
   },
 ];

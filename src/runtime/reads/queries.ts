@@ -8,7 +8,7 @@ import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
-import type { FleetState, Member, Proposal, Task } from '../../domain/base/state.ts';
+import type { FleetState, Member, Proposal } from '../../domain/base/state.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
 import type { ExplanationView } from '../../wire/views/explanation.ts';
 import type { TermView } from '../../wire/views/history.ts';
@@ -20,7 +20,6 @@ import { memberStates } from '../../domain/base/statuses.ts';
 import type {
   AgentsPage,
   AgentView,
-  ProgressView,
   ProposalsPage,
   ProposalView,
   StatusView,
@@ -33,7 +32,6 @@ import { itself, shownPage, sliceOf, type Cut } from './cursor.ts';
 import { explanationOf } from './explanation-view.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
-import { progressOf } from '../heartbeats/progress.ts';
 import type { FailuresQuery, FailuresView } from '../../wire/views/failures.ts';
 import type { TypesQuery, TypesView } from '../../wire/views/task-types.ts';
 import { failuresView } from './failures/failure-groups.ts';
@@ -337,9 +335,5 @@ export class Queries {
     const suspicion = state === 'suspect' ? suspicionOf(member.id) : null;
     const isItsOwn = heartbeat?.incarnation === member.incarnation;
     return { member, state, suspicion, heartbeat: isItsOwn ? heartbeat : undefined };
-  }
-
-  #progressOf(task: Task): ProgressView | null {
-    return progressOf(task, this.#source.roster, this.#source.now());
   }
 }
