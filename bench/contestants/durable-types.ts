@@ -55,7 +55,7 @@ export function durableTypesOf(library?: string) {
     // Returns how many characters its answers have.
     conversation.handle(async (_, { receive, step }) => {
       const answers: string[] = [];
-      while ((await receive<{ type: string }>(`question${answers.length}`))?.type === 'ask')
+      while ((await receive<{ type: string }>(`question${answers.length}`)).type === 'ask')
         answers.push(
           (await step(`answer${answers.length}`, () => ({ text: randomText(ANSWER_BYTES) }))).text,
         );

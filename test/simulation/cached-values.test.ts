@@ -15,10 +15,10 @@ const chat = defineTask('chat').handle(async (_, context) => {
   const seen: string[] = [];
   for (let turn = 0; ; turn += 1) {
     const message = await context.receive<{ type: string; words: string[] }>(`message-${turn}`);
-    if (message?.type === 'end') return seen;
+    if (message.type === 'end') return seen;
     const answer = await context.step(`answer-${turn}`, () => ({ words: [`a${turn}`], text: PADDING }));
-    seen.push([...message!.words, ...answer.words].join(' '));
-    for (const { words } of [message!, answer]) words.push('changed');
+    seen.push([...message.words, ...answer.words].join(' '));
+    for (const { words } of [message, answer]) words.push('changed');
     (context.saved['answer-0'] as typeof answer | undefined)?.words.splice(1);
   }
 });
