@@ -129,15 +129,12 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   }
 
   load(input: WorkflowInput, run: () => void): void {
-    const { id, attempt } = this.#running;
-    this.#input.load(input, {
-      onDone: (isComplete) => {
-        this.isReplaying = this.#input.hasSteps;
-        if (isComplete) run();
-        else this.#end({ kind: 'returned', id, attempt });
-      },
-      onError: (error) => void this.fail(error),
-    });
+    const onDone = (isComplete: boolean): void => {
+      this.isReplaying = this.#input.hasSteps;
+      if (isComplete) run();
+      else void this.handBack();
+    };
+    this.#input.load(input, { onDone, onError: (error) => void this.fail(error) });
   }
 
   fetchMessages(after: number): ReturnType<WorkflowAttempt['fetchMessages']> {

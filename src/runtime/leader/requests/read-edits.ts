@@ -22,7 +22,7 @@ export function readEdits(sent: Changes, task: Task | undefined, format: Format)
     const { name, value: text } = item;
     edits.delete(name);
     if (edit === undefined) return item;
-    if (format !== 'columns' || typeof text !== 'string')
+    if (format !== 'columns' || typeof text !== 'string' || item.valueUpload !== undefined)
       throw invalidField(`changes.values.${i}.edit`, 'needs the encoding columns, and text as its value');
     const before = task?.durable?.saved.get(name)?.value;
     if (typeof before !== 'string' || before.length !== edit.length) throw errorOf(unusableEdit.problem);
