@@ -32,7 +32,7 @@ import type { CompiledChart } from './chart.ts';
 import { firstUnknown } from './known.ts';
 import { restoredSnapshot } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
-import { storedIn, untilInState } from './state-watch.ts';
+import { listeningMark, storedIn, untilInState } from './state-watch.ts';
 import { MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
 import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
@@ -164,7 +164,14 @@ export function instanceOf(
       );
     });
   const read = () => session.caller.ask('workflow', { type, name, value: MACHINE });
-  let sent: { readonly id: string; readonly at: number } | null = null;
+  let sent: { readonly id: string; readonly at: number; readonly mark: number | null } | null = null;
+  /** The task whose answer to this handle's latest event cannot have passed unheard. */
+  const justSentTo = (): string | undefined => {
+    if (sent === null) return undefined;
+    // A large batch of receipts takes longer than `JUST_SENT_MS` to reach its callers.
+    const isListening = sent.mark !== null && sent.mark === listeningMark(session);
+    return isListening || session.clock.now() - sent.at < JUST_SENT_MS ? sent.id : undefined;
+  };
   const withChecked = async <Result>(
     event: unknown,
     send: (event: unknown) => Promise<Result>,
@@ -180,7 +187,7 @@ export function instanceOf(
     send: (event, options) =>
       withChecked(event, async (checked) => {
         const receipt = await handle.send(checked, options);
-        sent = { id: receipt.id, at: session.clock.now() };
+        sent = { id: receipt.id, at: session.clock.now(), mark: listeningMark(session) };
         return receipt;
       }),
     request: async (event, options = {}) => {
@@ -222,7 +229,7 @@ export function instanceOf(
     },
     waitFor: async (state, options = {}) => {
       checkNames<WaitForOptions>(options, waitChecks);
-      const sentTo = sent !== null && session.clock.now() - sent.at < JUST_SENT_MS ? sent.id : undefined;
+      const sentTo = justSentTo();
       sent = null;
       const paths = pathsOf(chart.paths, state);
       await untilInState(session, { type, name, paths, mayBeDone, sentTo, ...options });

@@ -49,12 +49,19 @@ export function untilInState(session: FleetSession, wanted: StateWait): Promise<
   );
 }
 
+/** Null unless this client listens to stored states. While it stays the same, the client has missed none. */
+export function listeningMark(session: FleetSession): number | null {
+  return feeds.get(session)?.mark ?? null;
+}
+
 /** The subscriptions that all waits of one client share. They exist only while something waits. */
 class Feed {
   readonly #session: FleetSession;
   /** By task id. Null is for those that have not found their task yet, and hear every event. */
   readonly #watches = new Map<string | null, Set<Watch>>();
   #subscriptions: Subscription[] = [];
+  /** Grows with each event, and each time that it subscribes. */
+  #changes = 0;
 
   constructor(session: FleetSession) {
     this.#session = session;
@@ -63,14 +70,21 @@ class Feed {
     });
   }
 
+  get mark(): number | null {
+    return this.#watches.size === 0 ? null : this.#changes;
+  }
+
   add(id: string | null, watch: Watch): void {
-    if (this.#watches.size === 0)
+    if (this.#watches.size === 0) {
+      this.#changes += 1;
       this.#subscriptions = ['task.saved', 'task.failed', 'task.cancelled'].map((kind) =>
         this.#session.onItems(kind, (item) => {
+          this.#changes += 1;
           for (const each of this.#watches.get(String(item['id'])) ?? []) each.hear(item);
           for (const each of this.#watches.get(null) ?? []) each.hear(item);
         }),
       );
+    }
     getOrMake(this.#watches, id, () => new Set()).add(watch);
   }
 
