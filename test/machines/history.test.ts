@@ -1,9 +1,10 @@
 /** The history of an instance, in a simulated fleet. */
 import { expect, test } from 'vitest';
-import { assign, createMachine, fromCallback, fromPromise, raise } from 'xstate';
+import { assign, createMachine, emit, fromCallback, fromPromise, raise } from 'xstate';
 import { z } from 'zod';
 import { defineMachine, type HistoryEntry, type InstanceHandle } from '../../src/machines/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { read, shown } from '../simulation/support/output.ts';
 
 const machine = createMachine({
   context: { count: 0 },
@@ -164,6 +165,14 @@ test('is not part of the stored state, which attempts are sent', async () => {
   const before = await stored();
   for (let i = 0; i < 8; i += 1) await instance.request({ type: 'add' });
   expect(await stored()).toHaveLength(before.length);
+});
+
+test('what it emits in any attempt is stored output', async () => {
+  const bell = defineMachine('order', createMachine({ on: { ring: { actions: emit({ type: 'rang' }) } } }));
+  const { instance, pass } = await start(bell as never);
+  for (let i = 0; i < 2; i += 1) await instance.request({ type: 'ring' });
+  await pass(120_000);
+  expect(shown(await read(instance, { follow: false }))).toEqual([{ type: 'rang' }, { type: 'rang' }]);
 });
 
 test('keepHistory: false keeps none', async () => {

@@ -89,6 +89,7 @@ export class AttemptInput {
     this.#records = records;
     for (const record of records.byName.values()) {
       this.saved.set(record.name, new AttemptValue(record));
+      if (record.kind === recordKinds.machine) continue;
       this.hasSteps ||= isStepKind(record.kind) || Object.hasOwn(recordKinds, record.kind ?? '');
     }
   }
