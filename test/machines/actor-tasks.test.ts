@@ -223,7 +223,7 @@ describe('a promise', () => {
   });
 
   test('whose output is too large fails the instance', async () => {
-    const { fleet, id } = await running(invoking(fromPromise(async () => 'x'.repeat(3_000_000))));
+    const { fleet, id } = await running(invoking(fromPromise(async () => 'x'.repeat(34_000_000))));
     expect((await fleet.task(id)).error?.message).toMatch(/cannot run in the fleet|bytes/);
   });
 

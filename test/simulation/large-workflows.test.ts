@@ -45,7 +45,7 @@ describe('a workflow', () => {
       for (const salt of [1, 2, 3]) await save('latest', textOf(280_000, salt));
       await receive('go');
     };
-    const { fleet, pass, state, shelf } = await valueFleet({ settings: settings, tasks: { flow } });
+    const { fleet, pass, state, shelf } = await valueFleet({ settings, tasks: { flow } });
     const task = await fleet.submit({ type: 'flow', keepMs: MINUTE });
     await pass(2 * SECOND);
     expect([...state.values.keys()]).toEqual([hashOf(textOf(280_000, 3))]);

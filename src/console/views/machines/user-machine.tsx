@@ -31,7 +31,11 @@ export function UserMachine({ type }: { readonly type: string }) {
   const { data: workflow, problem: noInstance } = useFetched<Workflow>(path && `${path}/workflow`, {
     limit: 200,
   });
-  const saved = workflow?.saved.find(({ kind }) => kind === 'machine')?.value;
+  const listed = workflow?.saved.find(({ kind }) => kind === 'machine');
+  // A list has only the preview of a large state.
+  const isLarge = listed?.preview !== undefined;
+  const whole = useFetched<Workflow>(isLarge ? `${path ?? ''}/workflow` : null, { value: 'machine' }).data;
+  const saved = (isLarge ? whole?.saved[0] : listed)?.value;
   const version = useLast(of === null || workflow !== null ? { number: versionOf(saved) } : null)?.number;
   const { data: current, problem } = useFetched<Statechart>(`statecharts/${encodeURIComponent(type)}`, {
     version: version ?? filter['version'],
