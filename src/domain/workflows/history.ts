@@ -8,7 +8,7 @@ import type { StoredMessage, WorkflowState } from './workflow-state.ts';
 import type { InstanceMove, MoveKind } from './workflows-model.ts';
 
 /** States that an instance lists as visited. */
-export const VISITED_MAX = 1_000;
+const VISITED_MAX = 1_000;
 
 interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'> {
   readonly error?: ErrorCause;
