@@ -60,6 +60,7 @@ export const longFiles: readonly string[] = [
   'test/simulation/steps-lifetime.test.ts',
   'test/workflows/differential.test.ts',
   'test/simulation/versions.test.ts',
+  'test/simulation/output-family.test.ts',
   'test/simulation/steps-call.test.ts',
   'test/simulation/schedule-guards.test.ts',
   'test/integration/cli-consistency.test.ts',
