@@ -141,6 +141,7 @@ describe('an idle task', () => {
     expect(await task.outcome()).toMatchObject({ status: 'failed' });
     await cool();
     expect(stored(task.id).cold).toBeDefined();
+    expect(await fleet.failures({ search: 'a·é' })).toMatchObject({ isComplete: false });
     await fleet.retry(task.id, { skip: true });
     await task.send('end');
     expect(await task.result()).toMatchObject({ isWhole: true, turns: 6 });

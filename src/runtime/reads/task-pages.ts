@@ -19,7 +19,8 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
   const { task, problem } = cold.shown(stored);
   const progress = progressOf(task, source.roster, source.now());
   const view = preview === undefined ? taskView(task, progress) : taskPreview(task, progress, preview);
-  if (problem !== undefined) Object.assign(view, { incomplete: problem.message });
+  if (task.cold !== undefined)
+    Object.assign(view, { incomplete: problem?.message ?? 'the value stream was not read' });
   const runningSteps = runningStepsOf(task, source.roster);
   return runningSteps === null ? view : { ...view, runningSteps };
 }

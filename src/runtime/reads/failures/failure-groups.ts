@@ -14,6 +14,7 @@ import type { Cut } from '../cursor.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../page.ts';
 import { taskPreview } from '../views.ts';
 import type { Failure, FailureIndex } from './failure-index.ts';
+import { isMoved } from '../../../domain/base/value-bytes.ts';
 
 /** See `FailureScope.causes`. */
 const CAUSES_COUNTED_MAX = 1_000;
@@ -71,8 +72,10 @@ function scan(latest: readonly Failure[], available: number, choice: ResolvedCho
   for (const failure of latest) {
     if (cost >= SEARCHED_CHARACTERS_MAX) break;
     cost += costOf?.(failure.task) ?? 0;
-    examined += 1;
-    if (matches?.(failure.task) === false) continue;
+    const isMatch = matches?.(failure.task) !== false;
+    // A payload in the value stream is not searched.
+    if (isMatch || choice.search === undefined || !isMoved(failure.task.spec.payload)) examined += 1;
+    if (!isMatch) continue;
     total += 1;
     const known = tallies.get(failure.cause);
     if (known === undefined) tallies.set(failure.cause, { count: 1, first: failure, last: failure });
