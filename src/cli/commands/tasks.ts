@@ -1,7 +1,7 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
 import { taskVersionText } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
-import { mapTaskFilters, SORT_HELP, taskSorts } from '../../domain/tasks/filters.ts';
+import { mapTaskFilters, SORT_HELP, TASK_CURSOR_MAX, taskSorts } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/base/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -27,7 +27,6 @@ import { integer, oneOf, text } from '../input/values.ts';
 import { optionFacts } from '../../domain/tasks/option-fields.ts';
 import { OUTLINE_PREVIEW_LENGTH } from '../../domain/workflows/workflow-outline.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import { TASK_CURSOR_MAX } from '../../wire/messages/tasks.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { blockerFacts, instanceFacts, shownChildren, workflowText } from '../output/workflow-text.ts';

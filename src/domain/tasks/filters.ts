@@ -83,6 +83,8 @@ export const FILTER_TEXT_MAX = 255;
 
 /** What a list can be sorted by, instead of the time of submission. */
 export const taskSorts = ['name', 'state', 'entered'] as const;
+/** The cursor of a sorted list holds a name or a state. */
+export const TASK_CURSOR_MAX = 2_200;
 export const SORT_HELP =
   'list only runs (tasks with a name or saved state), sorted by name (only those that have one), state, or when they entered it';
 

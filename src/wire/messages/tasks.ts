@@ -1,6 +1,6 @@
 /** Schemas for listing, awaiting and changing tasks that have been submitted. */
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
-import { FILTER_TEXT_MAX, mapTaskFilters, taskSorts } from '../../domain/tasks/filters.ts';
+import { FILTER_TEXT_MAX, mapTaskFilters, TASK_CURSOR_MAX, taskSorts } from '../../domain/tasks/filters.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { Closed } from '../views/views.ts';
@@ -63,8 +63,6 @@ export const OutcomesSchema = Closed({
   /** Waits up to this long for one of the tasks to end. The reply then lists only those that have ended. */
   waitMs: Type.Optional(Ms(60_000)),
 });
-/** The cursor of a sorted list holds a name or a state. */
-export const TASK_CURSOR_MAX = 2_200;
 export const TasksSchema = Closed({
   ...taskFilter,
   /** `open` matches every task that has not ended. */
