@@ -32,7 +32,12 @@ describe('a large value', () => {
     };
     await joinFleet({ id: 'ada', tasks: { flow } });
     const fleet = await connectFleet();
-    const task = await fleet.submit({ type: 'flow', payload: 'x'.repeat(300_000), runTimeoutMs: SECOND });
+    const task = await fleet.submit({
+      type: 'flow',
+      payload: 'x'.repeat(300_000),
+      runTimeoutMs: SECOND,
+      keepMs: DAY,
+    });
     expect(await task.outcome()).toMatchObject({ result: 300_000, attempt: 2 });
     for (let day = 0; day < 20 && world.ledger('default').values.bytes > 0; day += 1) await pass(DAY);
     expect(world.ledger('default').values.bytes).toBe(0);
