@@ -51,6 +51,8 @@ export type { Tick } from './domain/base/request-fields.ts';
 export type { ScheduleFilter, ScheduleSpec } from './sdk/fleet/schedules.ts';
 export type { CheckOptions, CheckReport, StatechartFilter, StuckInstance } from './sdk/fleet/statecharts.ts';
 export type { StatechartView } from './wire/views/statecharts.ts';
+// Also in `conclave/machines`. Exported only there, the declarations of `conclave/testing` would import it, and so those of XState.
+export type { InstanceHistory } from './wire/messages/instance-history.ts';
 export type { ScheduleView } from './wire/messages/schedules.ts';
 export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/options/calls.ts';
 export type { FailureFilter, TypeFilter } from './sdk/fleet/failures.ts';
