@@ -12,7 +12,8 @@ const submitted = (id: string, mark: number): LedgerEvent =>
   ({ type: 'task.submitted', task: { id, payload: { mark } } }) as unknown as LedgerEvent;
 const completed = (id: string, result: unknown): LedgerEvent =>
   ({ type: 'task.completed', id, attempt: 1, result }) as unknown as LedgerEvent;
-const failed = (id: string): LedgerEvent => ({ type: 'task.failed', id }) as unknown as LedgerEvent;
+const failed = (id: string): LedgerEvent =>
+  ({ type: 'task.failed', id, error: { message: 'failed' } }) as unknown as LedgerEvent;
 const opened = (id: string): LedgerEvent =>
   ({ type: 'proposal.opened', proposal: { id } }) as unknown as LedgerEvent;
 const decided = (id: string, outcome: string): LedgerEvent =>

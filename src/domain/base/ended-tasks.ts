@@ -4,7 +4,7 @@
  */
 import { present } from '../../lib/assert.ts';
 import { bytesWithGate } from './bytes.ts';
-import { isEnded, type FleetState, type Task } from './state.ts';
+import { isEnded, savedCountOf, type FleetState, type Task } from './state.ts';
 
 /** The fields of `FleetState` that hold them. */
 export const endedQueues = ['ended', 'failed', 'runs', 'failedRuns'] as const;
@@ -17,8 +17,13 @@ export function isRun({ spec, durable }: Task): boolean {
 
 export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedQueue {
   const isFailed = task.status === 'failed' && format >= 3;
-  if (format >= 4 && isRun(task)) return isFailed ? 'failedRuns' : 'runs';
-  return isFailed ? 'failed' : 'ended';
+  if (isFailed) return format >= 4 && hasProgressOrName(task) ? 'failedRuns' : 'failed';
+  return format >= 4 && isRun(task) ? 'runs' : 'ended';
+}
+
+/** A failed plain task can still get a mailbox, and must not change its queue when it does. */
+function hasProgressOrName(task: Task): boolean {
+  return (task.spec.options?.name ?? task.durable?.enteredAt) !== undefined || savedCountOf(task) > 0;
 }
 
 /** The bytes of the tasks in one queue. */

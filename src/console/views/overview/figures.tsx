@@ -103,7 +103,7 @@ function Figure({
   const [shown, shownFrame] = [history.value, frame.value];
   return (
     <div class="figure">
-      <h3>{name}</h3>
+      <h2>{name}</h2>
       <p class={isBad ? 'bad' : undefined}>
         {value} {note !== '' && <small>{note}</small>}
       </p>
