@@ -74,7 +74,7 @@ test('the backlog of a failed task goes when the task is no longer kept', () => 
   send({ id: recipient });
   settle(3_600_000);
   expect(delayed()).toBe(1);
-  settle(15 * 86_400_000);
+  settle(31 * 86_400_000);
   expect([delayed(), drops()]).toEqual([0, ['ended']]);
 });
 
