@@ -92,13 +92,17 @@ test("shows a child's output while it runs, with its restart and its successor",
   expect(seen).toEqual(['1, try 1', '2, try 1', 'restart', '2, try 2']);
 });
 
-test('refuses a cursor that names a task outside the family', async () => {
+test('a cursor cannot lead to a task outside the family, or tell whether one exists', async () => {
   const { fleet } = await stage({ tree });
   const [own, other] = [await fleet.submit(treeOf(1)), await fleet.submit(treeOf(1))];
   const pieces = await all(other.output({ descendants: true }));
   const { task: stranger } = pieces.find(({ task }) => task !== other.id);
-  for (const after of [`0.${other.id}..`, `0.${own.id}.._1.${stranger}..`, `0.${own.id}.._1.${other.id}..`])
-    await expect(all(own.output({ descendants: true, after }))).rejects.toMatchObject({ code: 'INVALID' });
+  const read = (after: string) => all(own.output({ descendants: true, after }));
+  await expect(read(`0.${other.id}..`)).rejects.toMatchObject({ code: 'INVALID' });
+  for (const id of [stranger, other.id, '0'.repeat(26)])
+    expect((await read(`0.${own.id}.._1.${id}..`)).filter(({ task }) => task === id)).toMatchObject([
+      { kind: 'gap', reason: 'the task is no longer kept' },
+    ]);
   expect(() => own.output({ chain: true, after: '1-1' })).toThrow('after');
   await expect(all(fleet.handle('none').output({ chain: true }))).rejects.toMatchObject({
     code: 'NOT_FOUND',

@@ -28,6 +28,8 @@ interface Branch {
   /** Children up to this id are in `children`, or have been read. */
   lastChild: string;
   readonly children: Set<Branch>;
+  /** It came from a cursor, and is no kept task of the family. */
+  isUnknown?: true;
 }
 
 type Result = IteratorResult<OutputPiece, undefined>;
@@ -132,12 +134,14 @@ class FamilyReader implements AsyncIterableIterator<OutputPiece> {
     await this.#read(root, chain);
   }
 
-  /** A cursor comes from outside, and must not lead to other tasks. */
+  /** A cursor comes from outside, and must neither lead to other tasks nor tell whether they exist. */
   async #checkChildren({ id, children }: Branch): Promise<void> {
     for (const child of children) {
       const task = await this.#kept(child.id);
-      if (task === null) child.children.clear();
-      else if (task.parent === undefined || chainOf(task.parent) !== chainOf(id)) throw foreignCursor();
+      if (task?.parent === undefined || chainOf(task.parent) !== chainOf(id)) {
+        child.isUnknown = true;
+        child.children.clear();
+      }
       await this.#checkChildren(child);
     }
   }
@@ -158,7 +162,7 @@ class FamilyReader implements AsyncIterableIterator<OutputPiece> {
     for (const child of [...branch.children]) open(child);
     for (;;) {
       // Asked first, so that a reader that does not follow cannot leave a task that it has read only in part.
-      const before = await this.#kept(branch.id);
+      const before = branch.isUnknown === true ? null : await this.#kept(branch.id);
       if (before?.id !== branch.id) {
         await this.#offerGap(branch);
         if (before === null || !isChained) break;
