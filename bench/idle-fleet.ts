@@ -79,13 +79,11 @@ async function fill(fleet: Fleet, { start, wave }: Kind, count: number): Promise
 
 /** Until the older half is cold, unless the fleet is so small that it stays in memory. */
 async function untilCold(url: string, count: number): Promise<void> {
-  for (
-    const until = performance.now() + 2 * defaultSettings.coldAfterMs;
-    performance.now() < until;
-    await delay(1_000)
-  ) {
+  const until = performance.now() + 2 * defaultSettings.coldAfterMs;
+  while (performance.now() < until) {
     const metrics = await (await fetch(`${url}/metrics`)).text();
     if (Number(/^conclave_cold_tasks\S* (\d+)$/m.exec(metrics)?.[1]) >= count / 2) return;
+    await delay(1_000);
   }
 }
 
