@@ -152,7 +152,11 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ],
   ['Remote actor', '', 'RemoteActor'],
   ['Remote snapshot', '', 'RemoteSnapshot'],
-  ['Remote task', '', 'RemoteTask'],
+  [
+    'Remote task',
+    "`send(message, options)` resolves with `{ id, number }` when the message is stored. `output(options)` gives the pieces of the task's output, except its log.",
+    'RemoteTask',
+  ],
   ['Options of a remote send or request', '', 'RemoteSendOptions'],
   ['Options of a remote output', '', 'RemoteOutputOptions'],
   ['Options of startPrivateServer', '', 'PrivateServerOptions'],

@@ -10,7 +10,7 @@ config:
     enabled: true
     fileStore:
       pvc:
-        # Each fleet reserves up to 2 GiB on each server, and 4 GiB more with its first large value.
+        # Each fleet reserves up to 2 GiB on each server, and 4 GiB more with its first large value or cold task.
         size: 20Gi
     merge:
       sync_interval: always

@@ -77,7 +77,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     expect(await page.getByRole('group', { name: 'Log' }).textContent()).toContain('{"attempt":1}');
     expect(await faultsOn(page)).toEqual([]);
     const past = await open(`?at=${then.sequence}#/tasks/${id}`);
-    await past.getByText('Output is not stored').waitFor();
+    await past.getByText('Output is not shown').waitFor();
     await past.getByRole('group', { name: 'Log of attempt 1' }).getByText('asked the model').waitFor();
   });
 

@@ -7,14 +7,14 @@ import { printAnswer } from '../output/terminal.ts';
 
 const help = `
 Use it when the value stream is missing or shorter than the ledger says, and no backup has it. This cannot be undone:
-a task whose payload is lost fails, and a lost result cannot be read. With an intact stream, it changes nothing.`;
+a task that needs lost data fails, and a lost result cannot be read. With an intact stream, it changes nothing.`;
 
 const TIMEOUT_MS = 15_000;
 
 export function addAcceptLoss(program: Command): void {
   program
     .command('accept-loss')
-    .description('give up the large values that the value stream has lost')
+    .description('give up the data that the value stream has lost')
     .addHelpText('after', help)
     .action(acceptLoss);
 }

@@ -88,7 +88,7 @@ function uncovered(first: number): Finding {
   return error(
     'snapshots',
     `the ledger begins at entry ${first}, and no snapshot covers the earlier entries: new agents cannot join`,
-    "restore the ledger and its snapshots from a backup, or stop all agents and delete both streams with `nats stream rm`, which loses the fleet's tasks",
+    "restore the ledger and the other streams from a backup, or stop all agents and delete the streams with `nats stream rm`, which loses the fleet's tasks",
   );
 }
 

@@ -31,7 +31,7 @@ function textBytes(text: string): number {
   return 2 + utf8Length(text, 1 + (text.length >> LOOKED_AT_BITS));
 }
 
-/** Appended to every `TOO_LARGE` message that is about the size of a payload, a result or a proposal's data. */
+/** Appended to every `TOO_LARGE` message that is about the size of a value. */
 export const LARGE_VALUE_HINT =
   'split the data, or keep it elsewhere and send its name (docs/guides/large-values.md)';
 

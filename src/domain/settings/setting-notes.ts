@@ -165,12 +165,12 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   submitTasksMax: { unit: 'tasks', reason: 'Maximum tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',
-    reason: 'Maximum retained tasks, including ended ones. Further submits are rejected.',
+    reason: 'Maximum retained tasks, including cold and ended ones. Further submits are rejected.',
   },
   keptBytesMax: {
     unit: 'bytes',
     reason:
-      'Maximum bytes of retained tasks, proposals and keys. Further submits and proposals are rejected. A value above the default is lowered to it, since the state must fit into a snapshot. A ledger below 1 GiB lowers it in proportion.',
+      'Maximum bytes of tasks, proposals and keys in memory. Further submits and proposals are rejected. A value above the default is lowered to it, since the state must fit into a snapshot. A ledger below 1 GiB lowers it in proportion.',
   },
   endedTasksMax: {
     unit: 'tasks',
@@ -179,7 +179,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   endedTasksBytesMax: {
     unit: 'bytes',
     reason:
-      'Maximum bytes of retained ended tasks; recent and awaited results may exceed it. Default: a third of `keptBytesMax`.',
+      'Maximum bytes of retained ended plain tasks; recent and awaited results may exceed it. Default: a third of `keptBytesMax`.',
   },
   endedTasksMs: {
     unit: 'ms',

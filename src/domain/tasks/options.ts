@@ -77,7 +77,7 @@ export interface TaskOptionValues {
   readonly keepMs?: number | undefined;
   /** Whether the events that a statechart's instance takes are stored as its history. Default true. */
   readonly keepHistory?: boolean | undefined;
-  /** Whether the task's output and logs are stored. Default: only those of workflows and instances. */
+  /** Whether the task's output and logs are stored. Default: only those of workflows, instances and named tasks. */
   readonly keepOutput?: boolean | undefined;
   /** The task's trace, as a W3C Trace Context `traceparent`. Default: the active trace, if this client has `openTelemetry`. */
   readonly traceparent?: string | undefined;
@@ -234,7 +234,7 @@ export const taskOptions = {
   keepOutput: {
     value: { kind: 'flag', opposite: 'store no output or logs' },
     label: 'Keeps output',
-    help: 'store output and logs (default: only those of workflows and instances)',
+    help: 'store output and logs (default: only those of workflows, instances and named tasks)',
     hiddenFrom: ['mcp', 'console'],
     format: 4,
   },

@@ -54,7 +54,7 @@ export const metricList = {
     'setting',
   ),
   conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has room'),
-  conclave_large_values: gauge('fleet', 'Payloads and results that retained tasks have in the value stream'),
+  conclave_large_values: gauge('fleet', 'Large values that the fleet holds in the value stream'),
   conclave_large_value_bytes: gauge(
     'fleet',
     'Size of the large values, without the garbage that the stream still holds',

@@ -66,6 +66,6 @@ function withAllValues(entry: Entry): Entry {
 export function uncovered(first: number): ConclaveError {
   const message =
     `the ledger begins at entry ${first}, and no snapshot covers the entries before it: they were removed outside Conclave; ` +
-    "restore the ledger and its snapshots from a backup, or delete both streams with `nats stream rm`, which loses the fleet's tasks";
+    "restore the ledger and the other streams from a backup, or delete them with `nats stream rm`, which loses the fleet's tasks";
   return new ConclaveError('LEDGER_BROKEN', message);
 }

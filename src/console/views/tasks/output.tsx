@@ -70,7 +70,7 @@ function Past({ task }: { readonly task: Task }) {
           <header>
             <h2>Output</h2>
           </header>
-          <p class="dim">Output is not stored, so it cannot be shown for a past moment.{written}</p>
+          <p class="dim">Output is not shown for a past moment.{written}</p>
         </section>
       )}
       <StoredLogs attempts={task.attempts} />
