@@ -5,10 +5,11 @@ import type { TaskId } from '../../src/domain/base/ids.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decideDepartures, decidePartMoves, planDeparture } from '../../src/domain/cold/departures.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideRelease, decideSeal } from '../../src/domain/values/decide-values.ts';
 import type { Segment } from '../../src/domain/values/segments.ts';
 import { throughPages } from '../simulation/support/value-fleet.ts';
-import { Harness } from './harness.ts';
+import { Harness, refusalOf } from './harness.ts';
 
 const EVENT_BYTES = 100_000;
 const text = (salt: string, length: number): string => JSON.stringify(salt.repeat(length));
@@ -95,4 +96,20 @@ test('a packed task unpacks as it was, also from a snapshot, and counts as littl
   const restored = throughPages(state);
   expect([restored.tasks.packedSize, canonical(restored)]).toEqual([notes.length, before]);
   expect([...restored.tasks.keys()]).toEqual([...ids, open]);
+});
+
+test('cancelling a cold task reaches what a child left running whose failure it has read', () => {
+  const { fleet, state, written } = stage();
+  const childOf = (parent: TaskId, level: number): TaskId =>
+    fleet.running('ada', { parent: { id: parent, key: 'child', level } });
+  const id = fleet.running('ada');
+  const child = childOf(id, 1);
+  const grandchild = childOf(child, 2);
+  fleet.failed(child, true);
+  fleet.emit({ type: 'task.saved', id, attempt: 1, read: [1] });
+  fleet.failed(id, true);
+  written(id, 1)();
+  expect(fleet.task(id).cold).toBeDefined();
+  expect(refusalOf(decideCancel(fleet, id))).toBe('accepted');
+  expect([[...state.orphans], violations(state)]).toEqual([[grandchild], []]);
 });

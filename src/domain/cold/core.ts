@@ -49,7 +49,9 @@ export function piecesOf(task: Task): Piece[] {
       .slice(0, -1)
       .map((output) => ({ output }))
       .reverse(),
-    ...(durable?.past ?? []).map((child) => ({ child })).reverse(),
+    ...movablePastOf(task)
+      .map((child) => ({ child }))
+      .reverse(),
     ...Array.from(durable?.saved.values() ?? [], (value) => ({ value })),
   ];
 }
@@ -60,6 +62,12 @@ function oldAttemptsOf({ attempts }: Task): number {
     0,
     attempts.findLastIndex(({ end }) => end === 'suspended'),
   );
+}
+
+/** A cancellation looks below the children that failed, so a list with one of those stays. */
+function movablePastOf({ durable }: Task): readonly Child[] {
+  const { past = [] } = durable ?? {};
+  return past.some(({ status }) => status === 'failed') ? [] : past;
 }
 
 /** Removes what `piecesOf` returns. Large values stay, since the task holds them, and so does a stub of a machine's state. */
@@ -81,7 +89,7 @@ export function removeCore(task: Task, segment: number): void {
   });
   task.cold = { values: durable?.saved.size ?? 0, recalled: 0, ...hints };
   if (durable === undefined) return;
-  setPast(durable, []);
+  if (movablePastOf(task).length > 0) setPast(durable, []);
   for (const each of durable.saved.values()) {
     if (isLargeValue(each.value)) continue;
     if (each.kind !== 'machine') removeValue(durable, each);
