@@ -178,6 +178,29 @@ describe('an idle task', () => {
 });
 
 describe('cold instances', () => {
+  test('come back after their state has grown, edit by edit, beyond one NATS message', async () => {
+    const add = assign<{ pages: string[] }, { type: string }, undefined, { type: string }, never>({
+      pages: ({ context: { pages } }) => [...pages, textOf(2_500, pages.length)],
+    });
+    const book = defineMachine(
+      'book',
+      createMachine({ context: { pages: [] }, on: { ADD: { actions: add } } }),
+    );
+    const settings = { formatDelayMs: 1, ...eager };
+    const { fleet, pass, events } = await valueFleet({ machines: [book.handle()], settings });
+    const instance = fleet.named(book, 'a');
+    for (let page = 0; page < 30; page += 1) {
+      await instance.send({ type: 'ADD' }, { orStart: { payload: null } });
+      await pass(100);
+    }
+    await pass(COLD_MS + 2 * SECOND);
+    await instance.send({ type: 'ADD' });
+    await pass(SECOND);
+    expect(events('task.saved').some(({ values }) => values?.[0]?.copies !== undefined)).toBe(true);
+    expect(events('segments.recalled')).toHaveLength(1);
+    expect((await instance.snapshot()).context.pages).toHaveLength(31);
+  });
+
   test('share messages, take events, and keep their timers under a leader that starts from a snapshot', async () => {
     const settings = { snapshotEntries: 20, snapshotLookMs: SECOND, ledgerKeptMs: 0 };
     const { fleet, cool, pass, state, join, hostOf, ledger } = await coldFleet({ settings });

@@ -179,7 +179,8 @@ function withChanges(
       throw invalidField('changes.successor', 'goes only with a report of the kind completed');
     const { message, agent } = from;
     const upload = (id: string): UploadedValue => uploadOf(leader, agent, id);
-    const edited = readEdits(sent, task, formatOf(message.data, message.headers));
+    const format = formatOf(message.data, message.headers);
+    const edited = readEdits(sent, task, format, entryBytesMaxOf(settings, bus));
     if (edited !== null && each.kind !== 'suspended')
       throw invalidField('changes.values', 'may have edits only in a report of the kind suspended');
     const changes = readChanges(edited?.changes ?? sent, each.id, { message, settings, upload });

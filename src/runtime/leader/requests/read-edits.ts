@@ -14,8 +14,16 @@ export interface EditedChanges {
   readonly edits: ValueEdits;
 }
 
-/** Null if there are no edits. Throws `INVALID`, or `CONFLICT` if one does not apply. */
-export function readEdits(sent: Changes, task: Task | undefined, format: Format): EditedChanges | null {
+/**
+ * Null if there are no edits. Throws `INVALID`, or `CONFLICT` if one does not apply. A whole text must fit into `entryBytesMax`, because a
+ * recall puts it into one entry, and a page into one message.
+ */
+export function readEdits(
+  sent: Changes,
+  task: Task | undefined,
+  format: Format,
+  entryBytesMax: number,
+): EditedChanges | null {
   if (sent.values?.some(({ edit }) => edit !== undefined) !== true) return null;
   const edits = new Map<string, ValueEdit>();
   const values = sent.values.map(({ edit, ...item }, i) => {
@@ -31,6 +39,7 @@ export function readEdits(sent: Changes, task: Task | undefined, format: Format)
     // Every replica must get exactly the text that has been checked.
     if (
       value === null ||
+      Buffer.byteLength(value) > entryBytesMax ||
       hasLoneSurrogate(text) ||
       hasLoneSurrogate(value) ||
       storedFrom(value, format) !== value
