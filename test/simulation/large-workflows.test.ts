@@ -253,6 +253,38 @@ describe('a large message', () => {
     expect(attempts).toEqual([0, 1]);
   });
 
+  test('takes its task back from such an agent if the assignment is still undelivered', async () => {
+    const { ask, fleet, pass, world } = await valueFleet();
+    // The first delivery gets no answer.
+    world
+      .host('old')
+      .ports('default')
+      .bus.subscribe('_conclave.default.inbox.old', () => undefined);
+    const profile = {
+      capabilities: [],
+      priority: 0,
+      slots: 1,
+      electable: false,
+      labels: {},
+      handles: ['old'],
+    };
+    const beat = {
+      incarnation: 'one',
+      intervalMs: 10_000,
+      running: [],
+      reportsPending: 0,
+      features: ['durable'],
+    };
+    await ask('agent.join.old', { kind: 'join', incarnation: 'one', profile });
+    await ask('agent.heartbeat.old', beat);
+    const task = await fleet.submit({ type: 'old' });
+    await task.send(big);
+    expect((await fleet.task(task.id)).status).toBe('assigned');
+    await ask('agent.heartbeat.old', beat);
+    await pass(100);
+    expect(await fleet.task(task.id)).toMatchObject({ status: 'pending', attempt: 1 });
+  });
+
   test('is read only by task and hash on the subject of workflows, and an older client gets an error', async () => {
     const { fleet, ask } = await valueFleet({ settings });
     const [task, other] = [await fleet.submit({ type: 'nobody' }), await fleet.submit({ type: 'nobody' })];

@@ -43,6 +43,9 @@ export function reconcile(
   }
   stopUnknown(leader, member, heartbeat);
   loseMissing(leader, member, heartbeat, missed);
+  // A large value that arrives after the assignment keeps that from being sent to this agent.
+  if (heartbeat.features?.includes('largeValues') !== true)
+    takeBackUndelivered(leader, member, ({ durable }) => durable?.large !== undefined);
   leader.dispatch.flush();
 }
 
