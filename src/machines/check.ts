@@ -5,6 +5,7 @@ import { getOrMake } from '../lib/get-or-make.ts';
 import { taskErrorOf } from '../runtime/agent/task-error.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import type { CheckOptions, CheckReport, StuckInstance } from '../sdk/fleet/statecharts.ts';
+import { readTask } from '../sdk/fleet/tasks.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
 import { PAGE_ITEMS_MAX } from '../wire/views/views.ts';
 import type { CompiledChart } from './chart.ts';
@@ -99,14 +100,14 @@ async function verdictOn(
 
 /** Null if the instance has ended since it was listed. `input` is read only if it has not started. */
 async function readInstance(
-  { caller }: FleetSession,
+  session: FleetSession,
   id: string,
 ): Promise<{ name: string | null; stored: StoredMachine | undefined; input: unknown } | null> {
   try {
-    const view = await caller.call('workflow', { id, value: MACHINE });
+    const view = await session.caller.call('workflow', { id, value: MACHINE });
     if ((endStatuses as readonly string[]).includes(view.status)) return null;
     const stored = storedIn(view);
-    const input = stored === undefined ? (await caller.call('task', { id })).payload : undefined;
+    const input = stored === undefined ? (await readTask(session, id)).payload : undefined;
     return { name: view.name, stored, input };
   } catch (error) {
     if (error instanceof ConclaveError && error.code === 'NOT_FOUND') return null;

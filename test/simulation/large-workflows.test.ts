@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { assign, createMachine, fromPromise, sendTo, setup } from 'xstate';
+import { z } from 'zod';
 import type { Handler } from '../../src/index.ts';
 import { defineMachine, named } from '../../src/machines/index.ts';
 import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
@@ -323,6 +324,13 @@ describe('a statechart', () => {
       done: { type: 'final' },
     },
     output: ({ context }) => context.text,
+  });
+
+  test('that has not started is checked with its large input', async () => {
+    const { fleet } = await valueFleet();
+    const type = defineMachine('unhandled', machine, { input: z.string() });
+    await fleet.submit(type, big);
+    expect(await fleet.check(type)).toMatchObject({ checked: 1, stuck: 0 });
   });
 
   test('takes large events, keeps a large state, and gives it to actors and readers', async () => {
