@@ -120,7 +120,15 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
     const held = /coordination\/(entries|history\/events|tasks|agents|schedules|limits|consensus|election)/;
     await page.route(held, () => undefined);
     const claim = /No (matching|open|tasks|schedules|limits|votes|leader)/;
-    for (const view of ['tasks', 'agents', 'schedules', 'votes', 'elections', 'events?text=unheard-of']) {
+    for (const view of [
+      'tasks',
+      'agents',
+      'schedules',
+      'limits',
+      'votes',
+      'elections',
+      'events?text=unheard-of',
+    ]) {
       await show(page, [`#/${view}`, 'Loading…']);
       expect(await page.getByRole('main').innerText(), view).not.toMatch(claim);
     }
@@ -164,7 +172,7 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
     for (const [view, text] of [
       ['tasks', 'no agent could run it'],
       ['agents', 'dead since'],
-      ['schedules', 'disk replacement'],
+      ['limits', 'disk replacement'],
       ['votes', 'isolate_host, proposed by analyst_1'],
     ] as const) {
       await show(page, [`?at=${sequence - 40}#/${view}`, text]);
