@@ -73,7 +73,7 @@ const bad: readonly (readonly [readonly string[], string])[] = [
   [['tasks', '--limit', '501'], 'limit must be an integer from 1 to 500'],
   [['tasks', '--skip', '-1'], 'skip must be an integer of 0 or more'],
   [['task'], "missing required argument 'id'"],
-  [['task', big], 'id must have 1 to 63 characters'],
+  [['task', big], 'id must have 1 to 255 characters'],
   [['cancel'], 'id is missing: pass a task id'],
   [['cancel', 'x', '--all'], 'all selects many tasks'],
   [['cancel', '--all', '--force'], 'force applies to one task'],

@@ -42,6 +42,7 @@ const unmeasured = {
     'kept by the agent',
     'kept by one agent',
     'stored for one task',
+    'stored for one task without the value stream',
     'entries of its [history]',
     'event of a timer that its history',
     'visited states',
