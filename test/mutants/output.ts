@@ -73,7 +73,10 @@ export const output: readonly Mutant[] = [
     file: 'src/runtime/output/family-reader.ts',
     find: 'await this.#checkChildren(root);',
     replace: '',
-    tests: of('simulation/output-family', 'a cursor cannot lead to a task outside the family'),
+    tests: of(
+      'simulation/output-family',
+      'a cursor cannot lead to a task outside the family, or tell whether one exists',
+    ),
   },
   {
     rule,
