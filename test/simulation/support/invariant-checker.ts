@@ -36,6 +36,8 @@ export class InvariantChecker {
   /** Every decided proposal → its decision. */
   readonly #decisions = new Map<string, string>();
   /** Marks of submitted tasks → how often the ledger has them. */
+  /** By task and attempt. A frozen agent may start an assignment after its task has been dropped. */
+  readonly #assigned = new Map<string, Task['attempts'][number]>();
   readonly #submits = new Map<string, number>();
 
   constructor(fleet: SimulatedFleet, charts: Charts, onEntry?: EntrySink) {
@@ -89,7 +91,9 @@ export class InvariantChecker {
 
   /** A handler starts: its assignment must be in the ledger. */
   handlerStarted(agent: string, { id, attempt, fencingToken, attemptToken }: AttemptName): void {
-    const recorded = this.#task(id)?.attempts.find((each) => each.attempt === attempt);
+    const recorded =
+      this.#task(id)?.attempts.find((each) => each.attempt === attempt) ??
+      this.#assigned.get(`${id} ${attempt}`);
     const hasTokens = recorded?.fencingToken === fencingToken && recorded.attemptToken === attemptToken;
     if (hasTokens && recorded.agent === agent) return;
     this.note(`${agent} runs attempt ${attempt} of ${id}, which the ledger does not know`);
@@ -143,6 +147,9 @@ export class InvariantChecker {
 
   #heard(event: LedgerEvent, term: number): void {
     if (event.type === 'term.started') this.#count(this.#starts, term, 'term-start of term');
+    if (event.type === 'task.assigned')
+      for (const each of this.#task(event.id)?.attempts ?? [])
+        this.#assigned.set(`${event.id} ${each.attempt}`, each);
     if (event.type === 'task.completed') this.#outcomes.set(event.id, 'completed');
     if (event.type === 'task.failed') this.#outcomes.set(event.id, 'failed');
     if (event.type === 'task.cancelled') this.#outcomes.set(event.id, 'cancelled');
