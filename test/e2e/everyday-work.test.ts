@@ -133,7 +133,8 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     expect(await question.locator(':focus').textContent()).toContain('Keep the tasks');
     await question.getByRole('button', { name: 'Cancel 50 tasks' }).click();
     await question.waitFor({ state: 'detached' });
-    await page.getByRole('link', { name: 'Cancelled' }).click();
+    // The timeline also gets a link about the cancellation.
+    await page.getByRole('navigation', { name: 'Status' }).getByRole('link', { name: 'Cancelled' }).click();
     await page.getByRole('checkbox', { name: 'Select all 50' }).waitFor();
     const { statistics } = await call<Listed>('tasks');
     expect(statistics.by_status).toMatchObject({ cancelled: 50, pending: 1 });

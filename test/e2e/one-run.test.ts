@@ -103,7 +103,7 @@ describe.skipIf(hasNoBrowser)('one run', () => {
     await click(page.getByRole('button', { name: 'Rows of north' }));
     await expect.poll(() => rowOf(page, 'transfer').count()).toBe(1);
     expect(await faultsOn(page)).toEqual([]);
-    await click(page.getByRole('link', { name: 'A vote' }));
+    await click(page.getByRole('main').getByRole('link', { name: 'A vote' }));
     await page.getByText('proposed by').getByRole('link', { name: 'payout', exact: true }).waitFor();
     expect(await command('explain', 'settlement-dec')).toMatch(
       /held up by +payout pay .*waiting for: ada, grace; decided in 3 h/,

@@ -73,7 +73,7 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
 
     const page = await open('#/machines');
     await page.getByRole('link', { name: 'State probing, 1 instance' }).click();
-    await page.getByRole('link', { name: 'host-7' }).click();
+    await page.getByRole('main').getByRole('link', { name: 'host-7' }).click();
     await isIn(page, 'probing');
     await page.getByRole('link', { name: 'probe', exact: true }).waitFor();
     endProbe();

@@ -55,4 +55,15 @@ export const lifetime: readonly Mutant[] = [
     replace: '',
     tests: of(file, 'a key lives while its recipient or a successor is open, and for the window afterwards'),
   },
+  {
+    rule: 'awaited results',
+    breaks: 'a reply that comes too late counts as delivered',
+    file: 'src/runtime/leader/dispatch/awaited-results.ts',
+    find: 'waiter.until < lateBefore',
+    replace: 'false',
+    tests: of(
+      'simulation/kept-outcomes',
+      'a result stays if its reply waited so long for the commit that the client had given up',
+    ),
+  },
 ];

@@ -127,3 +127,30 @@ test('the results of a client that has gone are dropped, and work goes on', asyn
   await stage.until('the limit holds again', () => stage.ledger.tasks.size <= 4);
   stage.over();
 });
+
+test('a result stays if its reply waited so long for the commit that the client had given up', async () => {
+  const stage = new Stage(defaultCharts, 1, { settings: { endedTasksMax: 3, appendTimeoutMs: 5_000 } });
+  const ledger = stage.world.ledger(stage.fleet.name);
+  const client = stage.world.host('client');
+  let isHeld = false;
+  const slow = (): string => {
+    ledger.holdNextAppend('a');
+    isHeld = true;
+    return 'kept';
+  };
+  stage.join({ a: { handlers: { slow, ping: () => 1 } } });
+  await stage.led('a');
+  const result = (await stage.ask(stage.client.submit({ type: 'slow', delayMs: 1_000 }))).result();
+  await stage.until('the completion is held', () => isHeld);
+  // The second long poll finds the task completed, but not yet committed.
+  await stage.run(700);
+  client.cut();
+  await stage.run(2_500);
+  ledger.releaseHeld();
+  const pings = Array.from({ length: 20 }, () => ({ type: 'ping' }));
+  await stage.ask(stage.fleet.client('other').submitMany(pings));
+  await stage.until('others are dropped', () => stage.ledger.counts.tasksDropped > 10);
+  client.heal();
+  expect(await stage.ask(result)).toBe('kept');
+  stage.over();
+});

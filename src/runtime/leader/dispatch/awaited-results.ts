@@ -8,8 +8,10 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import type { Clock, Incoming } from '../../../ports.ts';
 import { latestIdOf } from '../../../domain/workflows/chains.ts';
 
-/** How long after the end of its request a client still counts as waiting. It covers a lost reply and a reconnect. */
+/** How long after the end of its request a client still counts as waiting. It covers a lost request and a reconnect. */
 export const WAITER_GRACE_MS = 15_000;
+/** A client gives up a try this long after the end of its request. */
+const REPLY_MS = 500;
 
 interface Waiter {
   readonly client: string;
@@ -45,11 +47,14 @@ export class AwaitedResults {
     }
   }
 
-  /** The outcomes of these tasks go into the reply to `request`. */
+  /** The reply to `request` is being sent, with the outcomes of these tasks. If it is too late, the client will ask again. */
   delivered(request: Incoming, ids: readonly TaskId[]): void {
     const client = clientOf(request);
+    const lateBefore = this.#clock.now() + WAITER_GRACE_MS - REPLY_MS;
+    const isLate = (waiter: Waiter): boolean => waiter.client === client && waiter.until < lateBefore;
     for (const asked of ids) {
       const id = latestIdOf(this.#state, asked);
+      if (this.#waiters.get(id)?.some(isLate) !== false) continue;
       const others = this.#othersOf(id, client);
       if (others === null) this.#waiters.delete(id);
       else this.#waiters.set(id, others);

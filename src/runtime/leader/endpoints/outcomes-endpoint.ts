@@ -37,7 +37,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
     const ended = shown
       .slice(0, sent.length)
       .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') && isWhole(sent[i]) ? id : []));
-    retention.awaited.delivered(message, ended);
+    leader.committer.afterCommit(() => retention.awaited.delivered(message, ended));
     if (!sent.includes(null)) return { outcomes: sent };
     return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
   };
