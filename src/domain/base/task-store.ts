@@ -1,7 +1,8 @@
 /**
- * How the state holds its tasks. A cold task rests in packed form: the text of its snapshot row, beside the few fields that scans need. The
+ * How the state holds its tasks. A cold task rests in packed form: its snapshot row as a difference, beside the few fields that scans need. The
  * form is local to a process, and no decision depends on it.
  */
+import type { Sample } from '../../lib/json-difference.ts';
 import type { TaskId } from './ids.ts';
 import type { taskStatuses } from './statuses.ts';
 
@@ -57,14 +58,14 @@ export interface TaskShape extends Traits {
   readonly isVersioned: boolean;
   /** What happens at `timerAt`. */
   readonly timer: (typeof restingTimers)[number];
-  /** A similar row, cut at its commas. */
-  readonly model: readonly string[];
+  /** A similar row. */
+  readonly model: Sample;
 }
 
 export class PackedTask {
   readonly id: TaskId;
   readonly shape: TaskShape;
-  /** For each token that differs from the model: how many equal ones precede it, how many characters agree, the rest, and a comma. */
+  /** How its row differs from the model of its shape. */
   readonly difference: string;
   readonly name: string | null;
   readonly ordinal: number;

@@ -1,5 +1,6 @@
-/** Packs a cold task as the JSON text of its snapshot row, of which it keeps only the difference from the row of a similar task. */
+/** Packs a cold task as the difference between its snapshot row and that of a similar task. */
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { differenceOf, fromDifference, type Known, type Sample } from '../../lib/json-difference.ts';
 import { isResting } from '../base/bytes.ts';
 import { FORMAT_LATEST } from '../base/format-numbers.ts';
 import { PackedTask, type TaskShape, type Traits } from '../base/task-store.ts';
@@ -11,10 +12,10 @@ import { FIRST_VERSION } from '../versions/versions.ts';
 import { keptUntil } from '../retention/decide-drops.ts';
 import { enteredAtOf, isRun } from '../workflows/runs.ts';
 
-/** Counts are stored as one character from here on, which is never a comma. */
-const ZERO = 48;
-/** Keeps those characters below the surrogates. */
-const ROW_LENGTH_MAX = 32_768;
+/** A larger task would cost too much to pack again after each read. */
+const DIFFERENCE_LENGTH_MAX = 32_768;
+const MODEL_STRING_MAX = 256;
+const MODEL_LIST_MAX = 40;
 const SHAPES_MAX = 10_000;
 
 const none: readonly string[] = [];
@@ -32,42 +33,43 @@ export function traitsOf(task: Task): Traits {
 }
 
 export class TaskPacker {
-  readonly #models = new Map<string, readonly string[]>();
+  readonly #models = new Map<string, Sample>();
   readonly #shapes = new Map<string, TaskShape>();
 
   /** Null if the task must remain an object. */
   pack(task: Task): PackedTask | null {
-    const { spec, status, durable, endedAt } = task;
+    const { spec, durable, endedAt, ordinal, submittedAt } = task;
     // The timers of these depend on more than the task.
     if (!isResting(task) || (endedAt === null && (spec.tick ?? durable?.cleanup) !== undefined)) return null;
-    const row = JSON.stringify(taskRow(task, FORMAT_LATEST));
-    if (row.length > ROW_LENGTH_MAX) return null;
-    if (this.#shapes.size >= SHAPES_MAX) for (const table of [this.#shapes, this.#models]) table.clear();
     const [timer, timerAt] = timerOf(task);
-    const { ordinal, submittedAt } = task;
-    const own = {
-      id: spec.id,
-      name: spec.options?.name ?? null,
-      submittedAt,
-      enteredAt: enteredAtOf(task),
-      timerAt,
-    };
-    const tokens = markedIn(own)
-      .reduce((text, [value, mark]) => text.replaceAll(value, mark), row)
-      .split(',');
-    const common = {
-      ...traitsOf(task),
-      isRun: isRun(task),
-      hasOrigin: (spec.parent ?? spec.tick) !== undefined,
-      isVersioned: neededVersion(task) > FIRST_VERSION,
-      timer,
-    };
-    const shape = getOrMake(this.#shapes, JSON.stringify([common, tokens.length]), () => ({
-      ...common,
-      model: getOrMake(this.#models, `${spec.type} ${status} ${tokens.length}`, () => tokens),
-    }));
-    return new PackedTask({ ...own, ordinal, shape, difference: differenceOf(tokens, shape.model) });
+    const [id, name, enteredAt] = [spec.id, spec.options?.name ?? null, enteredAtOf(task)];
+    const known = knownOf({ id, name, submittedAt, enteredAt, timerAt });
+    const sample = { value: taskRow(task, FORMAT_LATEST), known };
+    const shape = this.#shapeOf(task, timer, sample);
+    const difference = differenceOf(sample, shape.model);
+    if (difference.length > DIFFERENCE_LENGTH_MAX) return null;
+    return new PackedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
   }
+
+  #shapeOf(task: Task, timer: TaskShape['timer'], sample: Sample): TaskShape {
+    if (this.#shapes.size >= SHAPES_MAX) for (const table of [this.#shapes, this.#models]) table.clear();
+    const traits = traitsOf(task);
+    const hasOrigin = (task.spec.parent ?? task.spec.tick) !== undefined;
+    const flags = { isRun: isRun(task), hasOrigin, isVersioned: neededVersion(task) > FIRST_VERSION, timer };
+    return getOrMake(this.#shapes, JSON.stringify([Object.values(traits), Object.values(flags)]), () => ({
+      ...traits,
+      ...flags,
+      model: getOrMake(this.#models, `${traits.type} ${traits.status}`, () => modelOf(sample)),
+    }));
+  }
+}
+
+/** Long strings and lists are cut, since each page of a snapshot repeats its models. */
+function modelOf(sample: Sample): Sample {
+  const isLong = (value: unknown): boolean => typeof value === 'string' && value.length > MODEL_STRING_MAX;
+  const shortened = (value: unknown): unknown =>
+    Array.isArray(value) ? value.slice(0, MODEL_LIST_MAX) : isLong(value) ? '' : value;
+  return JSON.parse(JSON.stringify(sample, (_, value: unknown) => shortened(value))) as Sample;
 }
 
 /** As `timers.ts` derives it. */
@@ -81,47 +83,9 @@ function timerOf(task: Task): [TaskShape['timer'], number | null] {
 
 /** A new object each time. */
 export function unpackTask(packed: PackedTask): Task {
-  const { shape, difference } = packed;
-  const tokens = [...shape.model];
-  let place = -1;
-  for (let at = 0; at < difference.length;) {
-    const end = difference.indexOf(',', at);
-    place += 1 + difference.charCodeAt(at) - ZERO;
-    const common = difference.charCodeAt(at + 1) - ZERO;
-    tokens[place] = (tokens[place] as string).slice(0, common) + difference.slice(at + 2, end);
-    at = end + 1;
-  }
-  const row = markedIn(packed).reduce(
-    (text, [value, mark]) => text.replaceAll(mark, () => value),
-    tokens.join(','),
-  );
-  return taskIn(JSON.parse(row), FORMAT_LATEST);
+  return taskIn(fromDifference(packed.difference, knownOf(packed), packed.shape.model), FORMAT_LATEST);
 }
 
-/** The texts of the fields beside the row, each with the control character that stands for it there. JSON has none of those. */
-function markedIn(
-  task: Pick<PackedTask, 'id' | 'name' | 'submittedAt' | 'enteredAt' | 'timerAt'>,
-): [string, string][] {
-  return [task.id, task.name, task.submittedAt, task.enteredAt, task.timerAt].flatMap((value, i) =>
-    value === null ? [] : [[JSON.stringify(value), String.fromCharCode(1 + i)]],
-  );
-}
-
-function differenceOf(tokens: readonly string[], model: readonly string[]): string {
-  const parts: string[] = [];
-  let equal = 0;
-  tokens.forEach((token, place) => {
-    const like = model[place] as string;
-    if (token === like) {
-      equal += 1;
-      return;
-    }
-    let common = 0;
-    // A cut within a surrogate pair would not survive UTF-8.
-    while (token.charCodeAt(common) === like.charCodeAt(common) && token.charCodeAt(common) < 0xd800)
-      common += 1;
-    parts.push(String.fromCharCode(ZERO + equal, ZERO + common), token.slice(common), ',');
-    equal = 0;
-  });
-  return parts.join('');
+function knownOf(task: Pick<PackedTask, 'id' | 'name' | 'submittedAt' | 'enteredAt' | 'timerAt'>): Known {
+  return [task.submittedAt, task.enteredAt, task.timerAt, task.id, task.name];
 }

@@ -8,6 +8,7 @@ import type { FleetState, KeptBytes } from '../base/state.ts';
 import { taskStatuses } from '../base/statuses.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import type { Sample } from '../../lib/json-difference.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { nameRow } from '../workflows/workflows-model.ts';
 import { PackedTask, restingTimers, type TaskShape } from '../base/task-store.ts';
@@ -100,7 +101,7 @@ const shapeRow = rowOf<TaskShape>('the shape of a task', {
   hasOrigin: column.flag,
   isVersioned: column.flag,
   timer: column.oneOf(restingTimers),
-  model: { write: (tokens) => tokens.join(','), read: (fields) => fields.text().split(',') },
+  model: { write: (model) => JSON.stringify(model), read: (fields) => JSON.parse(fields.text()) as Sample },
 });
 
 function pageOfTasks(tasks: readonly PackedTask[]): object {
