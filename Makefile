@@ -159,7 +159,7 @@ bench-short: build ## check that every benchmark runs, without meaningful figure
 bench-million: build ## check that memory stays flat over five million tasks (minutes; TASKS)
 	node dist/bench/million.js
 
-bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, SCALE, KEPT_MIB, LIMIT_MIB)
+bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, SCALE, STORE, KEPT_MIB, LIMIT_MIB)
 	node dist/bench/memory.js $(subst $(comma), ,$(ROWS))
 
 bench-console: build ## measure the console with 10,000 agents, and the time to show a past state (a minute)

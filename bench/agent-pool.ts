@@ -15,7 +15,7 @@ export interface Usage {
   readonly id: string;
   readonly isLeader: boolean;
   readonly cpuMs: number;
-  /** The longest stall of its event loop since it joined. */
+  /** The longest stall of its event loop since it joined, or since the previous usage. */
   readonly stallMsMax: number;
   readonly residentBytes: number;
   /** Peak resident memory. */

@@ -42,7 +42,9 @@ function usage(): Usage {
   const cpuMs = (user + system) / 1_000;
   const peakBytes = process.resourceUsage().maxRSS * 1_024;
   const sizes = { residentBytes, peakBytes, heapBytes, bufferBytes };
-  return { id: agent.id, isLeader: agent.isLeader, cpuMs, stallMsMax: stalls.max / 1e6, ...sizes };
+  const stallMsMax = stalls.max / 1e6;
+  stalls.reset();
+  return { id: agent.id, isLeader: agent.isLeader, cpuMs, stallMsMax, ...sizes };
 }
 
 process.on('message', (question: Question) => {

@@ -4,6 +4,7 @@
  */
 import { connectFleet, defaultSettings, startPrivateServer, type Fleet } from 'conclave';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startAgent, type Usage } from './agent-pool.ts';
 import { durableTypesOf } from './contestants/durable-types.ts';
@@ -21,8 +22,8 @@ interface Kind {
 
 const MIB = 2 ** 20;
 const EVENTS = 12;
-/** Of 5 KB each. */
-const ANSWERS = 20;
+const ANSWERS = 5;
+const ANSWER_BYTES = 20_000;
 const SAMPLES = 101;
 const { reminder, conversation } = durableTypesOf();
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
@@ -30,7 +31,7 @@ const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ l
 export const idleKinds: Readonly<Record<string, Kind>> = {
   machines: {
     count: 1_000_000,
-    wave: 160,
+    wave: 80,
     start: (fleet, name) => {
       const instance = fleet.named(reminder, name);
       return Promise.all(times(EVENTS, () => instance.send({ type: 'snooze' }, { orStart: {} })));
@@ -42,7 +43,9 @@ export const idleKinds: Readonly<Record<string, Kind>> = {
     wave: 50,
     start: (fleet, name) => {
       const task = fleet.named(conversation, name);
-      return Promise.all(times(ANSWERS, () => task.send({ type: 'ask' }, { orStart: {} })));
+      return Promise.all(
+        times(ANSWERS, () => task.send({ type: 'ask', bytes: ANSWER_BYTES }, { orStart: {} })),
+      );
     },
     poke: async (fleet, name) => {
       const { id } = await fleet.named(conversation, name).send({ type: 'ask' });
@@ -58,9 +61,10 @@ export const idleColumns = [
   'live heap',
   'peak: leader',
   'standby',
-  'new agent',
+  'worker',
   'HTTP server',
-  'longest stall in ms',
+  'longest stall in ms: while filling',
+  'afterwards',
   'fail-over in ms',
   'message in ms: cold',
   'warm',
@@ -70,7 +74,7 @@ async function fill(fleet: Fleet, { start, wave }: Kind, count: number): Promise
   const untilWaiting = async (least: number): Promise<void> => {
     while ((await fleet.status()).tasks.byStatus.suspended < least) await delay(10);
   };
-  for (let from = 0; from < count; from += wave) {
+  for (let from = (await fleet.status()).tasks.total; from < count; from += wave) {
     await Promise.all(times(Math.min(wave, count - from), (i) => start(fleet, `idle-${from + i}`)));
     await untilWaiting(from - 2 * wave);
   }
@@ -103,21 +107,39 @@ async function pokeTimes(fleet: Fleet, { poke }: Kind, count: number): Promise<s
   return [cold, warm].map((all) => (all.sort((a, b) => a - b)[all.length >> 1] ?? NaN).toFixed(1));
 }
 
-/** Returns a row of `idleColumns`. `scale` multiplies the number of tasks. */
-export async function measureIdle(name: string, kind: Kind, scale: number): Promise<unknown[]> {
+export interface IdleOptions {
+  /** Multiplies the number of tasks. */
+  readonly scale: number;
+  /** Keeps the fleets below this folder, so that a later run only adds the tasks that are missing. */
+  readonly store: string | undefined;
+}
+
+/** Returns a row of `idleColumns`. The standby and the HTTP server start from a snapshot of the full fleet. */
+export async function measureIdle(
+  name: string,
+  kind: Kind,
+  { scale, store }: IdleOptions,
+): Promise<unknown[]> {
   const count = Math.ceil(kind.count * scale);
-  const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
+  const server = await startPrivateServer({
+    binary: process.env['CONCLAVE_NATS_SERVER'],
+    syncAlways: false,
+    storeDir: store === undefined ? undefined : join(store, name),
+  });
   const servers = server.url;
   const options = { servers, isDurable: true, settings: { valueStreamBytesMax: 32 * 2 ** 30 } };
-  const leader = await startAgent({ ...options, id: 'leader', priority: 9 });
-  const standby = await startAgent({ ...options, id: 'standby', priority: 5 });
-  const http = await startWatchedHttp({ servers, fleet: 'default' });
+  // The leader is the bottleneck, so it leaves most of the work to the other agent.
+  const leader = await startAgent({ ...options, id: 'leader', priority: 9, slots: 4 });
+  const worker = await startAgent({ ...options, id: 'worker', electable: false });
   const fleet = await connectFleet({ servers, timeoutMs: 300_000 });
   const fillMs = await timed(() => fill(fleet, kind, count));
+  const filling = await Promise.all([leader, worker].map((agent) => ask<Usage>(agent, 'usage')));
+  const standby = await startAgent({ ...options, id: 'standby' });
+  while ((await fleet.agents()).every(({ id, isStandby }) => id !== 'standby' || !isStandby))
+    await delay(250);
+  const http = await startWatchedHttp({ servers, fleet: 'default' });
   await untilCold(http.url, count);
   const pokes = await pokeTimes(fleet, kind, count);
-  const late = await startAgent({ ...options, id: 'late' });
-  while ((await fleet.agents()).every(({ id, isStandby }) => id !== 'late' || !isStandby)) await delay(250);
   // The collection that measures the heap is a stall of its own.
   const first = await ask<Usage>(leader, 'usage');
   const { heapBytes } = await ask<Usage>(leader, 'heap');
@@ -126,17 +148,17 @@ export async function measureIdle(name: string, kind: Kind, scale: number): Prom
   const failOverMs = await timed(() => killed.then(() => fleet.pause('type:other')));
   await delay(5_000);
   await fleet.tasks({ limit: 1 });
-  const others = await Promise.all([standby, late].map((agent) => ask<Usage>(agent, 'usage')));
+  const others = await Promise.all([standby, worker].map((agent) => ask<Usage>(agent, 'usage')));
   const usages = [first, ...others, await http.usage()];
   await fleet.close();
   await http.end();
-  for (const agent of [standby, late]) await endProcess(agent);
+  for (const agent of [standby, worker]) await endProcess(agent);
   await server.stop();
   const figures = [
     fillMs / 1_000,
     heapBytes / MIB,
     ...usages.map(({ peakBytes }) => peakBytes / MIB),
-    Math.max(...usages.map(({ stallMsMax }) => stallMsMax)),
+    ...[filling, usages].map((all) => Math.max(...all.map(({ stallMsMax }) => stallMsMax))),
     failOverMs,
   ];
   return [name, count, ...figures.map(Math.round), ...pokes];

@@ -4,6 +4,7 @@
  *
  * `KEPT_MIB` sets `keptBytesMax`. `LIMIT_MIB` gives each process half of that as its heap, as Node does in a container.
  * Arguments name the rows; default: the payloads. `machines` and `conversations` are idle fleets, whose size `SCALE` multiplies.
+ * `STORE` names a folder that keeps them for the next run.
  */
 import { ConclaveError, connectFleet, defaultSettings, startPrivateServer, type Fleet } from 'conclave';
 import { connect } from 'nats';
@@ -44,7 +45,7 @@ const settings = {
   leaderSilenceMs: 60_000,
   deadAfterIntervals: 60,
 };
-process.env['NODE_OPTIONS'] = `--max-old-space-size=${limitMib / 2}`;
+process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --max-old-space-size=${limitMib / 2}`;
 
 /** Submits until the fleet refuses. */
 async function fill(servers: string, { batch, payload }: Shape): Promise<void> {
@@ -114,5 +115,5 @@ if (backlogs.length > 0)
 for (const [name, shape] of backlogs) await measure(name, shape);
 const idle = Object.entries(idleKinds).filter(([name]) => asked.includes(name));
 if (idle.length > 0) console.log(`| ${idleColumns.join(' | ')} |`);
-for (const [name, kind] of idle)
-  console.log(`| ${(await measureIdle(name, kind, Number(process.env['SCALE'] ?? 1))).join(' | ')} |`);
+const options = { scale: Number(process.env['SCALE'] ?? 1), store: process.env['STORE'] };
+for (const [name, kind] of idle) console.log(`| ${(await measureIdle(name, kind, options)).join(' | ')} |`);

@@ -4,6 +4,12 @@ import { ANSWER_BYTES, CONTEXT_BYTES, randomText, STEPS, type ActorSize } from '
 
 const DAY_MS = 86_400_000;
 
+interface Question {
+  readonly type: string;
+  /** Of the answer. */
+  readonly bytes?: number;
+}
+
 /** A definition works only with the build that made it. `library`: the main module of an earlier release. */
 export function durableTypesOf(library?: string) {
   const { defineTask } = moduleOf('conclave', library);
@@ -55,11 +61,11 @@ export function durableTypesOf(library?: string) {
     // Returns how many characters its answers have.
     conversation.handle(async (_, { receive, step }) => {
       const answers: string[] = [];
-      while ((await receive<{ type: string }>(`question${answers.length}`)).type === 'ask')
-        answers.push(
-          (await step(`answer${answers.length}`, () => ({ text: randomText(ANSWER_BYTES) }))).text,
-        );
-      return answers.reduce((sum, text) => sum + text.length, 0);
+      for (;;) {
+        const { type, bytes = ANSWER_BYTES } = await receive<Question>(`question${answers.length}`);
+        if (type !== 'ask') return answers.reduce((sum, text) => sum + text.length, 0);
+        answers.push((await step(`answer${answers.length}`, () => ({ text: randomText(bytes) }))).text);
+      }
     }),
     counters.small.handle(),
     counters.large.handle(),

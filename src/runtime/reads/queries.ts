@@ -65,6 +65,9 @@ import { withMoved } from './instance-records.ts';
 import { keyOfProposal } from './proposal-list.ts';
 import { shownTask, tasksPage } from './task-pages.ts';
 
+/** Packed tasks that `prepareSome` indexes. */
+export const INDEXED_AT_ONCE = 10_000;
+
 export class Queries {
   /** Run a query about tasks through `cold.complete`. */
   readonly cold: ColdReader;
@@ -101,10 +104,10 @@ export class Queries {
     this.#statisticsNow();
   }
 
-  /** Indexes this many more packed tasks, so that the first list need not index them all. Returns whether it is done. */
-  prepareSome(count: number): boolean {
+  /** Indexes some more packed tasks, so that the first list need not index them all. Returns whether it is done. */
+  prepareSome(): boolean {
     const state = this.#stateNow();
-    return (this.#catalog ??= new Catalog(state)).build(count);
+    return (this.#catalog ??= new Catalog(state)).build(INDEXED_AT_ONCE);
   }
 
   /** Starts counting by type now, so that the counts include tasks that are dropped before the first query. */

@@ -66,6 +66,7 @@ export class ReadReplica {
   #startedBehind: number | null = null;
   readonly #measuring: Timeout;
   readonly #heeding: Timeout;
+  readonly #indexing: Timeout;
   #online: Subscription | null = null;
   #isPrepared = false;
   #isClosed = false;
@@ -75,6 +76,7 @@ export class ReadReplica {
     const { clock, random, ledger, log } = options;
     this.#measuring = new Timeout(clock);
     this.#heeding = new Timeout(clock);
+    this.#indexing = new Timeout(clock);
     this.#values = new LedgerSource(ledger, log);
     this.#time = new LedgerTime(clock);
     this.#waiters = new SequenceWaiters(clock);
@@ -135,9 +137,11 @@ export class ReadReplica {
     return this.#replica.state;
   }
 
-  /** Everything that was in the ledger when this process started has been read. */
+  /** Everything that was in the ledger when this process started has been read and indexed. */
   get isCaughtUp(): boolean {
-    return this.#startedBehind !== null && this.state.sequence >= this.#startedBehind;
+    return (
+      this.#startedBehind !== null && this.state.sequence >= this.#startedBehind && !this.#indexing.isSet
+    );
   }
 
   /** The stream's last sequence when this process started, or null until known. */
@@ -237,6 +241,7 @@ export class ReadReplica {
     this.roster.close();
     this.#measuring.clear();
     this.#heeding.clear();
+    this.#indexing.clear();
     this.#waiters.close();
   }
 
@@ -273,6 +278,7 @@ export class ReadReplica {
   #adopted(): void {
     this.#time.hear(this.state.at, false);
     this.#isPrepared = false;
+    this.#indexing.clear();
     this.#news.clear();
     this.queries.countTypes();
     this.#prepare();
@@ -284,7 +290,12 @@ export class ReadReplica {
   #prepare(): void {
     if (this.#isPrepared || !this.isCaughtUp) return;
     this.#isPrepared = true;
-    this.queries.prepare();
+    this.#index();
+  }
+
+  #index(): void {
+    if (this.queries.prepareSome()) this.queries.prepare();
+    else this.#indexing.set(1, () => this.#index());
   }
 
   /** An agent not heard yet counts as alive until we have listened for as long as a heartbeat may be late. */
@@ -315,6 +326,7 @@ export class ReadReplica {
           connection.close();
           if (bounds.kind === 'bounds') this.#startedBehind ??= bounds.last;
           else again();
+          this.#prepare();
         });
         return;
       }

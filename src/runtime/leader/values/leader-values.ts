@@ -27,6 +27,7 @@ import { Uploads, type Uploader } from './uploads.ts';
 import { Mover } from './mover.ts';
 import { Recaller } from './recaller.ts';
 import { Timeout } from '../../messaging/timeout.ts';
+import { INDEXED_AT_ONCE } from '../../reads/queries.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 
 /** Records that are being read at once. */
@@ -35,7 +36,6 @@ const READS_MAX = 64;
 const STATES_KEPT = 1_000;
 /** A client's transfers go to the subject of the request that names the value or shows it, and so need the same permission. */
 const uploadOperations: ReadonlySet<string> = new Set(['submit', 'send', 'schedule']);
-const INDEXED_AT_ONCE = 10_000;
 /** Requests that wait for the index. */
 const LISTINGS_MAX = 1_000;
 const indexing = problem('LIMIT_REACHED', 'the leader is indexing its tasks; retry later');
@@ -104,7 +104,7 @@ export class LeaderValues {
     const { options, queries } = this.#leader;
     this.#indexing ??= new Timeout(options.clock);
     this.#indexing.set(1, () => {
-      if (queries.prepareSome(INDEXED_AT_ONCE)) for (const run of this.#listings.splice(0)) run();
+      if (queries.prepareSome()) for (const run of this.#listings.splice(0)) run();
       else this.#index();
     });
   }
