@@ -27,7 +27,7 @@ export interface StateWait extends WaitForOptions {
   readonly sentTo?: string | undefined;
 }
 
-/** How long the state that follows a sent event may take before the instance is read. */
+/** How long the state that follows a sent event may take before the instance is read, if the subscription is new and may miss it. */
 const SENT_PAUSE_MS = 250;
 const FIRST_PAUSE_MS = 1_000;
 const PAUSE_MS_MAX = 15_000;
@@ -62,6 +62,8 @@ class Feed {
   #subscriptions: Subscription[] = [];
   /** Grows with each event, and each time that it subscribes. */
   #changes = 0;
+  /** An event has arrived since it subscribed, so the leader knows that it has a subscriber. */
+  isHearing = false;
 
   constructor(session: FleetSession) {
     this.#session = session;
@@ -80,6 +82,7 @@ class Feed {
       this.#subscriptions = ['task.saved', 'task.failed', 'task.cancelled'].map((kind) =>
         this.#session.onItems(kind, (item) => {
           this.#changes += 1;
+          this.isHearing ||= kind === 'task.saved';
           for (const each of this.#watches.get(String(item['id'])) ?? []) each.hear(item);
           for (const each of this.#watches.get(null) ?? []) each.hear(item);
         }),
@@ -92,7 +95,9 @@ class Feed {
     const watches = this.#watches.get(id);
     watches?.delete(watch);
     if (watches?.size === 0) this.#watches.delete(id);
-    if (this.#watches.size === 0) for (const each of this.#subscriptions.splice(0)) each.close();
+    if (this.#watches.size > 0) return;
+    this.isHearing = false;
+    for (const each of this.#subscriptions.splice(0)) each.close();
   }
 }
 
@@ -132,13 +137,15 @@ class Watch {
       const message = this.#session.sends.latestTo({ id: sentTo, type, name });
       if (message !== null) [this.#id, this.#message] = [sentTo, message];
     }
+    // A busy client hears the state, however late. Its reads would only slow down a busy fleet further.
+    const sentPauseMs = this.#feed.isHearing ? Math.min(FIRST_PAUSE_MS, timeoutMs / 4) : SENT_PAUSE_MS;
     // Subscribe first, so that no state falls between the read and the events.
     this.#feed.add(this.#id, this);
     const text = (timeout: string): string =>
       `${this.#title} did not reach ${paths.join(', ')} within ${timeout}`;
     this.#limit = limitWait(this.#session.clock, this.#wanted, text, (error) => this.fail(error));
     if (this.#id === null) void this.#read();
-    else this.#readIn(SENT_PAUSE_MS);
+    else this.#readIn(sentPauseMs);
   }
 
   hear(item: Item): void {

@@ -64,6 +64,20 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
       'share messages, take events, and keep their timers under a leader that starts from a snapshot',
     ),
   },
+  {
+    breaks: 'due timers wake every cold task at once',
+    file: 'src/domain/fleet/timers.ts',
+    find: 'this.#held.hold(timer.id)',
+    replace: 'false',
+    tests: fleet('timers that are due together do not fill the fleet, nor delay those of another type'),
+  },
+  {
+    breaks: 'a timer that was held back is never released',
+    file: 'src/domain/fleet/timers.ts',
+    find: 'if (released !== null) this.#watchTask(this.#state.tasks.get(released), now);',
+    replace: '',
+    tests: fleet('timers that are due together do not fill the fleet, nor delay those of another type'),
+  },
 ];
 
 export const cold: readonly Mutant[] = rows.map((row) => ({ rule: 'value stream', ...row }));

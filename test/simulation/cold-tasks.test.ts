@@ -395,3 +395,29 @@ describe('under all faults, with compaction running', () => {
     120_000,
   );
 });
+
+test('timers that are due together do not fill the fleet, nor delay those of another type', async () => {
+  const [count, keptBytesMax] = [900, 400_000];
+  const nap: Handler = async ({ payload }, { sleep }) => {
+    await sleep('nap', Number(payload));
+    return 'rested';
+  };
+  const { fleet, pass, state } = await coldFleet({
+    slots: 50,
+    tasks: { nap, doze: nap },
+    settings: { keptBytesMax, coldAfterMs: 100, snapshotLookMs: MINUTE },
+  });
+  for (let from = 0; from < count; from += 50) {
+    await fleet.submitMany(Array.from({ length: 50 }, () => ({ type: 'nap', payload: 2 * MINUTE })));
+    await pass(1.5 * SECOND);
+  }
+  const other = await fleet.submit({ type: 'doze', payload: 2 * MINUTE });
+  await fleet.pause('type:nap');
+  await pass(2 * MINUTE + SECOND);
+  expect(await other.result()).toBe('rested');
+  expect(state.counts.tasks.suspended).toBeGreaterThan(0);
+  expect(state.bytes.kept).toBeLessThan(0.8 * keptBytesMax);
+  await fleet.resume('type:nap');
+  await pass(MINUTE);
+  expect(state.counts.outcomes.completed).toBe(count + 1);
+});

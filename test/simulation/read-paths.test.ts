@@ -1,5 +1,5 @@
 /** The leader, a read replica and, without a leader, the standbys all give the same reads. */
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -220,4 +220,15 @@ test('an electable agent answers no reads until it has caught up with the ledger
   }
   expect(stage.node('cyd').elector?.isStandby).toBe(false);
   expect(new Set(leaders)).toEqual(new Set(['ada']));
+});
+
+test('a read replica indexes many cold tasks in slices, and has caught up only then', async () => {
+  await stage.submit({});
+  const replica = readReplica();
+  let isIndexed = false;
+  const slices = vi.spyOn(replica.queries, 'prepareSome').mockImplementation(() => isIndexed);
+  await stage.until('it has indexed several slices', () => slices.mock.calls.length > 3);
+  expect(replica.isCaughtUp).toBe(false);
+  isIndexed = true;
+  await caughtUp(replica);
 });

@@ -70,3 +70,7 @@ export function clockWithMs(at: number): string {
 export function minute(at: number): string {
   return minuteFormat.format(at);
 }
+
+export function capitalised(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+}

@@ -10,7 +10,8 @@ import { taskIn, taskRow } from './snapshot-rows.ts';
 import { neededVersion } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import { keptUntil } from '../retention/decide-drops.ts';
-import { enteredAtOf, isRun } from '../workflows/runs.ts';
+import { isRun } from '../base/ended-tasks.ts';
+import { enteredAtOf } from '../workflows/runs.ts';
 
 /** A larger task would cost too much to pack again after each read. */
 const DIFFERENCE_LENGTH_MAX = 32_768;

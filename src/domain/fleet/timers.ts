@@ -25,6 +25,7 @@ import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 import { isResting } from '../base/bytes.ts';
 import { PackedTask } from '../base/task-store.ts';
+import { HeldTimers } from './held-timers.ts';
 import type { StoredTask } from './task-table.ts';
 
 export type Timer =
@@ -59,6 +60,7 @@ export class Timers {
   readonly #settings: TimerSettings;
   readonly #ended: readonly { readonly queue: EndedQueue; readonly watch: RetentionWatch<TaskId> }[];
   readonly #decided: RetentionWatch<ProposalId>;
+  readonly #held: HeldTimers;
   /** No timer of a resting task that is left out of the heap is due before this. */
   #restingAt = Infinity;
 
@@ -70,7 +72,11 @@ export class Timers {
       watch: new RetentionWatch(() => keptIn(state, settings, queue, isAwaited)),
     }));
     this.#decided = new RetentionWatch(() => keptProposals(state, settings));
-    for (const task of state.tasks.unpacked()) this.#watchTask(task);
+    this.#held = new HeldTimers({ state, settings });
+    for (const task of state.tasks.unpacked()) {
+      this.#watchTask(task);
+      if (task.cold !== undefined) this.#held.observe(task.spec.id, true);
+    }
     if (state.tasks.packedSize > 0) this.#loadResting(state.at);
     for (const source of timerSources) for (const id of source.ids(state)) this.#watchRecord(source, id);
     for (const id of state.members.keys()) this.#watchMember(id);
@@ -79,9 +85,11 @@ export class Timers {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const id = taskOf(event);
-    if (id !== null)
+    if (id !== null) {
+      this.#held.observe(id, event.type === 'task.woken');
       for (const source of taskFollowers)
         this.#watchRecord(source, source.changedByTask?.(this.#state, id, event) ?? null);
+    }
     switch (event.type) {
       case 'task.submitted':
         if (event.task.notBefore !== null || (event.task.options?.expiresMs ?? event.task.tick) !== undefined)
@@ -124,6 +132,7 @@ export class Timers {
 
   /** Ledger time of the next timer; null when there is none. */
   nextAt(): number | null {
+    if (this.#held.canRelease) return this.#state.at;
     let at = Math.min(
       this.#heap.peek()?.timer.at ?? Infinity,
       this.#restingAt,
@@ -137,11 +146,13 @@ export class Timers {
   /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
   takeDue(now: number): Timer | null {
     if (this.#restingAt <= Math.min(now, this.#heap.peek()?.timer.at ?? Infinity)) this.#loadResting(now);
-    const next = this.#heap.peek();
-    if (next !== undefined && next.timer.at <= now) {
+    const released = this.#held.release();
+    if (released !== null) this.#watchTask(this.#state.tasks.get(released), now);
+    for (let next = this.#heap.peek(); next !== undefined && next.timer.at <= now; next = this.#heap.peek()) {
       const { key, timer } = next;
-      this.#set(key, this.#repeatOf(timer, now));
-      return timer;
+      const isHeld = timer.kind === 'task.due' && this.#held.hold(timer.id);
+      this.#set(key, isHeld ? null : this.#repeatOf(timer, now));
+      if (!isHeld) return timer;
     }
     for (const { queue, watch } of this.#ended) {
       const at = this.#state[queue].size > 0 ? watch.takeDue(now) : null;
@@ -197,7 +208,7 @@ export class Timers {
       if (!(stored instanceof PackedTask)) return isResting(stored);
       const at = stored.timerAt ?? Infinity;
       if (at > now + HORIZON_MS) this.#restingAt = Math.min(this.#restingAt, at);
-      return at <= now + HORIZON_MS;
+      return at <= now + HORIZON_MS && !this.#held.has(stored);
     };
     for (const stored of this.#state.tasks.heads(isNear))
       if (!(stored instanceof PackedTask)) this.#watchTask(stored, now);

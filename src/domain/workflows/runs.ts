@@ -1,8 +1,6 @@
 /** Runs are the tasks that people follow one by one: those that have a name or keep state, such as workflows and instances. */
 import { currentAttempt, waitingSince, type Task } from '../base/state.ts';
 
-export { isRun } from '../base/ended-tasks.ts';
-
 /**
  * Ledger time at which the task got to where it is: the states of its statechart or, without one, its status. Data below format 4
  * does not have the former, so the last waking stands in for it.

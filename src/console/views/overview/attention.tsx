@@ -1,8 +1,8 @@
 /** What needs a person in the user's work, beyond the reasons of the fleet's health. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
-import { asSentence, Sentence } from '../../parts/sentence.tsx';
-import { clock, duration } from '../../parts/wording.ts';
+import { Sentence } from '../../parts/sentence.tsx';
+import { capitalised, clock, duration } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt, time } from '../../state/shown.ts';
 
@@ -39,7 +39,7 @@ function Row({ concern }: { readonly concern: Concern }) {
       <Icon {...marks[kind]} />
       <p>
         <a href={hrefOf({ view, id, filter })}>
-          <Sentence text={text.startsWith('and ') ? text : asSentence(text)} />
+          <Sentence text={text.startsWith('and ') ? text : capitalised(text)} />
         </a>
         {detail !== undefined && <span title={detail}>{detail}</span>}
       </p>

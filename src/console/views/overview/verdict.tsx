@@ -2,8 +2,8 @@
 import type { Overview } from '../../api/shapes.ts';
 import { healthText, isAllPaused } from '../../parts/health-text.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
-import { asSentence, Sentence } from '../../parts/sentence.tsx';
-import { clock, count, duration, plural } from '../../parts/wording.ts';
+import { Sentence } from '../../parts/sentence.tsx';
+import { capitalised, clock, count, duration, plural } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
 import { time } from '../../state/shown.ts';
@@ -36,7 +36,7 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
       <div>
         <h1 class={isPast ? '' : tone}>
           <Icon of={glyph} />
-          {isPast && status.has_leader ? `Was ${word}` : asSentence(word)}
+          {isPast && status.has_leader ? `Was ${word}` : capitalised(word)}
         </h1>
         <ul class="reasons">
           {reasons.length === 0 ? (
@@ -67,7 +67,7 @@ function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overv
   const { tone, glyph, view, id, text: reasonText } = reason;
   // These begin with an agent's id, which must not be capitalised.
   const text = (
-    <Sentence text={glyph === 'dead' || glyph === 'suspect' ? reasonText : asSentence(reasonText)} />
+    <Sentence text={glyph === 'dead' || glyph === 'suspect' ? reasonText : capitalised(reasonText)} />
   );
   const more = [sinceText(reason, fleet), reason.detail].filter((part) => part !== null).join('; ');
   return (

@@ -5,7 +5,7 @@ import type { Overview } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Icon } from '../../parts/icon.tsx';
-import { clock, count, duration } from '../../parts/wording.ts';
+import { capitalised, clock, count, duration } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
 import { session, whyNot } from '../../state/session.ts';
@@ -102,7 +102,7 @@ function Ballots({ id }: { readonly id: string }) {
             isBusy={isBusy}
             onPress={() => act(() => confirmBallot(id, decision, () => change('POST', path, { decision })))}
           >
-            {`${decision.charAt(0).toUpperCase()}${decision.slice(1)}`}
+            {capitalised(decision)}
           </ActButton>
         ))}
       </div>

@@ -1,10 +1,10 @@
 /** Converts the route's task filter to a list query and to a bulk selection. */
-import { endStatuses } from '../../../domain/base/statuses.ts';
+import { endStatuses, taskStatuses } from '../../../domain/base/statuses.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 import { mapTaskFilters, taskFilterNames } from '../../../domain/tasks/filters.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
-import { taskStatuses } from '../../../domain/base/statuses.ts';
+import { capitalised } from '../../parts/wording.ts';
 
 /** The filter from the URL. Without a status, it selects tasks that have not ended. */
 export type Filter = Readonly<Record<string, string>>;
@@ -86,7 +86,7 @@ export function chipsOf(
   const counts: readonly (readonly [string, string, number])[] = [
     ['open', 'Open', sum(taskStatuses.filter((status) => !ended.includes(status)))],
     ['all', 'All', sum(taskStatuses)],
-    ...taskStatuses.map((status) => [status, wordOf(status), sum([status])] as const),
+    ...taskStatuses.map((status) => [status, capitalised(status.replace('_', ' ')), sum([status])] as const),
   ];
   const isPassing = (status: string): boolean =>
     status === 'assigned' || status === 'cancelling' || (status === 'suspended' && sum([status]) === 0);
@@ -97,10 +97,4 @@ export function chipsOf(
       name,
       number: !isNarrow(filter) && filter['sort'] === undefined ? number : status === chosen ? total : null,
     }));
-}
-
-/** `Awaiting approval` */
-function wordOf(status: Status): string {
-  const words = status.replace('_', ' ');
-  return words.charAt(0).toUpperCase() + words.slice(1);
 }
