@@ -1,7 +1,10 @@
 /** Which snapshots are kept for viewing the past. */
 import { expect, it } from 'vitest';
-import type { StoredSnapshot } from '../../src/ports.ts';
-import { heldForPast } from '../../src/runtime/ledger/kept-past.ts';
+import { run } from '../../src/coroutine.ts';
+import type { LedgerConnection, StoredSnapshot } from '../../src/ports.ts';
+import { encodeEntry } from '../../src/wire/encoding/entry.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import { heldForPast, unneeded } from '../../src/runtime/ledger/kept-past.ts';
 
 const stored = (sequence: number, bytes = 1): StoredSnapshot => ({
   name: `${sequence}-x`,
@@ -36,3 +39,22 @@ it('limits the bytes of past snapshots to leave room for the required ones', () 
   expect(heldForPast(large, { first: 1, bytesMax: 1_000, newestBytes: 100 })).toHaveLength(2);
   expect(heldForPast(large, { first: 1, bytesMax: 600, newestBytes: 100 })).toEqual([]);
 });
+
+it.each([
+  [400, 0],
+  [520, 100],
+  [750, 400],
+  [5_000, 700],
+])(
+  'purges a ledger of %d per mille of its limit up to entry %d, however close its snapshots are',
+  (bytes, upTo) => {
+    const author = { genesis: 'g', term: 1, leader: 'a', incarnation: 'i' };
+    const data = encodeEntry({ v: 1, ...author, at: 10, previous: '', events: [] } as unknown as Entry);
+    const readSlot: LedgerConnection['readSlot'] = (_, done) => done({ kind: 'entry', data } as never);
+    const bounds = { kind: 'bounds', first: 1, last: 1_000, bytes, bytesMax: 1_000 } as const;
+    const found: number[] = [];
+    const points = [100, 150, 200, 400, 700];
+    run(unneeded({ readSlot }, { points, before: 0, bounds }), (sequence) => found.push(sequence));
+    expect(found).toEqual([upTo]);
+  },
+);

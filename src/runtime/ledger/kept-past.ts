@@ -35,7 +35,8 @@ export function heldForPast(
 
 /**
  * Returns the sequence up to which the ledger may be purged, or 0 to keep everything. That is the last of `points` whose next
- * entry is older than `before`, or one point further if the ledger is too large or has an entry older than `erasedBefore`.
+ * entry is older than `before`, or one point further if the ledger has an entry older than `erasedBefore`. A ledger that is too large
+ * is purged as far as it takes, judged by the mean size of its entries.
  */
 export function* unneeded(
   connection: Pick<LedgerConnection, 'readSlot'>,
@@ -48,10 +49,15 @@ export function* unneeded(
 ): Coroutine<number> {
   const { before, bounds, erasedBefore = null } = of;
   const isTooLarge = bounds.bytes > LEDGER_SHARE * bounds.bytesMax;
+  const points = of.points.filter((point) => point >= bounds.first);
+  const excess = (bounds.last - bounds.first + 1) * (1 - (LEDGER_SHARE * bounds.bytesMax) / bounds.bytes);
   let upTo = 0;
-  for (const next of of.points.filter((point) => point >= bounds.first)) {
+  for (const next of points) {
     if (((yield* timeOf(connection, next + 1)) ?? Infinity) < before) upTo = next;
-    else if (isTooLarge) return next;
+    else if (isTooLarge)
+      return (
+        points.find((point) => point >= Math.max(next, bounds.first + excess - 1)) ?? points.at(-1) ?? next
+      );
     else if (erasedBefore === null) return upTo;
     else {
       const oldest = yield* timeOf(connection, Math.max(bounds.first, upTo + 1));
