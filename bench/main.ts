@@ -54,7 +54,7 @@ const defaults = isShort
     }
   : {
       warmMs: 15_000,
-      rounds: 7,
+      rounds: 5,
       turnMs: 2_000,
       tasksInTurn: 300,
       kills: 30,

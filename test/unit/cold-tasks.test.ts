@@ -5,6 +5,7 @@ import type { TaskId } from '../../src/domain/base/ids.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decideDepartures, decidePartMoves, planDeparture } from '../../src/domain/cold/departures.ts';
+import { pagedSnapshotOf } from '../../src/domain/fleet/snapshot-pages.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideRelease, decideSeal } from '../../src/domain/values/decide-values.ts';
 import type { Segment } from '../../src/domain/values/segments.ts';
@@ -112,4 +113,18 @@ test('cancelling a cold task reaches what a child left running whose failure it 
   expect(fleet.task(id).cold).toBeDefined();
   expect(refusalOf(decideCancel(fleet, id))).toBe('accepted');
   expect([[...state.orphans], violations(state)]).toEqual([[grandchild], []]);
+});
+
+test('the pages of a snapshot stay small when request keys have many receipts', () => {
+  const { state, waiting, written } = stage();
+  const id = waiting(text('a', 100));
+  written(id, 1)();
+  state.tasks.pack();
+  const receipts = Array.from({ length: 1_000 }, (_, number) => ({ id, number, isStarted: false }));
+  state.requests.clear();
+  for (let i = 0; i < 50; i += 1)
+    state.requests.set(`key ${i}`, { digest: '', expiresAt: 9e12, tasks: [], proposal: null, receipts });
+  const pages = [...pagedSnapshotOf(state, { lastHash: '' }).pages] as { requests?: unknown[] }[];
+  const counts = pages.flatMap(({ requests }) => requests?.length ?? []);
+  expect(counts).toEqual(Array.from({ length: 10 }, () => 5));
 });

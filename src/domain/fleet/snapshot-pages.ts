@@ -4,7 +4,7 @@
  */
 import { broken, Fields } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
-import type { FleetState, KeptBytes } from '../base/state.ts';
+import type { FleetState, KeptBytes, Remembered } from '../base/state.ts';
 import { taskStatuses } from '../base/statuses.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -16,7 +16,9 @@ import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { idOf, TaskTable } from './task-table.ts';
 
+/** A request key also counts its tasks and receipts, and a packed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;
+const ITEM_LENGTH = 500;
 
 export interface PagedSnapshot {
   /** Plain data, like the pages. Without pages, it is what `snapshotOf` returns. */
@@ -33,10 +35,12 @@ export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: s
   const tasks = new TaskTable(state.tasks.unpacked());
   const rest = { ...state, tasks, names: new Map(), requests: new Map(), keys: new Map() };
   function* pages(): Iterable<object> {
-    for (const some of slicesOf(packed)) yield pageOfTasks(some);
-    for (const some of slicesOf(lists.names)) yield { names: some.map((each) => nameRow.write(each)) };
-    for (const some of slicesOf(lists.requests)) yield { requests: some.map(rememberedRow) };
-    for (const some of slicesOf(lists.keys)) yield { keys: some.map(rememberedRow) };
+    for (const some of slicesOf(packed, ({ difference }) => Math.floor(difference.length / ITEM_LENGTH)))
+      yield pageOfTasks(some);
+    for (const some of slicesOf(lists.names, () => 0))
+      yield { names: some.map((each) => nameRow.write(each)) };
+    for (const some of slicesOf(lists.requests, partsOfKey)) yield { requests: some.map(rememberedRow) };
+    for (const some of slicesOf(lists.keys, partsOfKey)) yield { keys: some.map(rememberedRow) };
   }
   return { main: { ...snapshotOf(rest, point), bytes: { ...state.bytes } }, pages: pages() };
 }
@@ -87,8 +91,16 @@ export function* restorePaged(
   return { state: isCheck ? { ...records, bytes } : completed({ ...records, tasks }, bytes), lastHash };
 }
 
-function* slicesOf<T>(items: readonly T[]): Iterable<readonly T[]> {
-  for (let from = 0; from < items.length; from += PAGE_ITEMS) yield items.slice(from, from + PAGE_ITEMS);
+function* slicesOf<T>(items: readonly T[], partsOf: (item: T) => number): Iterable<readonly T[]> {
+  for (let [from, to] = [0, 0]; from < items.length; from = to) {
+    for (let count = 0; count < PAGE_ITEMS && to < items.length; to += 1)
+      count += 1 + partsOf(items[to] as T);
+    yield items.slice(from, to);
+  }
+}
+
+function partsOfKey([, { tasks, receipts }]: readonly [string, Remembered]): number {
+  return tasks.length + (receipts?.length ?? 0);
 }
 
 const shapeRow = rowOf<TaskShape>('the shape of a task', {

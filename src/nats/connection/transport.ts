@@ -31,6 +31,9 @@ import { MessageWriter } from './message-writer.ts';
 /** Deno and Bun report a version of Node too, but only imitate its sockets: on Deno, `onread` loses data. */
 const isNode = !('deno' in process.versions || 'bun' in process.versions);
 
+/** How long one connection's backlog may keep timers and other connections waiting. */
+const BURST_MS = 100;
+
 const writers = new WeakMap<AnyConnection, MessageWriter>();
 
 /** Undefined for a connection that has another transport. */
@@ -53,6 +56,7 @@ class LibraryTransport extends NodeTransport {
 class PromptTransport extends LibraryTransport {
   readonly #failed: (error: Error) => void;
   readonly #reader: MessageReader;
+  #burstSince: number | null = null;
 
   constructor(protocol: ProtocolHandler, failed: (error: Error) => void) {
     super();
@@ -67,9 +71,9 @@ class PromptTransport extends LibraryTransport {
   override dial(to: { hostname: string; port: number }): Promise<Socket> {
     return new Promise((resolve, reject) => {
       const callback = (length: number, chunk: Uint8Array): boolean => {
-        if (this.connected) this.#read(chunk as Buffer, length);
+        if (this.connected) return this.#readFairly(chunk as Buffer, length);
         // The library waits for the server's INFO with a listener of its own.
-        else socket.emit('data', Buffer.from(chunk.subarray(0, length)));
+        socket.emit('data', Buffer.from(chunk.subarray(0, length)));
         return true;
       };
       // `onread` avoids the stream's machinery, and a new buffer for each read.
@@ -120,6 +124,17 @@ class PromptTransport extends LibraryTransport {
     const socket = this.socket as NodeTransport['socket'] | undefined;
     await super.close(error);
     socket?.destroy();
+  }
+
+  /** Node reads on for as long as each read fills its buffer, up to megabytes in one turn. Returns false to pause until the next. */
+  #readFairly(chunk: Buffer, length: number): boolean {
+    const { socket } = this;
+    this.#burstSince = length < chunk.length ? null : (this.#burstSince ?? performance.now());
+    this.#read(chunk, length);
+    if (this.#burstSince === null || performance.now() - this.#burstSince < BURST_MS) return true;
+    this.#burstSince = null;
+    setImmediate(() => socket.resume());
+    return false;
   }
 
   #read(chunk: Buffer, length: number): void {
