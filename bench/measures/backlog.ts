@@ -7,7 +7,7 @@ import { because, withReasons } from './reasons.ts';
 import type { Pace } from './throughput.ts';
 
 /** Room for the backlog and for the measured tasks. */
-export const backlogSettings = { tasksMax: 2_000_000, keptBytesMax: 4_000_000_000 };
+export const backlogSettings = { tasksMax: 2_000_000 };
 
 export interface Backlogs {
   /** Both are new fleets with `backlogSettings`. */

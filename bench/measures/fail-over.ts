@@ -85,6 +85,8 @@ async function freeze(ours: Conclave): Promise<Freeze> {
   const startedAt = performance.now();
   pool.freeze(leader ?? '');
   const completed = Promise.all(underWay).then(() => performance.now() - startedAt);
+  // Every batch waits for a task on the frozen agent, so without this one the next leader would have nothing to assign.
+  const probe = ours.work([null]);
   const assignedMs = await new Promise<number>((resolve) => {
     const events = fleet.onEvent('task.assigned', (_, __, place) => {
       if (place.term <= term) return;
@@ -94,7 +96,7 @@ async function freeze(ours: Conclave): Promise<Freeze> {
   });
   const completedMs = await completed;
   load.abort();
-  await loops;
+  await Promise.all([loops, probe]);
   const restart = await pool.kill(leader ?? '');
   await restart();
   return { assignedMs, completedMs };
