@@ -11,6 +11,7 @@ import {
   type TaskFilterName,
 } from '../../domain/tasks/filters.ts';
 import { Bitmap, countOf, select } from '../../lib/bitmap.ts';
+import { BlockMap } from '../../lib/block-map.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { proposalOf } from '../../domain/fleet/event-table.ts';
 import { taskOf, type LedgerEvent } from '../../domain/base/events.ts';
@@ -87,7 +88,7 @@ export class Catalog {
   readonly #pendingByGroup = new Map<string, Set<Task>>();
   readonly #rows = new IdMap<TaskId, Row>();
   readonly #shapes = new Map<string, Traits>();
-  readonly #byOrdinal = new Map<number, TaskId>();
+  readonly #byOrdinal = new BlockMap<TaskId>();
   readonly #times = new TimeRanges();
   /** The packed tasks that `build` has yet to add, latest first. */
   readonly #unindexed: StoredTask[];

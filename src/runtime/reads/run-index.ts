@@ -10,6 +10,7 @@ import { FILTER_TEXT_MAX } from '../../domain/tasks/filters.ts';
 import { isRun } from '../../domain/base/ended-tasks.ts';
 import { areSameStates, enteredAtOf } from '../../domain/workflows/runs.ts';
 import { Bitmap } from '../../lib/bitmap.ts';
+import { BlockMap } from '../../lib/block-map.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { Heap } from '../../lib/heap.ts';
@@ -70,7 +71,7 @@ const isCurrent = ({ lane }: Run): boolean => lane !== null;
 
 export class RunIndex {
   /** By ordinal. */
-  readonly #runs = new Map<number, Run>();
+  readonly #runs = new BlockMap<Run>();
   readonly #types = new Map<string, Map<string, Lane>>();
   /** Built by the first list that is sorted by name. */
   #names: SortedList<Named, Named> | null = null;
@@ -130,7 +131,9 @@ export class RunIndex {
   /** The ordinals of the tasks with this name. Comparing a million names takes a few milliseconds, so they have no index. */
   named(name: string): Bitmap {
     const found = new Bitmap();
-    for (const run of this.#runs.values()) if (run.name === name) found.set(run.ordinal);
+    this.#runs.forEach((run) => {
+      if (run.name === name) found.set(run.ordinal);
+    });
     return found;
   }
 
@@ -161,8 +164,9 @@ export class RunIndex {
   #byName(): SortedList<Named, Named> {
     if (this.#names !== null) return this.#names;
     this.#names = new SortedList<Named, Named>(byName, ({ ordinal }) => this.#runs.has(ordinal));
-    for (const { name, ordinal } of this.#runs.values())
-      if (name !== undefined) this.#names.add({ text: name, ordinal });
+    this.#runs.forEach(({ name, ordinal }) => {
+      if (name !== undefined) this.#names?.add({ text: name, ordinal });
+    });
     return this.#names;
   }
 
