@@ -68,7 +68,7 @@ async function takeAll(story: StagedStory, all: readonly Picture[]): Promise<voi
 
 async function takeRuns(): Promise<void> {
   const nats = await startPrivateServer({ binary, syncAlways: false });
-  const night = await playNight(nats.url);
+  const night = await playNight(nats.url, 'card expired');
   const http = await startHttpServer({ servers: nats.url, port: 0, log: silentLog, tokens: [visitor.entry] });
   try {
     const { 'settlement-dec': workflow = '', 'order-17': order = '' } = night.ids;

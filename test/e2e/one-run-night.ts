@@ -67,7 +67,7 @@ const order = defineMachine(
   }),
 );
 
-function handlersOf(ended: Promise<void>): Record<string, Handler> {
+function handlersOf(ended: Promise<void>, memo: string): Record<string, Handler> {
   const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
   return {
     bookCarrier: ({ payload }) => {
@@ -75,7 +75,7 @@ function handlersOf(ended: Promise<void>): Record<string, Handler> {
       return { carrier: 'DHL' };
     },
     payout: async ({ payload }, { step, sleep, ask, log }) => {
-      await step('load-invoices', () => pause(40).then(() => ({ invoices: 41, memo: MARKUP })));
+      await step('load-invoices', () => pause(40).then(() => ({ invoices: 41, memo })));
       const fetchRates = (info: object) =>
         'attempt' in info && info.attempt === 3 ? 1.08 : Promise.reject(new Error('503'));
       await step('fetch-rates', fetchRates, { retries: 2, backoff: { firstMs: 20 } });
@@ -120,10 +120,11 @@ export interface Night {
 }
 
 /** Resolves when every run has come to rest. */
-export async function playNight(servers: string): Promise<Night> {
+/** `text` is a memo in a step's value, and the reason for which a payment is declined. */
+export async function playNight(servers: string, text = MARKUP): Promise<Night> {
   let end = (): void => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
-  const handlers = Object.entries(handlersOf(ended)).map(([type, handler]) => ({ type, handler }));
+  const handlers = Object.entries(handlersOf(ended, text)).map(([type, handler]) => ({ type, handler }));
   const common = { servers, log: silentLog };
   const tasks = [order.handle(), ...handlers];
   const agent = await joinFleet({ ...common, id: 'shop', slots: 32, handleSignals: false, tasks });
@@ -147,7 +148,7 @@ export async function playNight(servers: string): Promise<Night> {
       for (const event of events) await client.send(id, typeof event === 'string' ? { type: event } : event);
     };
     if (number === 17) {
-      await send('next', 'next', 'next', 'next', { type: 'declined', reason: MARKUP }, 'PAY_NOW');
+      await send('next', 'next', 'next', 'next', { type: 'declined', reason: text }, 'PAY_NOW');
       await send({ type: 'paid', amount: 17 }, 'sendBack', 'next', 'expedite');
       await client.named(order, name).waitFor('shipping.awaitingPickup' as 'shipping');
       await send('next', { type: 'annotate', text: 'leave at the door' });

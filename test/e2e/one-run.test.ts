@@ -3,9 +3,10 @@ import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Handler } from '../../src/index.ts';
 import { conclave } from '../support/command.ts';
+import { until } from '../support/until.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
-import { MARKUP, playNight, type Night } from './one-run-night.ts';
+import { MARKUP, ORDERS, playNight, type Night } from './one-run-night.ts';
 
 const CLICKS_MAX = 3;
 const STEPS = 5_000;
@@ -17,11 +18,18 @@ const labelsOn = (page: Page): Promise<string[]> => page.locator('.what > b').al
 const namesOn = (page: Page, tone: string): Promise<string[]> =>
   page.locator(`.chart .leaf${tone} .name`).allTextContents();
 
+/** As on the morning after, the runs that wait or have ended are in the value stream. */
+const cold = ['coldAfterMs', 'warmBytes'].flatMap((name) => ['--set', `settings.${name}=1`]);
+
 describe.skipIf(hasNoBrowser)('one run', () => {
-  const { open, fleet, join } = withVisitor(['--agents', '1']);
+  const { open, fleet, join } = withVisitor(['--agents', '1', ...cold]);
   let night: Night;
   beforeAll(async () => {
     night = await playNight(fleet().servers);
+    await until(async () => {
+      const metrics = await (await fetch(`${fleet().http}/metrics`)).text();
+      return Number(/^conclave_cold_tasks\S* (\d+)$/m.exec(metrics)?.[1]) >= ORDERS;
+    });
   });
   afterAll(() => night.close());
 
