@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import type { Handler } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { SECOND, textOf, valueFleet } from './support/value-fleet.ts';
 
@@ -22,6 +23,21 @@ describe('a large value', () => {
       expect(JSON.stringify(result) === JSON.stringify({ echoed: payload })).toBe(true);
     }
     expect(world.ledger('default').bytes).toBeLessThan(20_000);
+  });
+
+  test('that fits into one message is not logged as a refused request', async () => {
+    const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
+    const warnings: string[] = [];
+    const log = { ...silentLog, warn: (_: object, message: string) => warnings.push(message) };
+    const wait: Handler = async ({ payload }, { receive }) =>
+      [payload, await receive('page')].join('').length;
+    await joinFleet({ id: 'ada', tasks: { wait }, log });
+    const fleet = await connectFleet();
+    const page = 'x'.repeat(300_000);
+    const task = await fleet.submit({ type: 'wait', payload: page });
+    await fleet.send(task.id, page);
+    expect(await task.result()).toBe(600_000);
+    expect(warnings).toEqual([]);
   });
 
   test('does not keep a simulation from skipping idle time, in which the stream is emptied', async () => {

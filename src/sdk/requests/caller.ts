@@ -259,11 +259,11 @@ export class Caller {
       if (!mayUpload || problemOf(error).code !== 'TOO_LARGE') throw error;
       return needsTurn ? this.#askInTurn(body, options) : this.#askLarge(operation, body, error, options);
     }
-    if (needsTurn && (data.length > SURELY_INLINE_BYTES || this.#sendOrder.isHeldUp(body)))
-      return this.#askInTurn(body, options);
+    const mayBeLarge = mayUpload && data.length > SURELY_INLINE_BYTES;
+    if (needsTurn && (mayBeLarge || this.#sendOrder.isHeldUp(body))) return this.#askInTurn(body, options);
     const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
     headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
-    if (operation === 'outcomes' || operation === 'workflow') headers[VALUE_HEADER] = 'accept';
+    if (mayBeLarge || operation === 'outcomes' || operation === 'workflow') headers[VALUE_HEADER] = 'accept';
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         operation,

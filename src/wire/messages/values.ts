@@ -6,7 +6,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Id } from './fields.ts';
 
-/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request can read large values. */
+/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request can read and upload large values. */
 export const VALUE_HEADER = 'Conclave-Value';
 
 /** Chosen at random by the uploader. */

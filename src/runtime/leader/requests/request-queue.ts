@@ -9,6 +9,7 @@ import { bytesInEntry, bytesInMessage } from '../../../domain/base/sizes.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { Encoded } from '../../../wire/encoding/codec.ts';
 import { MAX_PAYLOAD_HEADER } from '../../../wire/messages/headers.ts';
+import { VALUE_HEADER } from '../../../wire/messages/values.ts';
 import type { Committer } from '../committer.ts';
 import { answerTo, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
 import type { Dependencies } from '../../messaging/dependencies.ts';
@@ -159,9 +160,10 @@ export class RequestQueue {
     refuse(message, refusal, this.#leader.position);
   }
 
-  /** Like `refuse`, and counts the message as rejected. */
+  /** Like `refuse`, and counts the message as rejected, unless its sender will repeat it with uploads. */
   reject(message: Incoming, wrong: Problem): void {
-    this.#leader.options.rejections.count(message.subject, wrong);
+    if (wrong.code !== 'TOO_LARGE' || message.headers[VALUE_HEADER] !== 'accept')
+      this.#leader.options.rejections.count(message.subject, wrong);
     this.refuse(message, wrong);
   }
 
