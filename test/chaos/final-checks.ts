@@ -7,7 +7,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { compareHashes, compareReplicas, compareWithRead } from './comparison.ts';
 import type { AgentSupervisor } from './agent-supervisor.ts';
 import { Finding, type Check } from './finding.ts';
-import { SCHEDULE, type Load } from './load.ts';
+import type { Load } from './load.ts';
 import type { Recorder } from './recorder.ts';
 import { readReplicas } from './replicas.ts';
 
@@ -42,7 +42,6 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
     return ms;
   };
   const leaderAfterMs = await step('a request is acknowledged', () => load.untilAcknowledged());
-  await step('the schedule is removed', () => fleet.schedule(SCHEDULE, null));
   const answeredMs = await step('every request is answered', () => load.stop());
   const endedMs = await step('nothing is open any more', () => untilNothingIsOpen(fleet));
   let states: Awaited<ReturnType<typeof statesAtRest>> = new Map();

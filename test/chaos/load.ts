@@ -48,14 +48,14 @@ export interface Load {
   readonly figures: LoadFigures;
   /** Resolves when a request that starts after this call is acknowledged. Rejects on a permanent refusal. */
   untilAcknowledged(): Promise<void>;
-  /** Stops submitting, and resolves when every request has been answered. */
+  /** Stops submitting, removes the schedule, and resolves when every request has been answered. */
   stop(): Promise<void>;
 }
 
-export const SCHEDULE = 'each_second';
+const SCHEDULE = 'each_second';
 const TURN_MS = 20;
-/** The limit on tasks that are unacknowledged or unfinished. */
-const OUTSTANDING_MAX = 5_000;
+/** At most the tasks of this many seconds are unacknowledged or unfinished, so that a slow machine can catch up. */
+const OUTSTANDING_SECONDS = 10;
 const APPROVAL_MS = 8_000;
 /** The largest batch that a fleet accepts. */
 const BATCH_MAX = 1_000;
@@ -95,6 +95,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
   let stoppedAt: number | null = null;
   let mark = 0;
   let outstanding = 0;
+  const outstandingMax = OUTSTANDING_SECONDS * tasksPerSecond;
   let due = { tasks: 0, proposals: 0 };
 
   const refuse = (error: unknown): void => {
@@ -196,7 +197,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     const tasks = Math.floor(due.tasks);
     const proposals = Math.floor(due.proposals);
     due = { tasks: due.tasks - tasks, proposals: due.proposals - proposals };
-    const room = Math.min(tasks, Math.max(0, OUTSTANDING_MAX - outstanding));
+    const room = Math.min(tasks, Math.max(0, outstandingMax - outstanding));
     heldBack += tasks - room;
     const batched = Math.floor(room * BATCHED_SHARE);
     for (let left = batched; left > 0; left -= BATCH_MAX) track(submit(Math.min(left, BATCH_MAX)));
@@ -205,7 +206,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
       archivedAt = performance.now();
       track(runArchive());
     }
-    if (room > 0 || outstanding < OUTSTANDING_MAX) for (let i = 0; i < proposals; i++) track(propose());
+    if (room > 0 || outstanding < outstandingMax) for (let i = 0; i < proposals; i++) track(propose());
   };
   let latest = startedAt;
   const timer = setInterval(() => {
@@ -228,6 +229,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     stop: async () => {
       clearInterval(timer);
       stoppedAt ??= performance.now();
+      await persistently(() => fleet.schedule(SCHEDULE, null));
       while (pending.size > 0) await Promise.all(pending);
     },
   };

@@ -61,7 +61,8 @@ const settingsFor = (isLowPriority: boolean): Record<string, number> => ({
 const options = JSON.parse(process.argv[2] ?? '') as RunOptions;
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
 process.on('disconnect', () => process.exit(1));
-if (options.isLowPriority) setPriority(10);
+// Any lower, and the tests beside it starve the fleet on two cores.
+if (options.isLowPriority) setPriority(4);
 const report = await run(options);
 process.send?.(report, () => process.exit());
 
