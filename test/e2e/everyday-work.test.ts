@@ -391,6 +391,8 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     await page.goto(`${url}/#/tasks/${id}`);
 
     await page.reload();
+    // A read can be in flight when the session ends.
+    excuse(/401 \(Unauthorized\) /);
     await page.getByRole('button', { name: 'Log out reader' }).click();
     await logIn(grace.token);
     await cancel.click();
