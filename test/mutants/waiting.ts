@@ -38,9 +38,20 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, messages',
     breaks: 'an attempt reads a message that it was not shown',
     file: 'src/domain/reports/changes.ts',
+    find: ' || message.number > shown',
+    replace: '',
+    tests: of('unit/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
+  },
+  {
+    rule: 'waiting, messages',
+    breaks: 'an attempt reads several messages that it was not shown',
+    file: 'src/domain/reports/changes.ts',
     find: 'number <= shown',
     replace: 'number <= durable.numbered',
-    tests: of('unit/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
+    tests: of(
+      'unit/workflow-decisions',
+      'an attempt that reads several messages takes only those that it was shown',
+    ),
   },
   {
     rule: 'waiting, messages',

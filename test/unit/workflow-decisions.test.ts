@@ -144,6 +144,14 @@ describe('suspending', () => {
     expect(fleet.statusOf(id)).toBe('suspended');
   });
 
+  test('an attempt that reads several messages takes only those that it was shown', () => {
+    const { fleet, id } = waitingTask();
+    fleet.send(id);
+    fleet.send(id);
+    fleet.suspend(id, { read: [1, 2] });
+    expect([fleet.statusOf(id), fleet.mailOf(id).length]).toEqual(['pending', 2]);
+  });
+
   test('a task can wait for one type of message, or for all its children', () => {
     const { fleet, id } = waitingTask();
     fleet.suspend(id, { children: [child('a'), child('b')] }, { messages: ['go'], children: 'all' });
