@@ -119,8 +119,7 @@ export interface Night {
   close(): Promise<void>;
 }
 
-/** Resolves when every run has come to rest. */
-/** `text` is a memo in a step's value, and the reason for which a payment is declined. */
+/** Resolves when every run has come to rest. `text` is a memo in a step's value, and the reason for which a payment is declined. */
 export async function playNight(servers: string, text = MARKUP): Promise<Night> {
   let end = (): void => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
