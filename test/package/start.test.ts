@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { program } from '../support/command.ts';
 
-const TURNS = 5;
+const TURNS = 15;
 const root = join(import.meta.dirname, '../..');
 const preload = join(root, 'test/support/cpu-at-exit.mjs');
 
