@@ -165,7 +165,14 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: endpoints,
     find: 'isIntact(data, record)',
     replace: 'data.length > 0',
-    tests: stream('a damaged record fails its task alone, also after compaction has moved it'),
+    tests: stream('a damaged record fails its task alone, and compaction never moves it'),
+  },
+  {
+    breaks: 'compaction copies bytes that do not match their digest',
+    file: keeper,
+    find: 'isIntact(data, each.part)',
+    replace: 'data.length > 0',
+    tests: of('simulation/compaction-reads', 'keeps its original while reads give a flipped bit'),
   },
   {
     breaks: 'an agent that cannot fetch a large payload gets null',

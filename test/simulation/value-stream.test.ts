@@ -229,14 +229,14 @@ describe('failures', () => {
     expect(await lost.outcome()).toMatchObject({ status: 'failed' });
   });
 
-  test('a damaged record fails its task alone, also after compaction has moved it', async () => {
+  test('a damaged record fails its task alone, and compaction never moves it', async () => {
     const { fleet, shelf, pass, events } = await valueFleet({ settings: { endedTasksMs: 10 * SECOND } });
     const task = await fleet.submit({ type: 'length', payload: big, delayMs: 2 * MINUTE });
     shelf.contents!.messages.get(2)![0]! ^= 1;
     const payload = textOf(280_000, 'intact');
     expect(await (await fleet.submit({ type: 'length', payload })).result()).toBe(payload.length);
     await pass(MINUTE);
-    expect(events('values.moved')).not.toEqual([]);
+    expect(events('values.moved').flatMap(({ moves }) => moves.map(({ from }) => from))).toEqual([1]);
     expect(await task.outcome()).toMatchObject({
       status: 'failed',
       attempt: 1,

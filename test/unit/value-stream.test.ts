@@ -75,7 +75,7 @@ test.each([
 ])('compaction of ten messages when %s', (_, live, limits, expected) => {
   const { state } = streamWith(...live);
   const plan = planCompaction(state, { last: 10, bytesMax: 1_000, isUrgent: false, ...limits });
-  expect(plan && { upTo: plan.upTo, copies: plan.records.map(({ sequence }) => sequence) }).toEqual(expected);
+  expect(plan && { upTo: plan.upTo, copies: plan.copies.map(({ sequence }) => sequence) }).toEqual(expected);
 });
 
 test.each([1, 1_024])('the room that is reserved for an upload of %i records is enough', (length) => {

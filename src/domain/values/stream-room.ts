@@ -49,11 +49,10 @@ export interface LiveRecord extends Reference {
   readonly index: number;
 }
 
-/** Seal up to `upTo`, and copy these records and the live parts of these packs. */
+/** Seal up to `upTo`, and copy these records and the live parts of these packs. They are in the order of the stream. */
 export interface Compaction {
   readonly upTo: number;
-  readonly records: readonly LiveRecord[];
-  readonly packs: readonly Pack[];
+  readonly copies: readonly (LiveRecord | Pack)[];
 }
 
 export interface CompactionLimits {
@@ -109,11 +108,10 @@ export function planCompaction(state: ValueState, limits: CompactionLimits): Com
     if (room < 0 || copies.length === COPIES_MAX) goal = record.sequence - 1;
     else copies.push(record);
   }
-  const records = copies.filter((each): each is LiveRecord => !isPack(each));
-  return goal > released ? { upTo: goal, records, packs: copies.filter(isPack) } : null;
+  return goal > released ? { upTo: goal, copies } : null;
 }
 
-function isPack(live: LiveRecord | Pack): live is Pack {
+export function isPack(live: LiveRecord | Pack): live is Pack {
   return 'liveBytes' in live;
 }
 

@@ -7,8 +7,14 @@ import {
   decideSeal,
   purgeableUpTo,
 } from '../../../domain/values/decide-values.ts';
-import { planCompaction, streamShares, roundBytesOf } from '../../../domain/values/stream-room.ts';
-import type { Move, Pack } from '../../../domain/values/values-model.ts';
+import {
+  isPack,
+  planCompaction,
+  streamShares,
+  roundBytesOf,
+  type Compaction,
+} from '../../../domain/values/stream-room.ts';
+import type { Move } from '../../../domain/values/values-model.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
@@ -26,6 +32,12 @@ import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
 const ROUNDS_MAX = 8;
 /** Erasure copies every live record. Between two purges, it fills the stream up to the first share, or at least by the second. */
 const ERASING = { share: 0.55, stepShare: 0.05 };
+
+/** The copies of one round that the stream has acknowledged. */
+interface Moves {
+  readonly records: Move[];
+  readonly parts: PartMove[];
+}
 
 export class Collector {
   readonly #leader: ValuesLeader;
@@ -114,41 +126,50 @@ export class Collector {
     });
     if (plan === null) return false;
     yield* keeper.commit((context) => decideSeal(context, plan.upTo));
-    const copies: Move[] = [];
-    let parts: readonly PartMove[] = [];
+    const moves: Moves = { records: [], parts: [] };
     try {
-      for (const record of plan.records) {
-        // A damaged record is copied as it is. Its readers find that out, and it must not block the others.
-        const to = yield* keeper.write(yield* keeper.read(record));
-        copies.push({ hash: record.value, index: record.index, from: record.sequence, to });
-      }
-      parts = yield* this.#copyPacks(plan.packs);
+      yield* this.#copy(plan.copies, moves);
     } finally {
       yield* keeper.commit((context) => {
-        decideMoves(context, copies);
-        decidePartMoves(context, parts, keeper.eventBytes);
+        decideMoves(context, moves.records);
+        decidePartMoves(context, moves.parts, keeper.eventBytes);
         decideRelease(context);
       });
     }
     return true;
   }
 
-  /** Copies only the live parts, into new packs. */
-  *#copyPacks(packs: readonly Pack[]): Coroutine<PartMove[]> {
-    const writer = new PackWriter(this.#keeper);
-    const copies: { id: TaskId; from: Reference; to: Reference }[] = [];
-    for (const { sequence } of packs) {
-      // The readers of a missing or damaged part find that out.
-      const message = (yield* this.#keeper.message(sequence)) ?? new Uint8Array();
-      for (const { id, part } of this.#partsIn(sequence, tasksInPack(message))) {
-        const data = new Uint8Array(part.length);
-        data.set(message.subarray(part.offset, part.offset + part.length));
-        copies.push({ id, from: part, to: writer.addPart(id, data) });
+  /**
+   * Copies records, and the live parts of packs into new packs. It adds each finished copy to `moves`, and throws `Abandoned` at the
+   * first message that it cannot read intact. A failed read proves nothing: the broker reports a message as missing whenever it cannot
+   * load it, and another replica may be sound. So the original keeps its references, which keeps it from being released, and the next
+   * pass reads it again. Later messages wait too, since copying them would take room and free none.
+   */
+  *#copy(sources: Compaction['copies'], moves: Moves): Coroutine<void> {
+    const keeper = this.#keeper;
+    const writer = new PackWriter(keeper);
+    const buffered: { id: TaskId; from: Reference; to: Reference }[] = [];
+    try {
+      for (const source of sources) {
+        const { sequence } = source;
+        if (isPack(source)) {
+          const parts = yield* keeper.readIntact(sequence, (pack) =>
+            this.#partsIn(sequence, tasksInPack(pack)),
+          );
+          for (const { id, part, data } of parts)
+            buffered.push({ id, from: part, to: writer.addPart(id, data) });
+        } else {
+          for (const { data } of yield* keeper.readIntact(sequence, () => [{ part: source }])) {
+            const to = yield* keeper.write(data);
+            moves.records.push({ hash: source.value, index: source.index, from: sequence, to });
+          }
+        }
       }
+    } finally {
+      yield* writer.write();
+      const placeOf = ({ sequence, offset }: Reference): PartMove['to'] => ({ sequence, offset });
+      for (const { id, from, to } of buffered) moves.parts.push({ id, from: placeOf(from), to: placeOf(to) });
     }
-    yield* writer.write();
-    const placeOf = ({ sequence, offset }: Reference): PartMove['to'] => ({ sequence, offset });
-    return copies.map(({ id, from, to }) => ({ id, from: placeOf(from), to: placeOf(to) }));
   }
 
   /** The live parts of a pack. If its list does not account for them all, every task is searched. */

@@ -23,7 +23,7 @@ import type {
   ValueWriteOutcome,
 } from '../../../ports.ts';
 import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../../coroutine.ts';
-import { readRecord } from '../../values/records.ts';
+import { isIntact, readRecord } from '../../values/records.ts';
 import type { Committer } from '../committer.ts';
 import type { LeaderOptions } from '../options.ts';
 import { entryBytesMaxOf, type Phase, type RequestQueue } from '../requests/request-queue.ts';
@@ -46,7 +46,7 @@ export interface ValuesLeader {
   whileLeading(what: string, run: () => void): void;
 }
 
-type RequestKind = 'describe' | 'write' | 'read' | 'purge';
+type RequestKind = 'describe' | 'write' | 'read' | 'copy' | 'purge';
 
 /** Requests of one kind have failed from `since` until `at`, in monotonic time. */
 interface Fault {
@@ -226,6 +226,17 @@ export class StreamKeeper {
     return null;
   }
 
+  /**
+   * For compaction: reads one message, and adds their bytes to the parts that `partsOf` finds in it. Throws `Abandoned` unless every one
+   * matches its digest. If that lasts, it degrades the fleet, whether or not other reads succeed.
+   */
+  *readIntact<T extends { readonly part: Reference }>(
+    sequence: number,
+    partsOf: (message: Uint8Array) => readonly T[],
+  ): Coroutine<(T & { readonly data: Uint8Array })[]> {
+    return yield* this.#watched('copy', intactParts(this.message(sequence), sequence, partsOf));
+  }
+
   *purge(upTo: number): Coroutine<void> {
     const { id } = yield* this.#usable();
     yield* this.#watched(
@@ -322,6 +333,20 @@ export class StreamKeeper {
     if (opened.kind === 'broken') throw new Abandoned(opened.error.message);
     return available(opened).connection.values;
   }
+}
+
+function* intactParts<T extends { readonly part: Reference }>(
+  reading: Coroutine<Uint8Array | null>,
+  sequence: number,
+  partsOf: (message: Uint8Array) => readonly T[],
+): Coroutine<(T & { readonly data: Uint8Array })[]> {
+  const message = yield* reading;
+  if (message === null) throw new Abandoned(`compaction waits for message ${sequence}, which is missing`);
+  return partsOf(message).map((each) => {
+    const data = message.subarray(each.part.offset, each.part.offset + each.part.length);
+    if (isIntact(data, each.part)) return { ...each, data };
+    throw new Abandoned(`compaction waits for message ${sequence}, which does not match its digest`);
+  });
 }
 
 /** The refusal while the stream cannot be used. The sender retries. */
