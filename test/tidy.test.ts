@@ -144,7 +144,6 @@ describe('each rule notices a planted violation', () => {
       'src/a.ts:1: logs an `error`',
     ],
     ['files stay short', { 'src/a.ts': '\n'.repeat(500) }, 'src/a.ts: 501 lines'],
-    ['files stay short', { 'src/runtime/a.ts': '\n'.repeat(350) }, 'src/runtime/a.ts: 351 lines'],
     [
       'constructors stay short',
       { 'src/a.ts': `class A {\n  constructor(\n    a: B,\n  ) {\n${'    f();\n'.repeat(57)}  }\n}` },

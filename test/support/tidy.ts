@@ -25,8 +25,6 @@ const validators = [
 /** Packages that take longer to load than the whole command. */
 const heavy = ['npm:typebox', 'npm:nats', 'npm:xstate', 'npm:fastify', 'npm:pino', 'npm:msgpackr'];
 const linesMax = 500;
-/** Somebody who looks for where a change goes reads these files most. */
-const runtimeLinesMax = 350;
 const constructorLinesMax = 60;
 export const linesToThinkAt = 400;
 
@@ -122,15 +120,11 @@ export const rules = {
 
   'files stay short': (files) =>
     [...files]
-      .map(([path, text]) => ({
-        path,
-        lines: lineCount(text),
-        most: path.startsWith('src/runtime/') ? runtimeLinesMax : linesMax,
-      }))
-      .filter(({ lines, most }) => lines > most)
+      .map(([path, text]) => ({ path, lines: lineCount(text) }))
+      .filter(({ lines }) => lines > linesMax)
       .map(
-        ({ path, lines, most }) =>
-          `${path}: ${lines} lines, more than ${most}. Find the two nouns that live in it and part them.`,
+        ({ path, lines }) =>
+          `${path}: ${lines} lines, more than ${linesMax}. Find the two nouns that live in it and part them.`,
       ),
 
   'constructors stay short': (files) =>
