@@ -6,7 +6,7 @@ import { openNatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Subscription } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import type { InstanceAddress } from '../runtime/reads/instance-logs.ts';
+import type { InstanceAddress } from '../runtime/reads/instances/instance-logs.ts';
 import { instanceView, MACHINE, type InstanceRecord, type InstanceView } from '../wire/messages/instances.ts';
 import { addressOf } from './connect.ts';
 import { sendByName } from './fleet/named.ts';

@@ -6,7 +6,7 @@ import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { committedJson } from '../../src/http/events/event-json.ts';
 import { joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
-import { PublicEvents } from '../../src/runtime/reads/public-events.ts';
+import { PublicEvents } from '../../src/runtime/reads/events/public-events.ts';
 import { Listener, startEventServer, type EventServer, type Heard } from '../support/event-server.ts';
 import { withServer } from '../support/nats-server.ts';
 

@@ -13,7 +13,7 @@ export const failures: readonly Mutant[] = [
   {
     rule: 'figures by type',
     breaks: 'failures are counted for a time whose successes were dropped',
-    file: 'src/runtime/reads/type-statistics.ts',
+    file: 'src/runtime/reads/statistics/type-statistics.ts',
     find: 'if (at < this.#completeFrom) return null;',
     replace: '',
     tests: of('unit/failures', 'do not count failures from a time whose successes were dropped'),

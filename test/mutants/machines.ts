@@ -61,7 +61,7 @@ export const machines: readonly Mutant[] = [
   {
     rule: 'machines, clients',
     breaks: 'a request resolves with the instance that passed its event on',
-    file: 'src/runtime/reads/instance-logs.ts',
+    file: 'src/runtime/reads/instances/instance-logs.ts',
     find: 'if (passedOn === 0) return null;',
     replace: 'if (passedOn >= 0) return null;',
     tests: of('machines/clients'),

@@ -420,7 +420,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, soft state',
     breaks: 'heartbeat data is shown without its age',
-    file: 'src/runtime/reads/views.ts',
+    file: 'src/runtime/reads/views/views.ts',
     find: 'heardMsAgo: heartbeat === undefined ? null : Math.round(now - heartbeat.heardAt),',
     replace: 'heardMsAgo: heartbeat === undefined ? null : Math.round((now - heartbeat.heardAt) * 0),',
     tests: of('unit/queries'),

@@ -82,7 +82,7 @@ export const schedules: readonly Mutant[] = [
   {
     rule,
     breaks: 'a local time that daylight saving skips never ticks',
-    file: 'src/runtime/reads/cron-calendar.ts',
+    file: 'src/runtime/reads/views/cron-calendar.ts',
     find: '[occurrences[0] ?? jumpAt]',
     replace: 'occurrences.slice(0, 1)',
     tests: of('unit/cron-calendar', 'ticks are correct over ten years in %s'),

@@ -49,7 +49,7 @@ import { valueBytes } from '../../src/domain/base/value-bytes.ts';
 import { decideClock } from '../../src/domain/schedules/decide-clock.ts';
 import { decideSchedule } from '../../src/domain/schedules/decide-schedules.ts';
 import type { Timing } from '../../src/domain/base/schedule-time.ts';
-import { cronCalendar } from '../../src/runtime/reads/cron-calendar.ts';
+import { cronCalendar } from '../../src/runtime/reads/views/cron-calendar.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 

@@ -4,10 +4,10 @@ import { effectiveSettings } from '../../src/compat/settings.ts';
 import type { DecisionContext } from '../../src/domain/base/decision.ts';
 import { decideSchedule } from '../../src/domain/schedules/decide-schedules.ts';
 import type { TaskInput } from '../../src/index.ts';
-import { Catalog } from '../../src/runtime/reads/catalog.ts';
-import { cronCalendar } from '../../src/runtime/reads/cron-calendar.ts';
-import { readyTasks } from '../../src/runtime/reads/ready-tasks.ts';
-import { scheduleStreaks, scheduleView } from '../../src/runtime/reads/schedule-views.ts';
+import { Catalog } from '../../src/runtime/reads/indexes/catalog.ts';
+import { cronCalendar } from '../../src/runtime/reads/views/cron-calendar.ts';
+import { readyTasks } from '../../src/runtime/reads/statistics/ready-tasks.ts';
+import { scheduleStreaks, scheduleView } from '../../src/runtime/reads/views/schedule-views.ts';
 import { DAY, HOUR, MINUTE, minutely, replayed, series, start, task } from './support/schedule-fleet.ts';
 
 describe.each([3, 4])('with formatMax %d', (formatMax) => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import type { Entry } from '../../src/domain/base/events.ts';
 import type { ScheduleSpec } from '../../src/index.ts';
-import { schedulesPage } from '../../src/runtime/reads/schedule-views.ts';
+import { schedulesPage } from '../../src/runtime/reads/views/schedule-views.ts';
 import { DAY, HOUR, MINUTE, minutely, replayed, series, start, task } from './support/schedule-fleet.ts';
 
 describe('setting a schedule', () => {

@@ -44,7 +44,9 @@ const command = [
     (name) => `src/sdk/${name}.ts`,
   ),
   // For the same reason: `DoNotRetry`, and the texts of events.
-  ...['agent/attempts', 'agent/retry-later', 'reads/event-lines'].map((name) => `src/runtime/${name}.ts`),
+  ...['agent/attempts', 'agent/retry-later', 'reads/events/event-lines'].map(
+    (name) => `src/runtime/${name}.ts`,
+  ),
 ];
 
 /** Rows for the folders of `root`, from the top down: each may import those after it. Folders in one list may not import each other. */
@@ -128,7 +130,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'heartbeats',
     'messaging',
   ]),
-  'src/runtime/reads/cron-calendar.ts': ['src/domain/', 'npm:croner'],
+  'src/runtime/reads/views/cron-calendar.ts': ['src/domain/', 'npm:croner'],
   'src/nats/': [
     'src/compat/older-permissions.ts',
     'src/files/',

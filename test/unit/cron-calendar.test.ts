@@ -1,7 +1,7 @@
 /** Cron ticks across daylight saving, against a reference that watches the local clock in steps of a quarter of an hour. */
 import { describe, expect, test, vi } from 'vitest';
 import { parseCron } from '../../src/lib/parse/cron.ts';
-import { cronCalendar } from '../../src/runtime/reads/cron-calendar.ts';
+import { cronCalendar } from '../../src/runtime/reads/views/cron-calendar.ts';
 
 const STEP_MS = 900_000;
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
-import { cursorText, readCursor, type Cursor } from '../../src/runtime/reads/cursor.ts';
+import { cursorText, readCursor, type Cursor } from '../../src/runtime/reads/paging/cursor.ts';
 import { ID_PATTERN } from '../../src/lib/parse/name.ts';
 
 const cursors: fc.Arbitrary<Cursor> = fc.record({

@@ -15,7 +15,7 @@ import {
   namesUnknown,
   sentenceOf,
   type Names,
-} from '../../src/runtime/reads/event-lines.ts';
+} from '../../src/runtime/reads/events/event-lines.ts';
 import type { LineView } from '../../src/wire/views/history.ts';
 import { accept, agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';

@@ -5,10 +5,10 @@ import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Task } from '../../src/domain/base/state.ts';
 import { runMsOf } from '../../src/domain/tasks/durations.ts';
 import { causeIdOf } from '../../src/domain/tasks/root-cause.ts';
-import { DurationHistogram } from '../../src/runtime/reads/type-statistics.ts';
+import { DurationHistogram } from '../../src/runtime/reads/statistics/type-statistics.ts';
 import { parseTimeBound } from '../../src/lib/parse/time-bound.ts';
 import { withFleetOption } from '../../src/lib/suggestions.ts';
-import { SEARCHED_CHARACTERS_MAX } from '../../src/runtime/reads/page.ts';
+import { SEARCHED_CHARACTERS_MAX } from '../../src/runtime/reads/paging/page.ts';
 import { packed } from '../../src/wire/encoding/packed.ts';
 import { QueriesStage } from './queries-fixture.ts';
 

@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import type { FleetState } from '../../src/domain/base/state.ts';
 import { emptyWorkflow } from '../../src/domain/workflows/workflow-state.ts';
-import { InstanceLogs } from '../../src/runtime/reads/instance-logs.ts';
+import { InstanceLogs } from '../../src/runtime/reads/instances/instance-logs.ts';
 
 function start() {
   const task = (id: string) => [id, { spec: { id }, status: 'suspended', durable: emptyWorkflow() }] as const;

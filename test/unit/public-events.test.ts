@@ -15,7 +15,7 @@ import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
 import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/base/events.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
-import { PublicEvents, type PublicEvent } from '../../src/runtime/reads/public-events.ts';
+import { PublicEvents, type PublicEvent } from '../../src/runtime/reads/events/public-events.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 

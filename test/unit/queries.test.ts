@@ -13,7 +13,7 @@ import {
   StatusViewSchema,
   TasksPageSchema,
 } from '../../src/wire/views/views.ts';
-import { outcomeView } from '../../src/runtime/reads/views.ts';
+import { outcomeView } from '../../src/runtime/reads/views/views.ts';
 import { agent } from './harness.ts';
 import { QueriesStage } from './queries-fixture.ts';
 

@@ -1,6 +1,6 @@
 /** Recent events as text: individually at a low rate, and as exact counts at a high rate. */
 import { expect, it } from 'vitest';
-import { RecentLines } from '../../src/runtime/reads/recent-lines.ts';
+import { RecentLines } from '../../src/runtime/reads/events/recent-lines.ts';
 import type { RecentView } from '../../src/wire/views/history.ts';
 import { Harness } from './harness.ts';
 

@@ -7,7 +7,7 @@ import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import type { FleetState } from '../../src/domain/base/state.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
-import { Statistics } from '../../src/runtime/reads/statistics.ts';
+import { Statistics } from '../../src/runtime/reads/statistics/statistics.ts';
 import { passed, watched } from './drops.ts';
 import { accept, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';

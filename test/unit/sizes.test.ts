@@ -23,7 +23,7 @@ import { assignmentOf } from '../../src/runtime/leader/dispatch/assignments.ts';
 import { refuse } from '../../src/runtime/messaging/respond.ts';
 import { AttemptBuffer } from '../../src/runtime/output/attempt-buffer.ts';
 import { encodeValue } from '../../src/runtime/output/encode-piece.ts';
-import { outcomeView } from '../../src/runtime/reads/views.ts';
+import { outcomeView } from '../../src/runtime/reads/views/views.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { digestOf } from '../../src/wire/encoding/digest.ts';
 import { encodeEntry } from '../../src/wire/encoding/entry.ts';

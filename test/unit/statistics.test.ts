@@ -6,7 +6,7 @@ import { decideDeath, decideDrain } from '../../src/domain/members/decide-member
 import { abilityOf, lackOf } from '../../src/domain/placement/ability.ts';
 import { isPresent, type FleetState } from '../../src/domain/base/state.ts';
 import { signatureOf } from '../../src/domain/placement/pending-task.ts';
-import { Statistics } from '../../src/runtime/reads/statistics.ts';
+import { Statistics } from '../../src/runtime/reads/statistics/statistics.ts';
 import { agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 import { tell } from './queries-fixture.ts';

@@ -7,7 +7,7 @@ import { decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
 import { taskOptions, type Storage } from '../../src/domain/tasks/options.ts';
 import { storedOptionNames, viewNameOf } from '../../src/domain/tasks/stored-options.ts';
 import { readSubmission } from '../../src/runtime/leader/requests/submission.ts';
-import { taskView } from '../../src/runtime/reads/views.ts';
+import { taskView } from '../../src/runtime/reads/views/views.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { digestOfValue } from '../../src/wire/encoding/digest.ts';
 import { accept, Harness } from './harness.ts';

@@ -4,7 +4,7 @@ import { given } from '../../domain/base/fields.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { type Entry, type LedgerEvent, memberOf, taskOf } from '../../domain/base/events.ts';
 import type { AgentView, Replayed } from '../../index.ts';
-import { lineOf, namesUnknown, sentenceOf } from '../../runtime/reads/event-lines.ts';
+import { lineOf, namesUnknown, sentenceOf } from '../../runtime/reads/events/event-lines.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { factsOf } from '../output/output.ts';

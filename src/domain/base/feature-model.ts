@@ -6,7 +6,7 @@ import type { StatePart } from './state-parts.ts';
 
 /** A short sentence about an event, for the timeline and the command. */
 export interface EventDescription {
-  /** The severity, as defined in `src/runtime/reads/event-lines.ts`. */
+  /** The severity, as defined in `src/runtime/reads/events/event-lines.ts`. */
   readonly tone: 'plain' | 'good' | 'warn' | 'bad';
   readonly text: string;
   readonly detail: string | null;
@@ -19,7 +19,7 @@ export interface EventRow<Fields = never> {
   readonly kind: string | null;
   /** For an admin command's event, which has `id`, `by` and `reason`: the phrase that follows the id in its description. */
   readonly says?: string;
-  /** Without `says` or `describe`, the compiler asks for a case in `src/runtime/reads/event-lines.ts`. */
+  /** Without `says` or `describe`, the compiler asks for a case in `src/runtime/reads/events/event-lines.ts`. */
   readonly describe?: (event: Fields) => EventDescription;
   /** The item of its public event, from its fields without `type`. Default: those fields. */
   readonly publish?: (fields: Fields) => Record<string, unknown>;

@@ -34,7 +34,7 @@ import { OutcomePolls } from './dispatch/outcome-polls.ts';
 import { workHealthOf, type WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
 import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
-import { cronCalendar } from '../reads/cron-calendar.ts';
+import { cronCalendar } from '../reads/views/cron-calendar.ts';
 import { ServerClockWatch } from './watches/server-clock.ts';
 import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';

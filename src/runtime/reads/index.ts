@@ -9,20 +9,20 @@ export {
   type OutputPiece,
 } from '../output/pieces.ts';
 export { ElectionWatch, type ElectionNews } from './election-watch.ts';
-export { namesIn } from './event-lines.ts';
-export { InstanceLogs, type InstanceAddress } from './instance-logs.ts';
-export { LedgerMoves } from './ledger-moves.ts';
+export { namesIn } from './events/event-lines.ts';
+export { InstanceLogs, type InstanceAddress } from './instances/instance-logs.ts';
+export { LedgerMoves } from './events/ledger-moves.ts';
 export { newestBase, usableSnapshots } from './past/base-states.ts';
 export { STEPS, STEPS_MAX } from './past/chronicle.ts';
 export { LedgerSource } from './past/ledger-source.ts';
 export { look, type ElectionAnswer, type QueryName, type NamedQueries } from './past/named-queries.ts';
 export type { Unseen, When } from './past/past.ts';
 export { unshortened } from './past/source.ts';
-export { PublicEvents, type PublicEvent } from './public-events.ts';
+export { PublicEvents, type PublicEvent } from './events/public-events.ts';
 export type { Queries } from './queries.ts';
 export type { ReadReplica } from './read-replica.ts';
-export { RecentLines } from './recent-lines.ts';
-export { attemptOf, Recoveries } from './recoveries.ts';
-export { oldestIn } from './run-index.ts';
-export { scheduleStreaks } from './schedule-views.ts';
+export { RecentLines } from './events/recent-lines.ts';
+export { attemptOf, Recoveries } from './events/recoveries.ts';
+export { oldestIn } from './indexes/run-index.ts';
+export { scheduleStreaks } from './views/schedule-views.ts';
 export { Timeout } from '../messaging/timeout.ts';

@@ -1,4 +1,4 @@
-/** Schemas of the requests and views of limits. `src/runtime/reads/limit-views.ts` fills the views. */
+/** Schemas of the requests and views of limits. `src/runtime/reads/views/limit-views.ts` fills the views. */
 import { AMOUNT_MAX, SCOPE_PATTERN } from '../../domain/limits/scope-names.ts';
 import { key, LONGEST_MS, reason } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';

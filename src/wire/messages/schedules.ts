@@ -1,4 +1,4 @@
-/** Schemas of the requests and views of schedules. `src/runtime/reads/schedule-views.ts` fills the views. */
+/** Schemas of the requests and views of schedules. `src/runtime/reads/views/schedule-views.ts` fills the views. */
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { EVERY_MS_MIN, RECENT_MAX, skipCauses } from '../../domain/schedules/schedule.ts';
 import { key, LONGEST_MS, page, reason, TypeName } from './fields.ts';

@@ -21,7 +21,7 @@ const taskFilter = {
   ...taskChoice,
   status: Type.Optional(Type.Enum([...taskStatuses])),
 };
-/** A change to all matching tasks, applied in batches. `src/runtime/reads/selection.ts` checks the combination of fields. */
+/** A change to all matching tasks, applied in batches. `src/runtime/reads/indexes/selection.ts` checks the combination of fields. */
 export const BulkSchema = Closed({
   ids: Type.Optional(Type.Array(Id, { minItems: 1, maxItems: 1_000 })),
   ...taskFilter,

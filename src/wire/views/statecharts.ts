@@ -1,4 +1,4 @@
-/** Schemas of the request and views of users' statecharts. `src/runtime/reads/statechart-views.ts` fills the views. */
+/** Schemas of the request and views of users' statecharts. `src/runtime/reads/views/statechart-views.ts` fills the views. */
 import type { ChartGraph } from '../../lib/chart-graph.ts';
 import { TypeName } from '../messages/fields.ts';
 import { Type, type Static } from '../validation/schema.ts';

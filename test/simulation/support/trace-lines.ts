@@ -1,6 +1,6 @@
 /** Formats a simulated fleet's statechart transitions and ledger events as readable lines. */
 import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
-import { lineOf, namesUnknown, sentenceOf } from '../../../src/runtime/reads/event-lines.ts';
+import { lineOf, namesUnknown, sentenceOf } from '../../../src/runtime/reads/events/event-lines.ts';
 import type { Log } from '../../../src/runtime/messaging/log.ts';
 
 /** Something that a process logged. */

@@ -8,7 +8,7 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import type { Bus, Clock } from '../../../ports.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import type { Subjects } from '../../../wire/subjects.ts';
-import { PublicEvents } from '../../reads/public-events.ts';
+import { PublicEvents } from '../../reads/events/public-events.ts';
 import { hasReservedKey } from '../../../lib/reserved-keys.ts';
 
 /** Maximum items per message. */

@@ -23,11 +23,15 @@ import type {
 import { encodedFor, largeIn } from '../../../wire/encoding/packed.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { Timeout } from '../../messaging/timeout.ts';
-import { InstanceLogs, type InstanceAddress, type InstanceWatch } from '../../reads/instance-logs.ts';
-import { wrongAddress } from '../../reads/workflow-views.ts';
+import {
+  InstanceLogs,
+  type InstanceAddress,
+  type InstanceWatch,
+} from '../../reads/instances/instance-logs.ts';
+import { wrongAddress } from '../../reads/views/workflow-views.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { withMoved } from '../../reads/instance-records.ts';
+import { withMoved } from '../../reads/instances/instance-records.ts';
 
 export interface InstancePollsOptions {
   readonly clock: Clock;

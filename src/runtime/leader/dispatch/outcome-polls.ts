@@ -12,7 +12,7 @@ import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
-import { isOutcome, outcomeOf, type OutcomeEvent } from '../../reads/public-events.ts';
+import { isOutcome, outcomeOf, type OutcomeEvent } from '../../reads/events/public-events.ts';
 import { latestIdOf } from '../../../domain/workflows/chains.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 

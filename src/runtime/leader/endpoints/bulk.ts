@@ -8,7 +8,7 @@ import type { Incoming } from '../../../ports.ts';
 import type { BulkAnswer } from '../../../wire/operations.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import type { Leader } from '../leader.ts';
-import { wrongSelection, type Selection } from '../../reads/selection.ts';
+import { wrongSelection, type Selection } from '../../reads/indexes/selection.ts';
 import { nameOf } from '../requests/submission.ts';
 
 export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {

@@ -10,7 +10,7 @@ import type { Incoming } from '../../../ports.ts';
 import type { RequestOf } from '../../../wire/operations.ts';
 import type { OutcomeView } from '../../../wire/views/views.ts';
 import { answerFormat } from '../../messaging/respond.ts';
-import { outcomeView } from '../../reads/views.ts';
+import { outcomeView } from '../../reads/views/views.ts';
 import type { Leader } from '../leader.ts';
 import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
 

@@ -18,7 +18,7 @@ import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
 import type { Admitted } from '../../../wire/validation/validator.ts';
 import type { RunScheduleMessage, ScheduleMessage } from '../../../wire/messages/schedules.ts';
-import { scheduleView } from '../../reads/schedule-views.ts';
+import { scheduleView } from '../../reads/views/schedule-views.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';

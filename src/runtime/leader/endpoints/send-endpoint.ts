@@ -8,7 +8,7 @@ import { digestOfValue } from '../../../wire/encoding/digest.ts';
 import type { RequestOf } from '../../../wire/operations.ts';
 import { unpacked } from '../../../wire/encoding/packed.ts';
 import type { SendMessage } from '../../../wire/messages/send.ts';
-import { wrongAddress } from '../../reads/workflow-views.ts';
+import { wrongAddress } from '../../reads/views/workflow-views.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfOutgoing, checkSize, readOutgoing } from '../requests/read-changes.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';

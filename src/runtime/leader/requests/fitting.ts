@@ -4,7 +4,7 @@ import { truncated } from '../../../lib/cut-text.ts';
 import { valueBytes } from '../../../domain/base/bytes.ts';
 import { encode, type Format } from '../../../wire/encoding/codec.ts';
 import type { ProposalView, TaskView, PreviewView } from '../../../wire/views/views.ts';
-import type { Cut } from '../../reads/cursor.ts';
+import type { Cut } from '../../reads/paging/cursor.ts';
 import type { RequestQueue } from './request-queue.ts';
 import { VALUE_HEADER } from '../../../wire/messages/values.ts';
 import type { Incoming } from '../../../ports.ts';

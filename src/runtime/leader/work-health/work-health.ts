@@ -21,7 +21,7 @@ import {
 } from '../../../domain/schedules/schedule-problems.ts';
 import { isCron } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
-import { cronCalendar } from '../../reads/cron-calendar.ts';
+import { cronCalendar } from '../../reads/views/cron-calendar.ts';
 import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState } from '../../../domain/base/state.ts';

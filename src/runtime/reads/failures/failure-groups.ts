@@ -10,9 +10,9 @@ import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import type { FailureGroup, FailuresQuery, FailuresView } from '../../../wire/views/failures.ts';
 import { PAGE_ITEMS } from '../../../wire/views/views.ts';
-import type { Cut } from '../cursor.ts';
-import { SEARCHED_CHARACTERS_MAX } from '../page.ts';
-import { taskPreview } from '../views.ts';
+import type { Cut } from '../paging/cursor.ts';
+import { SEARCHED_CHARACTERS_MAX } from '../paging/page.ts';
+import { taskPreview } from '../views/views.ts';
 import type { Failure, FailureIndex } from './failure-index.ts';
 import { isMoved } from '../../../domain/base/value-bytes.ts';
 

@@ -4,7 +4,7 @@ import type { Task } from '../../../domain/base/state.ts';
 import type { TaskChoice, TimeRange } from '../../../domain/tasks/filters.ts';
 import { causeIdOf, codesOf } from '../../../domain/tasks/root-cause.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import { Facet } from '../facet.ts';
+import { Facet } from '../indexes/facet.ts';
 import { byTime, Timeline } from './timeline.ts';
 
 export interface Failure {

@@ -13,8 +13,8 @@ import { DAY_MS, HOUR_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
-import type { Catalog } from '../catalog.ts';
-import { oldestIn, type Lane } from '../run-index.ts';
+import type { Catalog } from '../indexes/catalog.ts';
+import { oldestIn, type Lane } from '../indexes/run-index.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];

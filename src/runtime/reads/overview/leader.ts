@@ -4,7 +4,7 @@ import type { HandoverReason } from '../../../domain/base/events.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { duration } from '../../../lib/duration.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
-import type { Seen } from '../views.ts';
+import type { Seen } from '../views/views.ts';
 import { scoreNow, type RowContext } from './rows.ts';
 
 export type LeaderPart = OverviewView['leader'];

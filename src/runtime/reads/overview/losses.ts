@@ -1,7 +1,7 @@
 /** Attempts lost with a dead agent whose tasks are still waiting. A historical view also shows all that its entry lost. */
 import { partsOfKey, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
-import type { Seen } from '../views.ts';
+import type { Seen } from '../views/views.ts';
 
 export type LossRow = OverviewView['losses'][number];
 

@@ -6,8 +6,8 @@ import type { Entry, EventOf, LedgerEvent } from '../../../domain/base/events.ts
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
-import { bulkLines, bulkText, isBulkKind, type BulkLine } from '../bulk-lines.ts';
-import { lineOf, namesIn } from '../event-lines.ts';
+import { bulkLines, bulkText, isBulkKind, type BulkLine } from '../events/bulk-lines.ts';
+import { lineOf, namesIn } from '../events/event-lines.ts';
 
 export type StoryView = OverviewView['news'][number];
 

@@ -5,7 +5,7 @@ import type { InTense } from '../../../lib/tense.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
-import type { Seen } from '../views.ts';
+import type { Seen } from '../views/views.ts';
 import { lostBy } from './losses.ts';
 import { firstSinceOf, sinceOf, type RowContext } from './rows.ts';
 import type { Survey } from './survey.ts';

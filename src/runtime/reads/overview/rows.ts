@@ -3,7 +3,7 @@ import { scoreOf } from '../../../domain/leadership/score.ts';
 import { usedSlots, type Member, type Proposal } from '../../../domain/base/state.ts';
 import { KINDS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import { loadOf, type Seen } from '../views.ts';
+import { loadOf, type Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
 import type { KindSums } from './survey.ts';
 

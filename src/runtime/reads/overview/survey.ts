@@ -2,7 +2,7 @@
 import type { Ability } from '../../../domain/placement/ability.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
-import type { Seen } from '../views.ts';
+import type { Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
 
 /** Agents that can take the same tasks. */

@@ -3,7 +3,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import type { Seen } from '../views.ts';
+import type { Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
 import { firstSinceOf, type RowContext } from './rows.ts';
 import type { Survey } from './survey.ts';

@@ -8,8 +8,8 @@ import { sumOf } from '../../../lib/sum.ts';
 import type { InTense } from '../../../lib/tense.ts';
 import { requirementOf, type Requirement } from '../../../domain/placement/pending-task.ts';
 import { WORK_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
-import type { Catalog, TypeCounts } from '../catalog.ts';
-import type { TypeOutcomes, TypeStatistics } from '../type-statistics.ts';
+import type { Catalog, TypeCounts } from '../indexes/catalog.ts';
+import type { TypeOutcomes, TypeStatistics } from '../statistics/type-statistics.ts';
 import type { Flow } from './flows.ts';
 import type { Able } from './survey.ts';
 

@@ -6,7 +6,7 @@
 import { emptyState } from '../../../domain/fleet/empty-state.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { EventHistoryView, HistoryView } from '../../../wire/views/history.ts';
-import { termViews } from '../views.ts';
+import { termViews } from '../views/views.ts';
 import { newestBase, snapshotsWithin, usableSnapshots } from './base-states.ts';
 import { applyShared } from './copies.ts';
 import { downtimeOf } from './downtime.ts';

@@ -4,7 +4,7 @@ import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { LineView } from '../../../wire/views/history.ts';
-import { lineOf, namesUnknown, termLine } from '../event-lines.ts';
+import { lineOf, namesUnknown, termLine } from '../events/event-lines.ts';
 import type { Moment } from './moments.ts';
 
 /** Those of the entries up to `sequence`. */

@@ -7,8 +7,8 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
-import { bulkLines } from '../bulk-lines.ts';
-import { lineOf, namesIn, type Names } from '../event-lines.ts';
+import { bulkLines } from '../events/bulk-lines.ts';
+import { lineOf, namesIn, type Names } from '../events/event-lines.ts';
 
 export interface Moment {
   line: LineView;

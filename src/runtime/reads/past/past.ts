@@ -1,7 +1,7 @@
 /** All queries about a fleet's history, answered from the ledger and its snapshots alone. */
 import type { EntryView, EventHistoryView, HistoryView } from '../../../wire/views/history.ts';
 import type { AsOf } from '../../../wire/views/views.ts';
-import { namesIn, namesUnknown, lineOf, type Names } from '../event-lines.ts';
+import { namesIn, namesUnknown, lineOf, type Names } from '../events/event-lines.ts';
 import { Chronicle, type HistoryQuery } from './chronicle.ts';
 import { look, type QueryName, type NamedQueries } from './named-queries.ts';
 import { Milestones } from './milestones.ts';

@@ -1,0 +1,273 @@
+/**
+ * Describes ledger events in short sentences, for the overview, the timeline, the entry views and the command. Tasks and
+ * proposals are referred to by name if known, otherwise by id.
+ *
+ * A line's tone is its severity:
+ * - `plain`: routine;
+ * - `good`: worth knowing, no action needed;
+ * - `warn`: a fault that the fleet handles itself;
+ * - `bad`: something is lost, or needs an operator.
+ */
+import { decisions } from '../../../domain/base/statuses.ts';
+import type { MemberEvent } from '../../../domain/members/apply-member.ts';
+import { duration } from '../../../lib/duration.ts';
+import {
+  descriptionOf,
+  eventTable,
+  isDescribed,
+  isAdminEvent,
+  type AdminEvent,
+} from '../../../domain/fleet/event-table.ts';
+import type {
+  ElectionCause,
+  Entry,
+  EventOf,
+  HandoverReason,
+  LedgerEvent,
+  Profile,
+} from '../../../domain/base/events.ts';
+import { proposingTask } from '../../../domain/base/proposal.ts';
+import { idsIn } from '../../../domain/base/id-runs.ts';
+import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import type { FleetState, Proposal, Term } from '../../../domain/base/state.ts';
+import type { LineView } from '../../../wire/views/history.ts';
+import {
+  askedDetail,
+  askedText,
+  clipped,
+  nameOf,
+  taskLine,
+  type NamedTask,
+  type LineText,
+} from './task-lines.ts';
+import { counted } from '../../../lib/counted.ts';
+
+/** Looks up tasks and proposals in order to name them. */
+export interface Names {
+  readonly task: (id: TaskId) => NamedTask | undefined;
+  readonly proposal: (id: ProposalId) => NamedProposal | undefined;
+}
+
+type NamedProposal = Pick<Proposal, 'spec' | 'ballots' | 'peopleBallots'>;
+
+/** Names everything by id. */
+export const namesUnknown: Names = { task: () => undefined, proposal: () => undefined };
+
+/** Names from a state to which the event has been applied. Anything dropped since is named by id. */
+export function namesIn(state: () => FleetState): Names {
+  return { task: (id) => state().tasks.get(id), proposal: (id) => state().proposals.get(id) };
+}
+
+/** An entry with its sequence. */
+export interface Written {
+  readonly entry: Pick<Entry, 'at' | 'term' | 'leader'>;
+  readonly sequence: number;
+}
+
+export function lineOf(event: LedgerEvent, { entry, sequence }: Written, names: Names): LineView {
+  return { sequence, at: entry.at, kind: kindOf(event.type), ...textOfEvent(event, entry, names) };
+}
+
+/** A line as one sentence. */
+export function sentenceOf({ text, detail }: LineView): string {
+  return detail === null ? text : `${text}: ${detail}`;
+}
+
+/** An event's public name, which for published events is their kind in the event stream. */
+export function kindOf(type: LedgerEvent['type']): string {
+  return eventTable[type].kind ?? type;
+}
+
+function textOfEvent(event: LedgerEvent, entry: Written['entry'], names: Names): LineText {
+  if (isAdminEvent(event)) return ordered(event);
+  if (isDescribed(event)) return { ...descriptionOf(event), about: null };
+  switch (event.type) {
+    case 'term.started':
+      return elected(event, entry);
+    case 'term.handedOver': {
+      const about = { kind: 'term', id: String(entry.term) } as const;
+      const who = event.by === undefined ? '' : ` by ${event.by}`;
+      return {
+        tone: 'good',
+        text: `${entry.leader} handed over`,
+        detail: handoverWords[event.reason] + who,
+        about,
+      };
+    }
+    case 'member.joined':
+    case 'member.updated':
+    case 'member.left':
+    case 'member.died':
+    case 'member.removed':
+    case 'member.forgotten':
+      return { ...memberLine(event), about: { kind: 'agent', id: event.id } };
+    case 'proposal.opened':
+      return { ...opened(event, names), about: { kind: 'proposal', id: event.proposal.id } };
+    case 'ballot.cast':
+    case 'proposal.decided':
+      return { ...voteLine(event, names.proposal(event.id)), about: { kind: 'proposal', id: event.id } };
+    case 'format.raised':
+      return ofMany(`ledger upgraded to format ${event.format}`);
+    case 'request.accepted':
+      return ofMany(`request for ${counted(idsIn(event.tasks).length, 'task')} accepted`);
+    case 'message.released':
+      return ofMany('a delayed message no longer waits');
+    case 'tasks.dropped':
+      return ofMany(`${counted(event.ids.length, 'ended task')} no longer kept`);
+    default: {
+      const id = event.type === 'task.submitted' ? event.task.id : event.id;
+      return { ...taskLine(event, entry.at, names.task(id)), about: { kind: 'task', id } };
+    }
+  }
+}
+
+const causeWords: Readonly<Record<ElectionCause, string>> = {
+  start: 'there was no leader',
+  'leader.gone': 'the leader disconnected',
+  'leader.silent': 'the leader stopped responding',
+  'leader.resigned': 'the leader resigned',
+  handover: 'the leader handed over',
+  trigger: 'an election was requested',
+};
+
+const handoverWords: Readonly<Record<HandoverReason, string>> = {
+  leave: 'it is leaving the fleet',
+  trigger: 'an election was requested',
+  cutOff: 'it cannot reach most agents',
+  lameDuck: 'its NATS server is shutting down',
+  preempt: 'a higher-ranked agent is available',
+};
+
+function elected(
+  { cause, durationMs, by }: EventOf<'term.started'>,
+  { leader, term }: Written['entry'],
+): LineText {
+  const who = by === undefined ? '' : cause === 'trigger' ? ` by ${by}` : `, requested by ${by}`;
+  const detail = `term ${term}, elected in ${duration(durationMs)}: ${causeWords[cause]}${who}`;
+  return { tone: 'good', text: `${leader} leads`, detail, about: { kind: 'term', id: String(term) } };
+}
+
+/** The line of an election whose entry is not at hand. */
+export function termLine({ term, leader, sequence, startedAt: at, cause }: Term): LineView {
+  const [text, detail] = [`${leader} leads`, `term ${term}: ${causeWords[cause]}`];
+  return {
+    sequence,
+    at,
+    kind: 'leader.elected',
+    tone: 'good',
+    text,
+    detail,
+    about: { kind: 'term', id: String(term) },
+  };
+}
+
+function ordered(event: AdminEvent): LineText {
+  const { about, says } = eventTable[event.type];
+  return {
+    tone: 'good',
+    text: `${event.id} ${says}`,
+    detail: askedDetail(event),
+    about: about === 'member' ? { kind: 'agent', id: event.id } : null,
+  };
+}
+
+function memberLine(event: Exclude<MemberEvent, AdminEvent>): Omit<LineText, 'about'> {
+  const { id } = event;
+  switch (event.type) {
+    case 'member.joined': {
+      const text = event.survived === undefined ? `${id} joined` : `${id} rejoined after being declared dead`;
+      return { tone: 'good', text, detail: profileWords(event.profile) };
+    }
+    case 'member.updated':
+      return { tone: 'plain', text: `${id} updated its profile`, detail: profileWords(event.profile) };
+    case 'member.left':
+      return { tone: 'good', text: `${id} left`, detail: null };
+    case 'member.died':
+      return { tone: 'bad', text: `${id} is dead`, detail: `it ${event.reason}` };
+    case 'member.removed':
+      return { tone: 'warn', text: `${id} was removed`, detail: `manually${askedText(event)}` };
+    case 'member.forgotten':
+      return {
+        tone: 'plain',
+        text: `${id} was dropped from the list of agents`,
+        detail: 'its retention period has passed',
+      };
+  }
+}
+
+function profileWords({ capabilities, handles, slots, priority, electable }: Profile): string {
+  const skills =
+    capabilities.length > 0 ? capabilities : handles.map((type) => (type === '*' ? 'any task' : type));
+  const parts = [
+    skills.length === 0 ? 'no handlers' : skills.join(', '),
+    counted(slots, 'slot'),
+    ...(priority === 0 ? [] : [`priority ${priority}`]),
+    ...(electable ? [] : ['not electable']),
+  ];
+  return clipped(parts.join(', '));
+}
+
+function opened({ proposal }: EventOf<'proposal.opened'>, names: Names): Omit<LineText, 'about'> {
+  const { electorate, quorum, people } = proposal;
+  const id = proposingTask(proposal.proposer);
+  const task = id === null ? undefined : names.task(id);
+  const proposer = id === null ? proposal.proposer : task === undefined ? 'a task' : nameOf(task.spec);
+  const asked = [
+    ...(people === null ? [] : [`${deciders(people)} must approve`]),
+    ...(electorate.length === 0 ? [] : [`${counted(electorate.length, 'voter')}, quorum ${quorum}`]),
+  ];
+  return {
+    tone: 'good',
+    text: `${proposer} proposes “${titleOf(proposal)}”`,
+    detail: clipped(asked.join('; ')),
+  };
+}
+
+/** `ada`, `ada and bob`, `2 of ada, bob, eve` */
+function deciders({ names, approvals }: NonNullable<Proposal['spec']['people']>): string {
+  const all = names.length === 2 ? names.join(' and ') : names.join(', ');
+  return approvals === names.length ? all : `${approvals} of ${all}`;
+}
+
+const decisionWords = { approve: 'approves', reject: 'rejects', abstain: 'abstains' } as const;
+const outcomeLines = {
+  approved: { tone: 'good', word: 'Approved' },
+  rejected: { tone: 'good', word: 'Rejected' },
+  expired: { tone: 'warn', word: 'Expired' },
+  withdrawn: { tone: 'good', word: 'Withdrawn' },
+} as const;
+
+function voteLine(
+  event: EventOf<'ballot.cast' | 'proposal.decided'>,
+  proposal: NamedProposal | undefined,
+): Omit<LineText, 'about'> {
+  const title = proposal === undefined ? `proposal ${event.id}` : titleOf(proposal.spec);
+  if (event.type === 'ballot.cast') {
+    const text = `${event.voter} ${decisionWords[event.decision]}`;
+    return {
+      tone: 'plain',
+      text,
+      detail: event.reason === null ? title : `${title}: ${clipped(event.reason)}`,
+    };
+  }
+  const { tone, word } = outcomeLines[event.outcome];
+  return { tone, text: `${word}: ${title}`, detail: proposal === undefined ? null : ballotWords(proposal) };
+}
+
+/** Such as `5 approve, 1 reject`, or null if there are no ballots. */
+function ballotWords({ ballots, peopleBallots }: NamedProposal): string | null {
+  const cast = [...ballots.values(), ...peopleBallots.values()];
+  const parts = decisions.flatMap((decision) => {
+    const count = cast.filter((ballot) => ballot.decision === decision).length;
+    return count === 0 ? [] : [`${count} ${decision}`];
+  });
+  return parts.length === 0 ? null : parts.join(', ');
+}
+
+function titleOf({ description, type }: Pick<Proposal['spec'], 'description' | 'type'>): string {
+  return clipped(description === '' ? type : description);
+}
+
+function ofMany(text: string): LineText {
+  return { tone: 'plain', text, detail: null, about: null };
+}

@@ -1,0 +1,340 @@
+/**
+ * Bitmap indexes over tasks and proposals, so that the cost of a filtered page does not depend on their number. Built once from a
+ * state, then updated with `touch`. It references the records without copying them.
+ *
+ * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
+ */
+import {
+  matcherOf,
+  taskFilterNames,
+  type ResolvedChoice,
+  type TaskFilterName,
+} from '../../../domain/tasks/filters.ts';
+import { Bitmap, countOf, select } from '../../../lib/bitmap.ts';
+import { BlockMap } from '../../../lib/block-map.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { proposalOf } from '../../../domain/fleet/event-table.ts';
+import { taskOf, type LedgerEvent } from '../../../domain/base/events.ts';
+import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import {
+  isEnded,
+  type FleetState,
+  type Proposal,
+  type ProposalStatus,
+  type Task,
+  type TaskStatus,
+} from '../../../domain/base/state.ts';
+import { endStatuses, taskStatuses, zeroFor } from '../../../domain/base/statuses.ts';
+import type { TasksQuery } from '../../../wire/messages/tasks.ts';
+import { pageOf, positionsIn, search, type Found, type Slice } from '../paging/page.ts';
+import { Facet } from './facet.ts';
+import { FailureIndex } from '../failures/failure-index.ts';
+import { TimeRanges } from './time-ranges.ts';
+import { RunIndex, type Lane, type RunKey, type RunSort } from './run-index.ts';
+import { sortedPage, type SortedSlice } from '../paging/sorted-page.ts';
+import { isInState } from '../../../domain/workflows/runs.ts';
+import { groupOf } from '../../../domain/limits/scopes.ts';
+import { isResting } from '../../../domain/base/bytes.ts';
+import { IdMap } from '../../../domain/base/id-map.ts';
+import { PackedTask, type Traits } from '../../../domain/base/task-store.ts';
+import { traitsOf } from '../../../domain/fleet/packed-tasks.ts';
+import { idOf, readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
+import { itself } from '../paging/cursor.ts';
+import { ProposalList } from './proposal-list.ts';
+import { isSureMatch, mayMatch, scanFor } from './task-scan.ts';
+
+export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
+
+/** Filters with an index. Any other filter is applied by scanning. */
+const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
+const scanned = taskFilterNames.filter((name) => name !== 'name' && !indexed.some((each) => each === name));
+
+/** A task's key in a cursor. `ordinalIn` parses it. */
+export function keyOfTask({ ordinal }: Pick<Task, 'ordinal'>): string {
+  return String(ordinal);
+}
+
+/** Returns null for a malformed key. */
+export function ordinalIn(key: string): number | null {
+  return /^[0-9]{1,15}$/.test(key) ? Number(key) : null;
+}
+
+/** Retained tasks of one type, by status. */
+export type TypeCounts = Record<TaskStatus, number>;
+
+/** A task as the indexes have it. A packed task is its own row. */
+interface Row {
+  readonly id: TaskId;
+  readonly ordinal: number;
+  readonly shape: Traits;
+  /** Absent if it rests. */
+  readonly task?: Task;
+}
+
+const noTasks = (): TypeCounts => zeroFor(taskStatuses);
+const SHAPES_MAX = 10_000;
+
+export class Catalog {
+  readonly state: FleetState;
+  readonly runs = new RunIndex();
+  readonly #tasks = new Bitmap();
+  /** Tasks that have not ended. */
+  readonly #open = new Bitmap();
+  readonly #byStatus = new Facet();
+  readonly #byType = new Facet();
+  readonly #byAgent = new Facet();
+  readonly #byCapability = new Facet();
+  readonly #types = new Map<string, TypeCounts>();
+  readonly #pendingByGroup = new Map<string, Set<Task>>();
+  readonly #rows = new IdMap<TaskId, Row>();
+  readonly #shapes = new Map<string, Traits>();
+  readonly #byOrdinal = new BlockMap<TaskId>();
+  readonly #times = new TimeRanges();
+  /** The packed tasks that `build` has yet to add, latest first. */
+  readonly #unindexed: StoredTask[];
+  #failures: FailureIndex | null = null;
+  #proposals: ProposalList;
+
+  constructor(state: FleetState) {
+    this.state = state;
+    for (const task of state.tasks.unpacked()) this.#add(task);
+    this.#unindexed = state.tasks.heads((each) => each instanceof PackedTask).reverse();
+    this.#proposals = new ProposalList(state.proposals.values());
+  }
+
+  /** Adds up to this many packed tasks, and returns whether all are indexed, which every query needs. */
+  build(count = Infinity): boolean {
+    for (const each of this.#unindexed.splice(Math.max(0, this.#unindexed.length - count)).reverse()) {
+      const stored = this.#rows.has(idOf(each)) ? undefined : this.state.tasks.head(idOf(each));
+      if (stored !== undefined) this.#add(stored);
+    }
+    return this.#unindexed.length === 0;
+  }
+
+  /** Call after the event has been applied. */
+  touch(event: LedgerEvent): void {
+    if (event.type === 'tasks.dropped') for (const id of event.ids) this.touchTask(id);
+    if (event.type === 'proposals.dropped') for (const id of event.ids) this.touchProposal(id);
+    if (event.type === 'segments.written') for (const { id } of event.tasks) this.touchTask(id);
+    const task = taskOf(event);
+    if (task !== null) this.touchTask(task);
+    const proposal = proposalOf(event);
+    if (proposal !== null) this.touchProposal(proposal);
+  }
+
+  /** The task may be new, changed, or dropped from the state. */
+  touchTask(id: TaskId): void {
+    const task = this.state.tasks.get(id);
+    const row = this.#rows.get(id);
+    if (row === undefined) {
+      if (task !== undefined) this.#add(task);
+    } else if (task === undefined) this.#drop(row);
+    else this.#update(row, task);
+  }
+
+  /** The proposal may be new, decided, or dropped from the state. */
+  touchProposal(id: ProposalId): void {
+    const { proposals } = this.state;
+    this.#proposals.touch(id, proposals.get(id));
+    if (this.#proposals.isMostlyHoles) this.#proposals = new ProposalList(proposals.values());
+  }
+
+  /** `withPayload` returns a task whose payload has moved as it is to be searched. */
+  tasks(filter: CatalogFilter, slice: Slice, withPayload: (task: Task) => Task = itself): Found<Task> {
+    const sets = this.#setsFor(filter);
+    if (sets === null) return { items: [], total: 0, next: null };
+    const source = {
+      sets,
+      items: { get: (ordinal: number): Task => this.taskAt(ordinal) },
+      keyOf: keyOfTask,
+    };
+    const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
+    return scan === null ? pageOf(source, slice) : search(source, scan.fits, slice, scan.costOf);
+  }
+
+  /** The matching runs. `taskAt` gives their tasks. */
+  sorted(
+    filter: CatalogFilter,
+    sort: RunSort,
+    slice: SortedSlice,
+    withPayload: (task: Task) => Task,
+  ): Found<RunKey> {
+    const sets = this.#setsFor(filter);
+    if (sets === null) return { items: [], total: 0, next: null };
+    const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
+    const isCandidate = (ordinal: number): boolean => sets.every((set) => set.has(ordinal));
+    const step = slice.order === 'oldest' ? 1 : -1;
+    return sortedPage(
+      {
+        from: (after) => this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
+        candidates: countOf(sets),
+        fits: (ordinal) => isCandidate(ordinal) && scan?.fits(ordinal) !== false,
+        costOf: (ordinal) => (scan !== null && isCandidate(ordinal) ? scan.costOf(ordinal) : 0),
+      },
+      slice,
+    );
+  }
+
+  /** For reading only. */
+  taskAt(ordinal: number): Task {
+    return readable(this.#stored(ordinal));
+  }
+
+  /** Built on first use, from the failed tasks only. */
+  get failures(): FailureIndex {
+    this.#failures ??= new FailureIndex(this.each({ status: 'failed' }));
+    return this.#failures;
+  }
+
+  /** Task counts by type and status, in the order in which the types were first seen. */
+  get types(): ReadonlyMap<string, Readonly<TypeCounts>> {
+    return this.#types;
+  }
+
+  /** The pending tasks of each group that has any, in the order in which they became pending. */
+  get pendingByGroup(): ReadonlyMap<string, ReadonlySet<Task>> {
+    return this.#pendingByGroup;
+  }
+
+  /** The earliest submitted task of this type and status. */
+  oldest(type: string, status: TaskStatus): Task | undefined {
+    const sets = this.#setsFor({ type, status });
+    const [ordinal] = sets === null ? [] : select(sets, { skip: 0, take: 1, order: 'ascending' });
+    return ordinal === undefined ? undefined : this.taskAt(ordinal);
+  }
+
+  /** All matching tasks, oldest first. The state must not change during iteration. `onPacked` may stand in for a packed one. */
+  *each(filter: CatalogFilter, onPacked?: () => void): Iterable<Task> {
+    const sets = this.#setsFor(filter) ?? [];
+    const matches = matcherOf(filter, scanned);
+    for (const ordinal of positionsIn(sets)) {
+      const stored = this.#stored(ordinal);
+      if (!mayMatch(stored, filter)) continue;
+      if (onPacked !== undefined && isSureMatch(stored, filter)) {
+        onPacked();
+        continue;
+      }
+      const task = readable(stored);
+      if (matches?.(task) !== false) yield task;
+    }
+  }
+
+  proposals(filter: { readonly status?: ProposalStatus }, slice: Slice): Found<Proposal> {
+    return this.#proposals.page(filter, slice);
+  }
+
+  /** A proposal's position, or the position that it would have. */
+  placeOf(id: string): number {
+    return this.#proposals.placeOf(id);
+  }
+
+  #add(stored: StoredTask): void {
+    const row = stored instanceof PackedTask ? stored : this.#rowOf(stored);
+    const { id, ordinal, shape } = row;
+    const { type, status, agent } = shape;
+    getOrMake(this.#types, type, noTasks)[status] += 1;
+    this.#rows.set(id, row);
+    this.#byOrdinal.set(ordinal, id);
+    this.#tasks.set(ordinal);
+    this.#times.add(ordinal, stored.submittedAt);
+    if (stored.endedAt === null) this.#open.set(ordinal);
+    else this.#times.add(ordinal, stored.endedAt);
+    this.#byStatus.add(status, ordinal);
+    this.#byType.add(type, ordinal);
+    if (agent !== null) this.#byAgent.add(agent, ordinal);
+    for (const capability of shape.capabilities) this.#byCapability.add(capability, ordinal);
+    this.runs.touch(ordinal, stored);
+    if (stored instanceof PackedTask) return;
+    if (status === 'failed') this.#failures?.update(stored);
+    this.#setPending(stored, status === 'pending');
+  }
+
+  #update({ shape: before }: Row, task: Task): void {
+    const row = this.#rowOf(task);
+    const { id, ordinal, shape } = row;
+    const { type, status, agent } = shape;
+    this.#rows.set(id, row);
+    if (task.endedAt !== null) this.#times.add(ordinal, task.endedAt);
+    if (before.status === 'failed' || status === 'failed') this.#failures?.update(task);
+    this.runs.touch(ordinal, task);
+    if (before.status !== status) {
+      this.#byStatus.remove(before.status, ordinal);
+      this.#byStatus.add(status, ordinal);
+      if (isEnded(task)) this.#open.clear(ordinal);
+      else this.#open.set(ordinal);
+      const counts = getOrMake(this.#types, type, noTasks);
+      counts[before.status] -= 1;
+      counts[status] += 1;
+      this.#setPending(task, status === 'pending');
+    }
+    if (before.agent === agent) return;
+    if (before.agent !== null) this.#byAgent.remove(before.agent, ordinal);
+    if (agent !== null) this.#byAgent.add(agent, ordinal);
+  }
+
+  #drop({ id, ordinal, shape, task }: Row): void {
+    const { type, status, agent } = shape;
+    getOrMake(this.#types, type, noTasks)[status] -= 1;
+    this.#rows.delete(id);
+    this.#byOrdinal.delete(ordinal);
+    this.#tasks.clear(ordinal);
+    this.#open.clear(ordinal);
+    this.#times.drop(ordinal, this.#tasks);
+    this.#byStatus.remove(status, ordinal);
+    this.#byType.remove(type, ordinal);
+    if (this.#byType.get(type) === undefined) this.#types.delete(type);
+    if (agent !== null) this.#byAgent.remove(agent, ordinal);
+    for (const capability of shape.capabilities) this.#byCapability.remove(capability, ordinal);
+    this.runs.touch(ordinal, undefined);
+    if (task === undefined) return;
+    if (status === 'failed') this.#failures?.remove(task);
+    this.#setPending(task, false);
+  }
+
+  /** The row of a resting task shares its shape, and does not keep the task's object alive. */
+  #rowOf(task: Task): Row {
+    const [{ id }, { ordinal }, shape] = [task.spec, task, traitsOf(task)];
+    if (!isResting(task)) return { id, ordinal, shape, task };
+    if (this.#shapes.size >= SHAPES_MAX) this.#shapes.clear();
+    return { id, ordinal, shape: getOrMake(this.#shapes, JSON.stringify(shape), () => shape) };
+  }
+
+  readonly #stored = (ordinal: number): StoredTask =>
+    this.state.tasks.head(this.#byOrdinal.get(ordinal) as TaskId) as StoredTask;
+
+  #setPending(task: Task, isPending: boolean): void {
+    const group = groupOf(task.spec);
+    if (group === undefined) return;
+    if (isPending) {
+      getOrMake(this.#pendingByGroup, group, () => new Set()).add(task);
+      return;
+    }
+    const tasks = this.#pendingByGroup.get(group);
+    if (tasks?.delete(task) === true && tasks.size === 0) this.#pendingByGroup.delete(group);
+  }
+
+  /** Returns null if nothing can match. */
+  #setsFor(filter: CatalogFilter): Bitmap[] | null {
+    const { status } = filter;
+    const sets: (Bitmap | undefined)[] = [];
+    if (status !== undefined) sets.push(status === 'open' ? this.#open : this.#byStatus.get(status));
+    for (const name of indexed)
+      if (filter[name] !== undefined) sets.push(this.#facet(name).get(filter[name]));
+    if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
+    if (sets.length === 0) sets.push(this.#tasks);
+    if (filter.since !== undefined || filter.until !== undefined) sets.push(this.#times.candidates(filter));
+    return sets.every((set) => set !== undefined) ? sets : null;
+  }
+
+  #facet(name: (typeof indexed)[number]): Facet {
+    if (name === 'cause') return this.failures.byCause;
+    if (name === 'code') return this.failures.byCode;
+    return { type: this.#byType, agent: this.#byAgent, capability: this.#byCapability }[name];
+  }
+}
+
+function mayHold(lane: Lane, { type = lane.type, status, state }: CatalogFilter): boolean {
+  const group = endStatuses.find((each) => each === status) ?? 'open';
+  if (type !== lane.type || (status !== undefined && group !== lane.group)) return false;
+  return state === undefined || lane.group === 'cancelled' || isInState(lane.states, state);
+}

@@ -1,0 +1,72 @@
+/** The catalog's index of proposals. A proposal's position is its index in the order of opening. */
+import type { ProposalId } from '../../../domain/base/ids.ts';
+import type { Proposal, ProposalStatus } from '../../../domain/base/state.ts';
+import { Bitmap } from '../../../lib/bitmap.ts';
+import { partitionPoint } from '../../../lib/partition-point.ts';
+import { Facet } from './facet.ts';
+import { pageOf, type Found, type Slice } from '../paging/page.ts';
+
+/** A proposal's key in a cursor. `Catalog.placeOf` resolves it. */
+export function keyOfProposal({ spec }: Pick<Proposal, 'spec'>): string {
+  return spec.id;
+}
+
+/** Proposals in order of opening, which is also the order of their ids. */
+export class ProposalList {
+  readonly #places = new Map<ProposalId, { readonly place: number; status: ProposalStatus }>();
+  /** By position, including dropped proposals. */
+  readonly #ids: ProposalId[] = [];
+  readonly #byPlace = new Map<number, Proposal>();
+  readonly #all = new Bitmap();
+  readonly #byStatus = new Facet();
+
+  constructor(proposals: Iterable<Proposal>) {
+    for (const proposal of proposals) this.touch(proposal.spec.id, proposal);
+  }
+
+  get isMostlyHoles(): boolean {
+    return this.#ids.length > HOLES_MIN && this.#ids.length > 2 * this.#places.size;
+  }
+
+  touch(id: ProposalId, proposal: Proposal | undefined): void {
+    const row = this.#places.get(id);
+    if (row === undefined) {
+      if (proposal !== undefined) this.#add(id, proposal);
+      return;
+    }
+    if (proposal?.status === row.status) return;
+    this.#byStatus.remove(row.status, row.place);
+    if (proposal !== undefined) {
+      row.status = proposal.status;
+      this.#byStatus.add(row.status, row.place);
+      return;
+    }
+    this.#places.delete(id);
+    this.#byPlace.delete(row.place);
+    this.#all.clear(row.place);
+  }
+
+  page({ status }: { readonly status?: ProposalStatus }, slice: Slice): Found<Proposal> {
+    const set = status === undefined ? this.#all : this.#byStatus.get(status);
+    return set === undefined
+      ? { items: [], total: 0, next: null }
+      : pageOf({ sets: [set], items: this.#byPlace, keyOf: keyOfProposal }, slice);
+  }
+
+  /** An id's position. An unknown id gets a fractional position between its neighbours. */
+  placeOf(id: string): number {
+    const low = partitionPoint(0, this.#ids.length, (i) => (this.#ids[i] as string) <= id);
+    return this.#ids[low - 1] === id ? low - 1 : low - 0.5;
+  }
+
+  #add(id: ProposalId, proposal: Proposal): void {
+    const place = this.#ids.push(id) - 1;
+    this.#places.set(id, { place, status: proposal.status });
+    this.#byPlace.set(place, proposal);
+    this.#all.set(place);
+    this.#byStatus.add(proposal.status, place);
+  }
+}
+
+/** The list is not rebuilt until it has this many positions. */
+const HOLES_MIN = 1_024;

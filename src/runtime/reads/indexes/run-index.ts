@@ -1,0 +1,231 @@
+/**
+ * The runs by type and state, each lane in the order in which they entered it. It gives counts by state, the longest wait, and
+ * sorted lists, without a scan. It references no task.
+ */
+import { endStatuses } from '../../../domain/base/statuses.ts';
+import { PackedTask, type Traits } from '../../../domain/base/task-store.ts';
+import { traitsOf } from '../../../domain/fleet/packed-tasks.ts';
+import type { StoredTask } from '../../../domain/fleet/task-table.ts';
+import { FILTER_TEXT_MAX } from '../../../domain/tasks/filters.ts';
+import { isRun } from '../../../domain/base/ended-tasks.ts';
+import { areSameStates, enteredAtOf } from '../../../domain/workflows/runs.ts';
+import { Bitmap } from '../../../lib/bitmap.ts';
+import { BlockMap } from '../../../lib/block-map.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { Heap } from '../../../lib/heap.ts';
+import { SortedList } from '../../../lib/sorted-list.ts';
+import type { TasksQuery } from '../../../wire/messages/tasks.ts';
+
+export type RunSort = NonNullable<TasksQuery['sort']>;
+
+/** A place in a sorted list. `text` is the name or the state that the list is sorted by, and otherwise empty. */
+export interface RunKey {
+  readonly text: string;
+  readonly since: number;
+  readonly ordinal: number;
+}
+
+/** The runs of one type that are in the same states or, without a statechart, have the same status. */
+export interface Lane {
+  readonly type: string;
+  readonly group: 'open' | 'failed' | 'completed' | 'cancelled';
+  /** Leaf states. */
+  readonly states: readonly string[];
+  /** The states, or else the status. */
+  readonly label: string;
+  readonly runs: SortedList<Stay, Run>;
+}
+
+type Stay = Pick<RunKey, 'since' | 'ordinal'>;
+type Named = Pick<RunKey, 'text' | 'ordinal'>;
+
+/** Replaced when the task moves. */
+interface Run extends Stay {
+  readonly name: string | undefined;
+  /** Null once it is replaced. */
+  lane: Lane | null;
+}
+
+export interface StateCounts {
+  open: number;
+  failed: number;
+  completed: number;
+  /** When the open instance that has been there longest entered its current states, or null if none is open. */
+  oldestAt: number | null;
+}
+
+interface Ordering {
+  readonly sort: RunSort;
+  readonly step: 1 | -1;
+  readonly after: RunKey | undefined;
+  /** Lets a list skip whole lanes. A list by name ignores it. */
+  readonly admits: (lane: Lane) => boolean;
+}
+
+const byTime = (a: Stay, b: Stay): number => a.since - b.since || a.ordinal - b.ordinal;
+const byText = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
+const byName = (a: Named, b: Named): number => byText(a.text, b.text) || a.ordinal - b.ordinal;
+const byKey = (a: RunKey, b: RunKey): number => byText(a.text, b.text) || byTime(a, b);
+const isCurrent = ({ lane }: Run): boolean => lane !== null;
+
+export class RunIndex {
+  /** By ordinal. */
+  readonly #runs = new BlockMap<Run>();
+  readonly #types = new Map<string, Map<string, Lane>>();
+  /** Built by the first list that is sorted by name. */
+  #names: SortedList<Named, Named> | null = null;
+  /** Neighbouring packed tasks mostly share their lane. */
+  #last: { readonly traits: Traits; readonly lane: Lane } | null = null;
+
+  /** `task` is undefined if it was dropped. */
+  touch(ordinal: number, task: StoredTask | undefined): void {
+    const isPacked = task instanceof PackedTask;
+    if (task !== undefined && !(isPacked ? task.shape.isRun : isRun(task))) return;
+    const before = this.#runs.get(ordinal);
+    if (task === undefined) {
+      if (before !== undefined) this.#drop(before);
+      return;
+    }
+    const since = isPacked ? task.enteredAt : enteredAtOf(task);
+    const traits = isPacked ? task.shape : traitsOf(task);
+    if (before?.since === since && isLaneOf(traits, before.lane)) return;
+    if (before !== undefined) this.#leave(before);
+    const isAsLast = this.#last?.traits === traits && this.#last.lane.runs.size > 0;
+    const lane = isAsLast && this.#last !== null ? this.#last.lane : this.#laneOf(traits);
+    if (isPacked && !isAsLast) this.#last = { traits, lane };
+    const run = { ordinal, since, name: isPacked ? (task.name ?? undefined) : task.spec.options?.name, lane };
+    this.#runs.set(ordinal, run);
+    lane.runs.add(run);
+    if (before === undefined && run.name !== undefined) this.#names?.add({ text: run.name, ordinal });
+  }
+
+  get types(): Iterable<string> {
+    return this.#types.keys();
+  }
+
+  lanesOf(type: string): Iterable<Lane> {
+    return this.#types.get(type)?.values() ?? [];
+  }
+
+  /** The states that have instances. An instance counts once in each of its leaf states and their ancestors. */
+  countsOf(type: string): ReadonlyMap<string, Readonly<StateCounts>> {
+    const byState = new Map<string, StateCounts>();
+    for (const lane of this.lanesOf(type)) {
+      const { group, states, runs } = lane;
+      if (group === 'cancelled') continue;
+      for (const state of withAncestors(states)) {
+        const counts = getOrMake(byState, state, () => ({
+          open: 0,
+          failed: 0,
+          completed: 0,
+          oldestAt: null,
+        }));
+        counts[group] += runs.size;
+        if (group === 'open') counts.oldestAt = Math.min(counts.oldestAt ?? Infinity, oldestIn(lane).since);
+      }
+    }
+    return byState;
+  }
+
+  /** The ordinals of the tasks with this name. Comparing a million names takes a few milliseconds, so they have no index. */
+  named(name: string): Bitmap {
+    const found = new Bitmap();
+    this.#runs.forEach((run) => {
+      if (run.name === name) found.set(run.ordinal);
+    });
+    return found;
+  }
+
+  /** The runs in order. The index must not change during iteration. */
+  *sorted({ sort, step, after, admits }: Ordering): Iterable<RunKey> {
+    if (sort === 'name') {
+      for (const each of this.#byName().from(after, step)) yield { ...each, since: 0 };
+      return;
+    }
+    type Head = { readonly key: RunKey; readonly rest: Iterator<Run, undefined> };
+    const heads = new Heap<Head>((a, b) => step * byKey(a.key, b.key) < 0);
+    const advance = (text: string, rest: Head['rest']): void => {
+      const { value: run } = rest.next();
+      if (run !== undefined) heads.push({ key: { text, since: run.since, ordinal: run.ordinal }, rest });
+    };
+    for (const lanes of this.#types.values())
+      for (const lane of lanes.values()) {
+        const text = sort === 'state' ? lane.label : '';
+        const side = after === undefined ? 1 : step * byText(text, after.text);
+        if (side >= 0 && admits(lane)) advance(text, lane.runs.from(side === 0 ? after : undefined, step));
+      }
+    for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
+      yield head.key;
+      advance(head.key.text, head.rest);
+    }
+  }
+
+  #byName(): SortedList<Named, Named> {
+    if (this.#names !== null) return this.#names;
+    this.#names = new SortedList<Named, Named>(byName, ({ ordinal }) => this.#runs.has(ordinal));
+    this.#runs.forEach(({ name, ordinal }) => {
+      if (name !== undefined) this.#names?.add({ text: name, ordinal });
+    });
+    return this.#names;
+  }
+
+  #laneOf(task: Traits): Lane {
+    const { type } = task;
+    const [group, states] = [groupOf(task), statesOf(task)];
+    const text = states.length === 0 ? task.status : states.join(', ');
+    const lanes = getOrMake(this.#types, type, () => new Map<string, Lane>());
+    return getOrMake(lanes, keyOfLane({ group, states, label: task.status }), () => {
+      const runs = new SortedList<Stay, Run>(byTime, isCurrent);
+      // A cursor holds the label.
+      return { type, group, states, label: firstCharacters(text, FILTER_TEXT_MAX), runs };
+    });
+  }
+
+  #leave(run: Run): void {
+    const lane = run.lane as Lane;
+    run.lane = null;
+    lane.runs.noteRemoved();
+    if (lane.runs.size > 0) return;
+    const lanes = this.#types.get(lane.type);
+    lanes?.delete(keyOfLane(lane));
+    if (lanes?.size === 0) this.#types.delete(lane.type);
+  }
+
+  #drop(run: Run): void {
+    this.#leave(run);
+    this.#runs.delete(run.ordinal);
+    if (run.name !== undefined) this.#names?.noteRemoved();
+  }
+}
+
+/** The run that has been in the lane longest. A lane is never empty. */
+export function oldestIn({ runs }: Lane): Stay {
+  return runs.from(undefined, 1).next().value as Stay;
+}
+
+function keyOfLane({ group, states, label }: Pick<Lane, 'group' | 'states' | 'label'>): string {
+  return states.length === 0 ? label : `${group} ${JSON.stringify(states)}`;
+}
+
+function groupOf({ status }: Traits): Lane['group'] {
+  return endStatuses.find((each) => each === status) ?? 'open';
+}
+
+/** A cancelled instance is no longer in any state. */
+function statesOf({ status, states }: Traits): readonly string[] {
+  return status === 'cancelled' ? [] : states;
+}
+
+function isLaneOf(task: Traits, lane: Lane | null): boolean {
+  if (lane?.group !== groupOf(task) || !areSameStates(lane.states, statesOf(task))) return false;
+  return lane.states.length > 0 || lane.label === task.status;
+}
+
+function withAncestors(states: readonly string[]): Set<string> {
+  const all = new Set(states);
+  for (const state of states)
+    for (let dot = state.indexOf('.'); dot > 0; dot = state.indexOf('.', dot + 1))
+      all.add(state.slice(0, dot));
+  return all;
+}

@@ -1,0 +1,131 @@
+/** Selects the tasks of a bulk request: those that match its filter, allow the change, and are unchanged since it was made. */
+import {
+  BULK_STEP_MAX,
+  canBeChanged,
+  changeable,
+  type BulkChange,
+} from '../../../domain/tasks/decide-bulk.ts';
+import { invalid, type Problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { Task } from '../../../domain/base/state.ts';
+import type { BulkMessage } from '../../../wire/messages/tasks.ts';
+import { searchCostOf, type Resolved } from '../../../domain/tasks/filters.ts';
+import type { Catalog } from './catalog.ts';
+import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
+import { latestOf } from '../../../domain/workflows/chains.ts';
+import { isMoved } from '../../../domain/base/value-bytes.ts';
+
+export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
+
+/** A batch searches from the start, so it cannot resume like a page. It gets a higher limit instead. */
+const BULK_CHARACTERS_MAX = 4 * SEARCHED_CHARACTERS_MAX;
+
+/** Checks the combination of fields in a request that has passed its schema. Returns null if it is valid. */
+export function wrongSelection(message: BulkMessage, change: BulkChange): Problem | null {
+  const { all, ids, before: _before, dryRun: _dryRun, key: _key, ...filter } = message;
+  const { status } = filter;
+  const hasFilter = Object.keys(filter).length > 0;
+  if (ids !== undefined && hasFilter)
+    return invalid([{ field: 'ids', message: 'stands alone: a filter does not go with it' }]);
+  if (ids === undefined && !hasFilter && all !== true)
+    return invalid([{ field: 'all', message: 'must be true if all tasks are meant; else say which' }]);
+  if (status === undefined || changeable[change].includes(status)) return null;
+  const words = changeable[change].join(', ');
+  return invalid([{ field: 'status', message: `must be one of ${words}, to ${change} what stands there` }]);
+}
+
+/** Each member reads the current state. */
+export interface SelectedTasks {
+  /** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
+  readonly oversizedSearch: () => Problem | null;
+  /** Number of tasks that the change would affect. */
+  readonly count: () => number;
+  /** Number of matching tasks that it leaves out. */
+  readonly skipped: () => number;
+  /** The tasks for the next batch. */
+  readonly next: () => readonly TaskId[];
+}
+
+export function selectedTasks(
+  catalog: () => Catalog,
+  selection: Selection,
+  change: BulkChange,
+): SelectedTasks {
+  return {
+    oversizedSearch: () => oversizedSearch(catalog(), selection, change),
+    count: () => countSelected(catalog(), selection, change),
+    skipped: () => countSkipped(catalog(), selection, change),
+    next: () => nextSelected(catalog(), selection, change),
+  };
+}
+
+function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkChange): Problem | null {
+  const costOf = searchCostOf(selection);
+  if (costOf === null) return null;
+  const { search, error: _error, ...rest } = selection;
+  let [tasks, characters] = [0, 0];
+  for (const task of candidates(catalog, rest, change)) {
+    if (search !== undefined && isMoved(task.spec.payload)) {
+      const message = `cannot select for a change, since the payload of task ${task.spec.id} is in the value stream; list the tasks with this search, and give their ids`;
+      return invalid([{ field: 'search', message }]);
+    }
+    tasks += 1;
+    characters += costOf(task);
+    if (tasks <= SEARCHED_IN_VAIN_MAX && characters <= BULK_CHARACTERS_MAX) continue;
+    const message = `would search more than ${SEARCHED_IN_VAIN_MAX} tasks or ${BULK_CHARACTERS_MAX} characters; add a filter such as type, status or since`;
+    return invalid([{ field: search === undefined ? 'error' : 'search', message }]);
+  }
+  return null;
+}
+
+function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
+  let count = 0;
+  // A packed task that is open can be cancelled, and unpacking a million would take seconds.
+  const isAnyTime = (selection.before ?? Infinity) >= catalog.state.sequence;
+  const onPacked = isAnyTime ? (): void => void (count += 1) : undefined;
+  for (const _ of selected(catalog, selection, change, onPacked)) count += 1;
+  return count;
+}
+
+function countSkipped(catalog: Catalog, selection: Selection, change: BulkChange): number {
+  if (change === 'cancel') return 0;
+  const { before = Infinity } = selection;
+  let count = 0;
+  for (const task of candidates(catalog, selection, change))
+    if (task.changed <= before && !canBeChanged(catalog.state, task, change)) count += 1;
+  return count;
+}
+
+function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange): TaskId[] {
+  const found: TaskId[] = [];
+  for (const { spec } of selected(catalog, selection, change)) {
+    found.push(spec.id);
+    if (found.length === BULK_STEP_MAX) break;
+  }
+  return found;
+}
+
+function* selected(
+  catalog: Catalog,
+  selection: Selection,
+  change: BulkChange,
+  onPacked?: () => void,
+): Iterable<Task> {
+  const { before = Infinity } = selection;
+  for (const task of candidates(catalog, selection, change, onPacked))
+    if (task.changed <= before && canBeChanged(catalog.state, task, change)) yield task;
+}
+
+function* candidates(
+  catalog: Catalog,
+  { ids, before: _before, status, ...filter }: Selection,
+  change: BulkChange,
+  onPacked?: () => void,
+): Iterable<Task> {
+  const statuses = status === undefined ? changeable[change] : [status];
+  if (ids === undefined)
+    for (const each of statuses) yield* catalog.each({ ...filter, status: each }, onPacked);
+  for (const task of new Set(ids?.map((id) => latestOf(catalog.state, id as TaskId)))) {
+    if (task !== undefined && statuses.includes(task.status)) yield task;
+  }
+}

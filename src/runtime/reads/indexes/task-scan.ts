@@ -1,0 +1,64 @@
+/** Tests tasks against the filters that have no index, and unpacks as few of them as it can. */
+import type { Task } from '../../../domain/base/state.ts';
+import { PackedTask } from '../../../domain/base/task-store.ts';
+import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
+import {
+  listMatcherOf,
+  searchCostOf,
+  type ResolvedChoice,
+  type TaskFilterName,
+} from '../../../domain/tasks/filters.ts';
+import { isInState } from '../../../domain/workflows/runs.ts';
+import type { SortedSource } from '../paging/sorted-page.ts';
+
+export interface ScanSource {
+  readonly names: readonly TaskFilterName[];
+  readonly storedAt: (ordinal: number) => StoredTask;
+  /** Returns a task whose payload has moved as it is to be searched. */
+  readonly withPayload: (task: Task) => Task;
+}
+
+/** Unpacking a task takes about as long as searching this many characters. */
+const UNPACKED_COST = 1_000;
+
+/** How a list tests a task, or null if it has none of these filters. */
+export function scanFor(
+  filter: ResolvedChoice,
+  { names, storedAt, withPayload }: ScanSource,
+): Pick<SortedSource, 'fits' | 'costOf'> | null {
+  const [matches, costOf] = [listMatcherOf(filter, names), searchCostOf(filter)];
+  if (matches === null) return null;
+  return {
+    fits: (ordinal) => {
+      const stored = storedAt(ordinal);
+      if (!mayMatch(stored, filter)) return false;
+      const task = readable(stored);
+      return matches(filter.search !== undefined && isMoved(task.spec.payload) ? withPayload(task) : task);
+    },
+    costOf: (ordinal) => {
+      const stored = storedAt(ordinal);
+      if (!mayMatch(stored, filter)) return 0;
+      return (stored instanceof PackedTask ? UNPACKED_COST : 0) + (costOf?.(readable(stored)) ?? 0);
+    },
+  };
+}
+
+/** False if what is kept beside a packed task rules it out. */
+export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
+  if (!(stored instanceof PackedTask)) return true;
+  const { name = stored.name, state, since = -Infinity, until = Infinity } = filter;
+  const at = stored.endedAt ?? stored.submittedAt;
+  if (name !== stored.name || at < since || at > until || filter.error !== undefined) return false;
+  if (stored.enteredAt > (filter.enteredBefore ?? Infinity)) return false;
+  if ((filter.parent ?? filter.schedule) !== undefined && !stored.shape.hasOrigin) return false;
+  return state === undefined || isInState(stored.shape.states, state);
+}
+
+/** Whether this is a packed task for which `mayMatch` has tested every filter. */
+export function isSureMatch(
+  stored: StoredTask,
+  { group, text, search, parent, schedule }: ResolvedChoice,
+): boolean {
+  return stored instanceof PackedTask && (group ?? text ?? search ?? parent ?? schedule) === undefined;
+}

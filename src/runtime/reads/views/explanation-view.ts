@@ -1,0 +1,55 @@
+/** Gives the core's explanation what is not in the state, and adds the descendants that hold a task up. */
+import type { FleetState, Task } from '../../../domain/base/state.ts';
+import { lackOf, presentAbilities } from '../../../domain/placement/ability.ts';
+import { blockersOf } from '../../../domain/placement/blockers.ts';
+import { explain, type LiveFacts } from '../../../domain/placement/explain.ts';
+import { requirementOf } from '../../../domain/placement/pending-task.ts';
+import { withFleetOption } from '../../../lib/suggestions.ts';
+import type { ExplanationView } from '../../../wire/views/explanation.ts';
+import { progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
+import { announcementsIn } from '../../heartbeats/announcements.ts';
+import type { Catalog } from '../indexes/catalog.ts';
+import type { QueriesSource } from '../queries-source.ts';
+
+/** The pending tasks that one explanation examines. */
+const examined = { skip: 0, take: 10_000, order: 'oldest' } as const;
+
+export function explanationOf(
+  state: FleetState,
+  task: Task,
+  source: QueriesSource,
+  { stateOf, catalog }: Pick<LiveFacts, 'stateOf'> & { readonly catalog: () => Catalog },
+): ExplanationView {
+  const announcements = announcementsIn(source.roster);
+  const explained = (each: Task): ExplanationView => {
+    const view = explain(state, each, {
+      now: source.ledgerNow(),
+      ...announcements,
+      stateOf,
+      progress: progressOf(each, source.roster, source.now()),
+      runningSteps: runningStepsOf(each, source.roster),
+      pending: each.status === 'pending' ? catalog().tasks({ status: 'pending' }, examined).items : [],
+      pendingTotal: state.counts.tasks.pending,
+    });
+    return explanationIn(source.fleet, view);
+  };
+  if (task.status !== 'suspended') return explained(task);
+  const abilities = presentAbilities(state, announcements);
+  const isUnplaceable = (each: Task): boolean => lackOf(requirementOf(each), abilities) !== null;
+  const blockers = blockersOf(state, task, isUnplaceable).map((each) => {
+    const { id, type, options, parent } = each.spec;
+    const { status, text } = explained(each);
+    return { id, type, name: options?.name ?? null, key: parent?.key ?? '', status, text };
+  });
+  return { ...explained(task), ...(blockers.length > 0 && { blockers }) };
+}
+
+/** Names the fleet in the commands that an explanation suggests, which the core cannot do. */
+function explanationIn(fleet: string, view: ExplanationView): ExplanationView {
+  const agents = view.agents.map((agent) => ({
+    ...agent,
+    obstacles: agent.obstacles.map((each) => ({ ...each, remedy: withFleetOption(each.remedy, fleet) })),
+  }));
+  // The text of a failed task quotes its error, which must stay as it is.
+  return { ...view, agents, text: view.status === 'pending' ? withFleetOption(view.text, fleet) : view.text };
+}

@@ -1,0 +1,139 @@
+/** Builds the views defined in `src/wire/messages/schedules.ts` from the state. */
+import type { FleetState } from '../../../domain/base/state.ts';
+import { tickAfter, ticksFrom } from '../../../domain/schedules/calendar.ts';
+import { isPaused, taskOf } from '../../../domain/schedules/decide-ticks.ts';
+import {
+  isBlocked,
+  RECENT_MAX,
+  SCHEDULE_PREFIX,
+  type Schedule,
+  type SkippedTicks,
+} from '../../../domain/schedules/schedule.ts';
+import { isCron, timeFor } from '../../../domain/base/schedule-time.ts';
+import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
+import { failedInARow, skippedInARow, streakOf } from '../../../domain/schedules/streaks.ts';
+import { encodedFor } from '../../../wire/encoding/packed.ts';
+import {
+  NEXT_TICKS,
+  type SchedulesPage,
+  type SchedulesQuery,
+  type ScheduleView,
+} from '../../../wire/messages/schedules.ts';
+import { PAGE_ITEMS } from '../../../wire/views/views.ts';
+import { cronCalendar } from './cron-calendar.ts';
+import type { Cut } from '../paging/cursor.ts';
+import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
+
+/** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
+const PAGE_TICKS_MAX = 1_000;
+
+/** `at` is the current ledger time. The cursor is the last name of the previous page. */
+export function schedulesPage(state: FleetState, at: number, query: SchedulesQuery, cut: Cut): SchedulesPage {
+  const { name, ticks = NEXT_TICKS, limit = PAGE_ITEMS, cursor = '' } = query;
+  const matching = [...state.schedules.values()].filter((each) => name === undefined || each.name === name);
+  const rest = matching.filter((each) => each.name > cursor).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const views = rest.slice(0, Math.min(limit, PAGE_TICKS_MAX / ticks)).map((each) => {
+    const view = scheduleView(state, each, at, ticks);
+    if (name === undefined) return view;
+    const { payload } = each.task;
+    return {
+      ...view,
+      task: taskMessageOf(each),
+      ...(isLargeValue(payload) && { payloadPreview: largePreview(payload) }),
+    };
+  });
+  const schedules = cut(views);
+  return {
+    schedules,
+    total: matching.length,
+    next: schedules.length < rest.length ? (schedules.at(-1)?.name ?? null) : null,
+  };
+}
+
+export function scheduleView(
+  state: FleetState,
+  schedule: Schedule,
+  at: number,
+  ticks = NEXT_TICKS,
+): ScheduleView {
+  const { name, timing, overlap, lateMs, since, by } = schedule;
+  const now = timeFor(timing, state.serverClock, at);
+  const pause = state.pauses.get(SCHEDULE_PREFIX + name);
+  const skipping = skippingNow(state, schedule, at);
+  const firstAt = skipping === null ? schedule.nextAt : tickAfter(cronCalendar, timing, skipping.lastAt, now);
+  const warning = isCron(timing) ? zoneWarning(timing.timezone) : null;
+  return {
+    name,
+    type: schedule.task.type,
+    ...(isCron(timing) ? { ...timing, everyMs: null } : { cron: null, timezone: null, ...timing }),
+    overlap,
+    lateMs,
+    since,
+    by,
+    paused:
+      pause === undefined ? null : { since: pause.since, by: pause.by ?? null, reason: pause.reason ?? null },
+    now,
+    next: pause === undefined ? comingTicks(schedule, firstAt, ticks) : [],
+    ticks: schedule.ticks,
+    skipped: schedule.skipped + (skipping?.count ?? 0),
+    runs: schedule.runs.map(({ task, outcome, ...run }) => ({
+      ...run,
+      taskId: task,
+      status: outcome ?? state.tasks.get(task)?.status ?? 'pending',
+    })),
+    skips: skipping === null ? schedule.skips : [...schedule.skips.slice(1 - RECENT_MAX), skipping],
+    ...(warning === null ? {} : { warning }),
+  };
+}
+
+interface ScheduleStreaks {
+  readonly name: string;
+  readonly failedRuns: number;
+  readonly skippedTicks: number;
+  /** Whether the schedule makes the fleet `degraded`. */
+  readonly isReported: boolean;
+}
+
+export function scheduleStreaks(state: FleetState, at: number): ScheduleStreaks[] {
+  return Array.from(state.schedules.values(), (schedule) => ({
+    name: schedule.name,
+    failedRuns: failedInARow(schedule),
+    skippedTicks: skippedInARow(schedule) + (skippingNow(state, schedule, at)?.count ?? 0),
+    isReported: streakOf(state, schedule, at, cronCalendar) !== null,
+  }));
+}
+
+/** The ticks skipped for a task that is still open. The ledger records them when it ends. */
+function skippingNow(state: FleetState, schedule: Schedule, at: number): SkippedTicks | null {
+  const { timing, nextAt: firstAt } = schedule;
+  const now = timeFor(timing, state.serverClock, at);
+  if (!isBlocked(schedule) || isPaused(state, schedule) || firstAt === null || firstAt > now) return null;
+  return { cause: 'overlap', firstAt, ...ticksFrom(cronCalendar, timing, firstAt, now) };
+}
+
+function comingTicks({ timing }: Schedule, firstAt: number | null, count: number): number[] {
+  const ticks: number[] = [];
+  for (let at = firstAt; at !== null && ticks.length < count; at = tickAfter(cronCalendar, timing, at, at))
+    ticks.push(at);
+  return ticks;
+}
+
+/** The task in the form of a submit. */
+function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
+  const { digest: _, payload, approval, options, ...fields } = taskOf(schedule);
+  const task = {
+    ...withoutNulls(fields),
+    ...options,
+    type: fields.type,
+    payload: encodedFor('json', payload) ?? null,
+  };
+  if (approval === null) return task;
+  const { type, description, quorum, timeoutMs, people, hasFleet } = approval;
+  const deciders =
+    people === null ? {} : { people: people.names, approvals: people.approvals, agents: hasFleet };
+  return { ...task, approval: { type, description, ...withoutNulls({ quorum, timeoutMs }), ...deciders } };
+}
+
+function withoutNulls(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+}

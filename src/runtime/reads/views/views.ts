@@ -1,0 +1,332 @@
+/** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
+import { neededVersion } from '../../../domain/versions/task-versions.ts';
+import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import { durabilityOf, type Broker } from '../../../domain/health/durability.ts';
+import type { People, TaskError } from '../../../domain/base/events.ts';
+import type { Health } from '../../../domain/health/health.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import { countPeople } from '../../../domain/votes/people.ts';
+import { tally, tallyInVotes, votesOf } from '../../../domain/votes/quorum.ts';
+import { scoreOf } from '../../../domain/leadership/score.ts';
+import {
+  currentAttempt,
+  usedSlots,
+  type Attempt,
+  type FleetState,
+  type Member,
+  type MemberStatus,
+  type Proposal,
+  type Task,
+  type Term,
+} from '../../../domain/base/state.ts';
+import type { TermView } from '../../../wire/views/history.ts';
+import type {
+  AgentView,
+  AttemptView,
+  FormatView,
+  OutcomeView,
+  ProgressView,
+  ProposalView,
+  StatusView,
+  Suspicion,
+  TaskView,
+} from '../../../wire/views/views.ts';
+import type { Format } from '../../../wire/encoding/codec.ts';
+import { encodedFor, packed, safelyEncodedFor } from '../../../wire/encoding/packed.ts';
+import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
+import type { TaskPace } from '../statistics/statistics.ts';
+import { firstAttemptOf, runMsOf, waitedMsOf } from '../../../domain/tasks/durations.ts';
+import { previewOf } from './previews.ts';
+import { viewedOptions } from '../../../domain/tasks/stored-options.ts';
+import { outputOf, type OutputRecord } from '../../../domain/output/records.ts';
+import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
+import { isRun } from '../../../domain/base/ended-tasks.ts';
+import { enteredAtOf } from '../../../domain/workflows/runs.ts';
+import { waitingView } from './workflow-views.ts';
+import { cleanupDeadlineOf } from '../../../domain/tasks/cleanup.ts';
+import { given } from '../../../domain/base/fields.ts';
+import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
+import { isMoved } from '../../../domain/base/value-bytes.ts';
+
+/** A task's status and, once it has ended, its result or error, for a message in this format. */
+export function outcomeView(task: Task, format: Format): OutcomeView {
+  return withOutcome(task, format, {
+    id: task.spec.id,
+    status: task.status,
+    agent: currentAttempt(task)?.agent ?? null,
+    attempt: task.attempt,
+  });
+}
+
+export function taskView(task: Task, progress: ProgressView | null): TaskView {
+  const { spec } = task;
+  const { traceparent, options } = spec;
+  const view = withOutcome(task, 'json', {
+    ...(traceparent === undefined ? {} : { traceparent }),
+    id: spec.id,
+    status: task.status,
+    agent: currentAttempt(task)?.agent ?? null,
+    attempt: task.attempt,
+    type: spec.type,
+    priority: spec.priority,
+    target: spec.target,
+    payload: encodedFor('json', spec.payload) ?? null,
+    requiredCapabilities: spec.requiredCapabilities,
+    maxRetries: spec.maxRetries,
+    runTimeoutMs: spec.runTimeoutMs,
+    notBefore: spec.notBefore,
+    proposal: spec.proposal,
+    submittedAt: task.submittedAt,
+    endedAt: task.endedAt,
+    progress,
+    attempts: task.attempts.map(attemptView),
+  });
+  if (isLargeValue(spec.payload)) Object.assign(view, { payloadPreview: largePreview(spec.payload) });
+  if (isMoved(spec.payload)) Object.assign(view, { payloadPreview: previewOf(spec.payload, 0) });
+  if (task.output !== undefined) Object.assign(view, outputView(view.attempts, task.output));
+  if (task.storedOutput !== undefined) {
+    const { attempt, number, discarded } = task.storedOutput;
+    Object.assign(view, { storedOutput: { attempt, number, discarded } });
+  }
+  const [first, runMs] = [firstAttemptOf(task), runMsOf(task)];
+  if (first !== undefined) Object.assign(view, { waitingMs: waitedMsOf(task, first) });
+  if (runMs !== null) Object.assign(view, { runMs });
+  const [version, startVersion] = [neededVersion(task), task.versions?.start ?? null];
+  if (version > FIRST_VERSION || task.versions !== undefined) Object.assign(view, { version });
+  if (startVersion !== null) Object.assign(view, { startVersion });
+  if (spec.tick !== undefined) Object.assign(view, { tick: spec.tick });
+  if (spec.parent !== undefined) Object.assign(view, { parent: spec.parent.id });
+  if (task.durable !== undefined || task.status === 'suspended')
+    Object.assign(view, { waiting: waitingView(task) }, lifetimeView(task));
+  if (isRun(task)) Object.assign(view, { enteredAt: enteredAtOf(task) });
+  return options === undefined ? view : Object.assign(view, viewedOptions(options));
+}
+
+function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup'> {
+  const { predecessor, successor, cleanup } = task.durable ?? {};
+  const until = cleanupDeadlineOf(task);
+  const links = given({ predecessor, successor });
+  if (cleanup === undefined || until === null) return links;
+  return { ...links, cleanup: { since: cleanup.at, until, isExpiry: cleanup.expiry !== undefined } };
+}
+
+function outputView(
+  attempts: readonly AttemptView[],
+  output: readonly OutputRecord[],
+): Pick<TaskView, 'attempts' | 'output'> {
+  return {
+    attempts: attempts.map((each) => {
+      const log = outputOf({ output }, each.attempt)?.log ?? null;
+      return log === null ? each : { ...each, log };
+    }),
+    output: output.map(({ log: _, ...record }) => record),
+  };
+}
+
+/** Assigns to the object instead of spreading, which would cost a hundred times as much as the rest of the view. */
+function withOutcome<T extends object>(
+  task: Task,
+  format: Format,
+  view: T & { result?: unknown; error?: TaskError; unread?: number },
+): T {
+  if (task.status === 'completed') view.result = safelyEncodedFor(format, task.result) ?? null;
+  if (isLargeValue(task.result)) Object.assign(view, { resultPreview: largePreview(task.result) });
+  if (isMoved(task.result)) Object.assign(view, { resultPreview: previewOf(task.result, 0) });
+  if (task.error !== null) view.error = task.error;
+  if (task.endedAt !== null && unreadOf(task.durable) > 0) view.unread = unreadOf(task.durable);
+  return view;
+}
+
+/** Omits the incarnation, which is internal. */
+/** Like `taskView`, with previews for values that are longer than `length`. */
+export function taskPreview(task: Task, progress: ProgressView | null, length: number): TaskView {
+  const payloadPreview = previewOf(task.spec.payload, length);
+  const resultPreview = task.status === 'completed' ? previewOf(task.result, length) : null;
+  if (payloadPreview === null && resultPreview === null) return taskView(task, progress);
+  const spec = payloadPreview === null ? task.spec : { ...task.spec, payload: packed(null) };
+  const result = resultPreview === null ? task.result : packed(null);
+  return {
+    ...taskView({ ...task, spec, result }, progress),
+    ...(payloadPreview && { payloadPreview }),
+    ...(resultPreview && { resultPreview }),
+  };
+}
+
+/** Like `proposalView`, with a preview for data that is longer than `length`. */
+export function proposalPreview(proposal: Proposal, length: number): ProposalView {
+  const view = proposalView(proposal);
+  const dataPreview = previewOf(packed(view.data), length);
+  return dataPreview === null ? view : { ...view, data: null, dataPreview };
+}
+
+function attemptView(attempt: Attempt): AttemptView {
+  return {
+    attempt: attempt.attempt,
+    agent: attempt.agent,
+    fencingToken: attempt.fencingToken,
+    attemptToken: attempt.attemptToken,
+    assignedAt: attempt.assignedAt,
+    startedAt: attempt.startedAt,
+    endedAt: attempt.endedAt,
+    end: attempt.end,
+    error: attempt.error,
+    ...(attempt.blame && { blame: attempt.blame }),
+  };
+}
+
+export function proposalView(proposal: Proposal): ProposalView {
+  const { spec } = proposal;
+  return {
+    id: spec.id,
+    type: spec.type,
+    description: spec.description,
+    data: spec.data ?? null,
+    proposer: spec.proposer,
+    status: proposal.status,
+    approved: proposal.status === 'approved',
+    quorum: spec.quorum,
+    weighting: spec.weighting,
+    openedAt: proposal.openedAt,
+    deadlineAt: spec.deadlineAt,
+    decidedAt: proposal.decidedAt,
+    task: spec.task,
+    tally: tallyInVotes(tally(spec.electorate, proposal.ballots, spec.quorum)),
+    electorate: spec.electorate.map(({ id, weight }) => ({ id, weight: votesOf(weight) })),
+    ballots: ballotsView(proposal.ballots),
+    people: spec.people === null ? null : peopleView(proposal, spec.people),
+  };
+}
+
+function ballotsView(ballots: Proposal['ballots']): ProposalView['ballots'] {
+  return Array.from(ballots, ([voter, { decision, reason, at }]) => ({ voter, decision, reason, at }));
+}
+
+function peopleView({ status, peopleBallots }: Proposal, people: People): ProposalView['people'] {
+  const { approve, awaited } = countPeople(people, peopleBallots);
+  return {
+    names: people.names,
+    approvals: people.approvals,
+    approve,
+    awaited: status === 'open' ? awaited : [],
+    ballots: ballotsView(peopleBallots),
+  };
+}
+
+/** A member as this process sees it. */
+export interface Seen {
+  readonly member: Member;
+  readonly state: MemberStatus;
+  /** Why it is suspect, or null. */
+  readonly suspicion: Suspicion | null;
+  /** The last heartbeat of this incarnation. */
+  readonly heartbeat: ReceivedHeartbeat | undefined;
+}
+
+/** The larger of the reported load and used slots / slots. */
+export function loadOf(member: Member, heartbeat: ReceivedHeartbeat | undefined): number {
+  const used = usedSlots(member) / member.profile.slots;
+  return heartbeat?.isLoadSet === true ? Math.max(heartbeat.load, used) : used;
+}
+
+/** `now`: monotonic. */
+export function agentView(
+  { member, state, suspicion, heartbeat }: Seen,
+  { leader, now }: { readonly leader: AgentId | null; readonly now: number },
+): AgentView {
+  const { profile } = member;
+  const load = loadOf(member, heartbeat);
+  return {
+    id: member.id,
+    state,
+    suspicion,
+    incarnation: member.incarnation,
+    capabilities: profile.capabilities,
+    handles: profile.handles,
+    ...(heartbeat?.versions !== undefined && {
+      versions: heartbeat.versions.map(({ type, version }) => ({ type, version })),
+    }),
+    priority: profile.priority,
+    slots: profile.slots,
+    electable: profile.electable,
+    labels: profile.labels,
+    running: usedSlots(member),
+    completed: member.completed,
+    joinedAt: member.joinedAt,
+    isLeader: member.id === leader,
+    isStandby: heartbeat?.isStandby ?? false,
+    activity: heartbeat?.state ?? null,
+    health: heartbeat?.health ?? null,
+    load,
+    score: scoreOf({ priority: profile.priority, health: heartbeat?.health ?? 1, load }),
+    lagMs: heartbeat?.lagMs ?? null,
+    heardMsAgo: heartbeat === undefined ? null : Math.round(now - heartbeat.heardAt),
+  };
+}
+
+export interface StatusFacts {
+  readonly fleet: string;
+  readonly hasLeader: boolean;
+  /** Ledger time. */
+  readonly at: number;
+  readonly health: Health;
+  readonly agents: StatusView['agents'];
+  readonly pace: TaskPace;
+  readonly format: FormatView;
+  /** Null if this process has not inspected the broker yet. */
+  readonly broker: Broker | null;
+}
+
+export function statusView(state: FleetState, of: StatusFacts): StatusView {
+  const { counts, lastElection } = state;
+  return {
+    fleet: of.fleet,
+    health: of.health.word,
+    reasons: of.health.reasons,
+    hasLeader: of.hasLeader,
+    leader: of.hasLeader ? (state.leader?.id ?? null) : null,
+    term: state.term,
+    fencingToken: state.fencingToken,
+    sinceMs: of.hasLeader ? Math.max(0, Math.round(of.at - state.leaderSince)) : null,
+    sequence: state.sequence,
+    election: {
+      cause: lastElection?.cause ?? null,
+      candidates: lastElection?.candidates ?? [],
+      durationMs: lastElection?.durationMs ?? null,
+      elections: counts.elections,
+      leaderChanges: counts.leaderChanges,
+    },
+    agents: of.agents,
+    pauses: Array.from(state.pauses.values(), ({ by = null, reason = null, ...pause }) => ({
+      ...pause,
+      by,
+      reason,
+    })),
+    tasks: {
+      total: state.tasks.size,
+      byStatus: { ...counts.tasks },
+      byType: Object.fromEntries(counts.tasksByType),
+      retries: counts.retries,
+      ...of.pace,
+    },
+    proposals: { total: state.proposals.size, byStatus: { ...counts.proposals } },
+    recovery: { deaths: counts.deaths, reassigned: counts.reassigned, reElections: counts.reElections },
+    durability: durabilityView(of.broker),
+    format: of.format,
+  };
+}
+
+/** In order. A term ends when the next one starts, so it includes any time without a leader. */
+export function termViews(terms: readonly Term[]): TermView[] {
+  return terms.map((term, i) => ({ ...term, endedAt: terms[i + 1]?.startedAt ?? null }));
+}
+
+function durabilityView(broker: Broker | null): StatusView['durability'] {
+  return {
+    ...durabilityOf(broker),
+    version: broker?.version ?? null,
+    replicas: broker?.replicas ?? null,
+    storage: broker?.storage ?? null,
+    fsync: broker?.fsync?.policy ?? 'unknown',
+    fsyncSource: broker?.fsync?.source ?? null,
+  };
+}

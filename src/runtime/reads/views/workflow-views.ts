@@ -1,0 +1,224 @@
+/** Builds the views of tasks that wait, which `src/wire/messages/send.ts` defines. */
+import type {
+  Child,
+  WorkflowState,
+  StoredValue,
+  StoredMessage,
+} from '../../../domain/workflows/workflow-state.ts';
+import { latestNamed, noNamedTask } from '../../../domain/workflows/names.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { given } from '../../../domain/base/fields.ts';
+import {
+  ConclaveError,
+  invalidField,
+  invalidFields,
+  type FieldProblem,
+} from '../../../domain/base/errors.ts';
+import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import { currentAttempt, type FleetState, type Proposal, type Task } from '../../../domain/base/state.ts';
+import { retryAdviceOf } from '../../../domain/tasks/decide-retry.ts';
+import { noTask } from '../../../domain/tasks/missing-task.ts';
+import { unpacked } from '../../../wire/encoding/packed.ts';
+import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../../wire/views/views.ts';
+import type {
+  ChildView,
+  MessageView,
+  SavedView,
+  WorkflowQuery,
+  WorkflowView,
+} from '../../../wire/messages/send.ts';
+import type { Cut } from '../paging/cursor.ts';
+import { previewOf } from './previews.ts';
+import { keptOrLatest } from '../../../domain/workflows/chains.ts';
+import { isLargeValue, PREVIEW_LENGTH } from '../../../domain/values/references.ts';
+import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
+import { countPeople } from '../../../domain/votes/people.ts';
+import { truncated } from '../../../lib/cut-text.ts';
+
+const DETAIL_LENGTH_MAX = 200;
+const AWAITED_MAX = 10;
+
+type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
+
+/** A task is addressed by `id`, or by `type` and `name`. */
+export function wrongAddress({ id, type, name }: Addressed): FieldProblem[] {
+  if (id !== undefined)
+    return (type ?? name) === undefined
+      ? []
+      : [{ field: 'id', message: 'must not be given with type or name' }];
+  if (type === undefined && name === undefined)
+    return [{ field: 'id', message: 'is required, unless type and name are given' }];
+  if (type === undefined) return [{ field: 'type', message: 'is required with name' }];
+  return name === undefined ? [{ field: 'name', message: 'is required with type' }] : [];
+}
+
+export function waitingView({ status, dueAt, durable }: Task): NonNullable<TaskView['waiting']> {
+  return {
+    note: durable?.note ?? null,
+    wakeAt: status === 'suspended' ? dueAt : null,
+    unread: durable?.sent ?? 0,
+    openChildren: durable?.open ?? 0,
+    states: durable?.states ?? [],
+  };
+}
+
+/** Adds the advice on a retry. Lists omit it, since it visits the task's failed descendants. */
+export function withAdvice(view: TaskView, task: Task, state: FleetState): TaskView {
+  const retryAdvice = task.status === 'failed' ? retryAdviceOf(state, task) : null;
+  return retryAdvice === null ? view : { ...view, retryAdvice };
+}
+
+/** A name finds its holder or, if it is free, the last task that had it. Throws `INVALID` or `NOT_FOUND`. */
+export function workflowView(
+  state: FleetState,
+  query: WorkflowQuery,
+  cut: Cut,
+  cold: ColdReader,
+): WorkflowView {
+  const task = cold.whole(addressedTask(state, query));
+  const { spec, status, durable } = task;
+  const { preview, limit = PAGE_ITEMS_MAX, cursor = '0' } = query;
+  if (!/^\d{1,9}$/.test(cursor)) throw invalidField('cursor', 'is not a cursor of this list');
+  const { saved, messages, children } = listsOf(durable, query);
+  const items = [
+    ...saved.map((each) => () => ({ saved: savedView({ ...each, value: cold.saved(task, each) }, preview) })),
+    ...messages.map((each) => () => ({ message: messageView(each, preview) })),
+    ...children.map((each) => () => ({ child: childView(state, each, query.details === true) })),
+  ];
+  const from = Number(cursor);
+  let bytes = 0;
+  const far = saved
+    .slice(from)
+    .findIndex(({ value }) => (bytes += isMoved(value) ? value.bytes : 0) > READ_BYTES_MAX);
+  const page = cut(items.slice(from, from + Math.min(limit, far > 0 ? far : limit)).map((view) => view()));
+  return {
+    id: spec.id,
+    type: spec.type,
+    name: spec.options?.name ?? null,
+    parent: spec.parent?.id ?? null,
+    status,
+    note: durable?.note ?? null,
+    wake: durable?.wake ?? null,
+    states: durable?.states ?? [],
+    totals: {
+      saved: durable?.saved.size ?? 0,
+      messages: messagesOf(durable).length,
+      children: (durable?.past.length ?? 0) + (durable?.children.size ?? 0),
+    },
+    saved: page.flatMap((each) => ('saved' in each ? each.saved : [])),
+    messages: page.flatMap((each) => ('message' in each ? each.message : [])),
+    children: page.flatMap((each) => ('child' in each ? each.child : [])),
+    next: from + page.length < items.length ? String(from + page.length) : null,
+  };
+}
+
+/** Throws `INVALID` or `NOT_FOUND`. */
+export function addressedTask(state: FleetState, address: Addressed): Task {
+  const fields = wrongAddress(address);
+  if (fields.length > 0) throw invalidFields(fields);
+  const { id, type = '', name = '' } = address;
+  const task = id === undefined ? latestNamed(state, type, name) : keptOrLatest(state, id as TaskId);
+  if (task !== undefined) return task;
+  throw new ConclaveError('NOT_FOUND', id === undefined ? noNamedTask(type, name) : noTask(id, state));
+}
+
+/** The ids of started tasks are left out: the task reads them at once, and clients of 0.3.0 would reject their kind. */
+type ShownMessage = Exclude<StoredMessage, { readonly kind: 'started' }>;
+
+function messagesOf(durable: WorkflowState | undefined): ShownMessage[] {
+  return [...(durable?.mailbox.values() ?? [])].filter((each) => each.kind !== 'started');
+}
+
+function listsOf(
+  durable: WorkflowState | undefined,
+  { value, message, saved: hasSaved = true }: WorkflowQuery,
+): { readonly saved: StoredValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
+  if (durable === undefined) return { saved: [], messages: [], children: [] };
+  const { saved, past, children } = durable;
+  if (value === undefined && message === undefined)
+    return {
+      saved: hasSaved ? [...saved.values()] : [],
+      messages: messagesOf(durable),
+      children: [...past, ...children.values()],
+    };
+  return {
+    saved: [saved.get(value ?? '') ?? []].flat(),
+    messages: messagesOf(durable).filter(({ number }) => number === message),
+    children: [],
+  };
+}
+
+function shownValue(
+  stored: unknown,
+  length: number | undefined,
+): { readonly value: unknown; readonly preview?: PreviewView } {
+  const preview =
+    length === undefined && !isLargeValue(stored) ? null : previewOf(stored, length ?? PREVIEW_LENGTH);
+  return preview === null ? { value: unpacked(stored) ?? null } : { value: null, preview };
+}
+
+function savedView(
+  { name, value, kind, at, tookMs, journal }: StoredValue,
+  preview: number | undefined,
+): SavedView {
+  const view = { name, kind: kind ?? null, at, tookMs: tookMs ?? null, ...shownValue(value, preview) };
+  if (journal === undefined && kind === 'step' && tookMs !== undefined)
+    return { ...view, startedAt: at - tookMs, endedAt: at, tries: 1 };
+  if (journal?.startedAt === undefined) return view;
+  const { startedAt, order, of: step, mark } = journal;
+  const tries = journal.tries ?? (kind === 'step' || kind === recordKinds.failure ? 1 : undefined);
+  const endedAt = order === undefined ? null : startedAt + (tookMs ?? 0);
+  return { ...view, startedAt, endedAt, ...given({ tries, step, mark }) };
+}
+
+function messageView(message: ShownMessage, preview: number | undefined): MessageView {
+  const { number, at, kind } = message;
+  if (kind === 'sent')
+    return { number, at, kind, type: message.type, key: null, ...shownValue(message.data, preview) };
+  const view = { number, at, kind, type: null, key: message.key };
+  if (kind === 'vote') return { ...view, value: null };
+  return { ...view, ...shownValue(message.result, preview), ...(message.error && { error: message.error }) };
+}
+
+function childView({ tasks, proposals }: FleetState, child: Child, hasDetails: boolean): ChildView {
+  const { key, kind, id, type } = child;
+  const kept = kind === 'vote' ? proposals.get(id as ProposalId) : tasks.get(id as TaskId);
+  const view = { key, kind, id, type, status: kept?.status ?? child.status };
+  if (!hasDetails || kept === undefined) return view;
+  return { ...view, details: 'ballots' in kept ? voteDetails(kept) : taskDetails(kept) };
+}
+
+type Details = NonNullable<ChildView['details']>;
+
+function taskDetails(task: Task): Details {
+  const { spec, status, submittedAt, endedAt, durable, error } = task;
+  const attempt = currentAttempt(task);
+  const note =
+    status === 'suspended' ? durable?.note : (status === 'scheduled' ? attempt?.error : error)?.message;
+  return {
+    name: spec.options?.name ?? null,
+    startedAt: submittedAt,
+    ranAt: attempt?.assignedAt ?? null,
+    endedAt,
+    isWorkflow: durable !== undefined || attempt?.blame?.step !== undefined,
+    note: typeof note === 'string' ? truncated(note, DETAIL_LENGTH_MAX) : null,
+    awaited: [],
+    deadlineAt: null,
+  };
+}
+
+function voteDetails({ spec, status, ballots, peopleBallots, openedAt, decidedAt }: Proposal): Details {
+  const people = spec.people === null ? [] : countPeople(spec.people, peopleBallots).awaited;
+  const voters = spec.electorate.map(({ id }) => id).filter((id) => !ballots.has(id));
+  return {
+    name: truncated(spec.description, DETAIL_LENGTH_MAX),
+    startedAt: openedAt,
+    ranAt: null,
+    endedAt: decidedAt,
+    isWorkflow: false,
+    note: null,
+    awaited: status === 'open' ? [...people, ...voters].slice(0, AWAITED_MAX) : [],
+    deadlineAt: spec.deadlineAt,
+  };
+}
