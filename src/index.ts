@@ -7,9 +7,9 @@ export {
   type GivenPublicSettings as GivenSettings,
   type PublicSettings as Settings,
 } from './compat/settings.ts';
-export { DoNotRetry, type RunningTask } from './runtime/agent/attempts.ts';
+export { DoNotRetry, type RunningTask } from './runtime/agent/attempts/attempts.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
-export type { AssignedTask } from './runtime/agent/running-task.ts';
+export type { AssignedTask } from './runtime/agent/attempts/running-task.ts';
 export type { Handler, HandlerContext, WorkflowContext, WorkflowHandler } from './sdk/tasks/handler.ts';
 export {
   agentMachine,
@@ -114,7 +114,7 @@ export type { HttpOptions, HttpServer, RunningHttpServer } from './http/options.
 export type { Scope, TokenEntry } from './http/access/tokens.ts';
 export type { TaskChoice } from './domain/tasks/filters.ts';
 export type { TaskOptionValues } from './domain/tasks/options.ts';
-export { RetryLater, type RetryLaterOptions } from './runtime/agent/retry-later.ts';
+export { RetryLater, type RetryLaterOptions } from './runtime/agent/attempts/retry-later.ts';
 export { ChildFailed } from './sdk/steps/child-failed.ts';
 export { Cancelled } from './sdk/steps/cancelled.ts';
 export type { Continuation } from './sdk/steps/continuation.ts';

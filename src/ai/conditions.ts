@@ -1,5 +1,5 @@
 /** Keeps Conclave's own conditions apart from the errors and messages of a conversation. */
-import { deferralOf } from '../runtime/agent/retry-later.ts';
+import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
 import { Cancelled } from '../sdk/steps/cancelled.ts';
 import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';

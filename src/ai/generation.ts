@@ -1,5 +1,5 @@
 /** One call of a function of the AI SDK: the names of its steps, and the conditions that must end it. */
-import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import type { Chat } from './chat.ts';
 import { isCondition } from './conditions.ts';

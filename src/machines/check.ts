@@ -2,7 +2,7 @@
 import { ConclaveError } from '../domain/base/errors.ts';
 import { endStatuses } from '../domain/base/statuses.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import { taskErrorOf } from '../runtime/agent/task-error.ts';
+import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import type { CheckOptions, CheckReport, StuckInstance } from '../sdk/fleet/statecharts.ts';
 import { readTask } from '../sdk/fleet/tasks.ts';

@@ -5,7 +5,7 @@ import { withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
-import { workflowOf } from '../runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';

@@ -7,7 +7,7 @@ import { received } from '../sdk/tasks/standard-schema.ts';
 import type { MailboxMessage } from '../wire/messages/workflows.ts';
 import { ActorError, type ActorWork } from './actors.ts';
 import type { ErrorCause } from '../domain/base/events.ts';
-import { taskErrorOf } from '../runtime/agent/task-error.ts';
+import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { CompiledChart } from './chart.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */

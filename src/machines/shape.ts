@@ -4,7 +4,7 @@ import type { AnyStateMachine } from 'xstate';
 import { SHAPE_BYTES_MAX, type ReportedChart } from '../domain/statecharts/statecharts-model.ts';
 import { chartOf, chartTreeOf, describeMachine, type ActorDescriber } from '../lib/chart-graph.ts';
 import { utf8Length } from '../lib/utf8-length.ts';
-import type { WorkflowAttempt } from '../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { workOf } from './actors.ts';
 import type { InstanceAttempt } from './driver.ts';
 

@@ -6,7 +6,7 @@ import type { AgentId } from '../domain/base/ids.ts';
 import type { Settings } from '../domain/settings/settings.ts';
 import type { Ports } from '../ports.ts';
 import type { Subjects } from '../wire/subjects.ts';
-import type { AttemptHandler } from './agent/handler-context.ts';
+import type { AttemptHandler } from './agent/attempts/handler-context.ts';
 import type { VoteHandler } from './agent/ballots.ts';
 import type { LeaderWorkOptions } from './agent/leader-work.ts';
 import type { Inspect } from './messaging/inspect-option.ts';

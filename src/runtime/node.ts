@@ -14,7 +14,7 @@ import { DirectiveWatch } from './heartbeats/directive-watch.ts';
 import { Rejections } from './messaging/rejections.ts';
 import { Roster } from './heartbeats/roster.ts';
 import { openDiscovery } from './agent/discovery.ts';
-import type { Condition, Standing } from './agent/heartbeat.ts';
+import type { Condition, Standing } from './agent/membership/heartbeat.ts';
 import { LeaderWork } from './agent/leader-work.ts';
 import { Worker } from './agent/worker.ts';
 import type { AgentDependencies } from './messaging/dependencies.ts';

@@ -2,8 +2,8 @@
 import { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import type { AttemptContext } from '../runtime/agent/handler-context.ts';
-import type { AssignedTask } from '../runtime/agent/running-task.ts';
+import type { AttemptContext } from '../runtime/agent/attempts/handler-context.ts';
+import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import { asSent, received } from '../sdk/tasks/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';

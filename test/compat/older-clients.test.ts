@@ -4,7 +4,7 @@ import { getDefaultEnvironment, StdioClientTransport } from '@modelcontextprotoc
 import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../../src/index.ts';
-import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';

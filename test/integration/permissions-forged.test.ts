@@ -8,7 +8,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
-import type { AttemptHandler } from '../../src/runtime/agent/handler-context.ts';
+import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-context.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
 import { operationNames, type OperationName } from '../../src/wire/operations.ts';

@@ -3,7 +3,7 @@ import { enqueueActions, setup } from 'xstate';
 import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import type { Fleet, Handler, JoinOptions } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
-import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 
 export interface Scene {
   readonly fleet: Fleet;

@@ -2,7 +2,7 @@
 import { of, type Mutant, type Tests } from './mutant.ts';
 
 const cached = (title: string): Tests => of('simulation/cached-values', title);
-const file = 'src/runtime/agent/saved-values.ts';
+const file = 'src/runtime/agent/workflows/saved-values.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
   {

@@ -298,7 +298,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: "an omitted payload is taken from a deposed leader's uncommitted state",
-    file: 'src/runtime/agent/replicated-payloads.ts',
+    file: 'src/runtime/agent/payloads/replicated-payloads.ts',
     find: 'replica?.term === work.term',
     replace: 'replica !== null',
     tests: of('simulation/replicated-payloads', 'a payload is not taken from the state of another term'),

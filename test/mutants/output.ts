@@ -18,7 +18,7 @@ export const output: readonly Mutant[] = [
   {
     rule,
     breaks: 'a step is saved without its output',
-    file: 'src/runtime/agent/attempt-journal.ts',
+    file: 'src/runtime/agent/workflows/attempt-journal.ts',
     find: 'storeOutput(host, running);',
     replace: '',
     tests: of(
@@ -92,7 +92,7 @@ export const output: readonly Mutant[] = [
   {
     rule,
     breaks: 'a replay writes again',
-    file: 'src/runtime/agent/handler-output.ts',
+    file: 'src/runtime/agent/attempts/handler-output.ts',
     find: "durable?.isReplaying === true ? 'replay' : 'handler'",
     replace: "'handler'",
     tests: of('simulation/output-steps', 'what is written around each kind of wait appears once'),

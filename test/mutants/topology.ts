@@ -54,7 +54,7 @@ export const topology: readonly Mutant[] = [
   {
     rule: '3, soft state',
     breaks: 'an agent does not say how much it can receive',
-    file: 'src/runtime/agent/heartbeat.ts',
+    file: 'src/runtime/agent/membership/heartbeat.ts',
     find: 'maxPayload: source.bus.payloadBytesMax,',
     replace: '',
     tests: of('infra/slow-links', "nothing larger than a leaf node's max_payload is sent to it"),

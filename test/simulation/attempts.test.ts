@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Clock } from '../../src/ports.ts';
-import { Attempts } from '../../src/runtime/agent/attempts.ts';
+import { Attempts } from '../../src/runtime/agent/attempts/attempts.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { unpacked } from '../../src/wire/encoding/packed.ts';

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { defineTask, type TaskHandle } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
-import { SavedCache, SavedRecord, SavedRecords } from '../../src/runtime/agent/saved-values.ts';
+import { SavedCache, SavedRecord, SavedRecords } from '../../src/runtime/agent/workflows/saved-values.ts';
 import { PADDING, watchCaches } from '../support/caches.ts';
 import { stage } from './support/workflow-stage.ts';
 

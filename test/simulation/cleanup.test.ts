@@ -1,7 +1,7 @@
 /** Graceful cancellation and the descendants of ended tasks, with handlers that use the primitive under steps directly. */
 import { describe, expect, test } from 'vitest';
 import { DoNotRetry, RetryLater, type Handler } from '../../src/index.ts';
-import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { counter, HOUR, idle, MINUTE, parent, SECOND } from './support/waiters.ts';
 import { waitingFleet, type Waiter } from './support/waiting-fleet.ts';
 

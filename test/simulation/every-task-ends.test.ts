@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { INTERRUPTIONS_MAX } from '../../src/domain/tasks/interruptions.ts';
 import { isEnded, type Task } from '../../src/domain/base/state.ts';
-import type { AttemptHandler } from '../../src/runtime/agent/handler-context.ts';
+import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-context.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { sample } from '../support/sample.ts';
 import { Stage, type StageOptions } from './behaviours/stage.ts';

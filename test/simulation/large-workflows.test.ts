@@ -5,7 +5,7 @@ import { assign, createMachine, fromPromise, sendTo, setup } from 'xstate';
 import { z } from 'zod';
 import type { Handler } from '../../src/index.ts';
 import { defineMachine, named } from '../../src/machines/index.ts';
-import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { MINUTE, SECOND, textOf, valueFleet } from './support/value-fleet.ts';
 

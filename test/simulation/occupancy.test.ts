@@ -1,6 +1,6 @@
 /** When a change of an agent's load reaches its statechart. */
 import { expect, test } from 'vitest';
-import { Occupancy, type Level } from '../../src/runtime/agent/occupancy.ts';
+import { Occupancy, type Level } from '../../src/runtime/agent/membership/occupancy.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 test('short gaps between tasks cause no idle transition, but a lasting one does', () => {

@@ -1,7 +1,7 @@
 /** Output of steps that run side by side, written against the primitive under steps: which pieces are withdrawn, and which repeated. */
 import { describe, expect, test } from 'vitest';
 import type { Handler, OutputPiece, TaskHandle } from '../../src/index.ts';
-import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { sample } from '../support/sample.ts';

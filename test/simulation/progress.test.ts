@@ -4,7 +4,7 @@ import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
-import type { AttemptContext } from '../../src/runtime/agent/handler-context.ts';
+import type { AttemptContext } from '../../src/runtime/agent/attempts/handler-context.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import type { TaskView } from '../../src/wire/views/views.ts';

@@ -4,7 +4,7 @@ import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
 import type { RequestOutcome } from '../../src/ports.ts';
-import { ReportOutbox } from '../../src/runtime/agent/report-outbox.ts';
+import { ReportOutbox } from '../../src/runtime/agent/reports/report-outbox.ts';
 import { Dispatch } from '../../src/runtime/leader/dispatch/dispatch.ts';
 import { ElectionMessages } from '../../src/runtime/election/election-messages.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

@@ -2,7 +2,7 @@
 import * as openTelemetry from '@opentelemetry/api';
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
 const provider = new NodeTracerProvider();

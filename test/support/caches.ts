@@ -1,7 +1,7 @@
 /** Puts the caches of all simulated agents into one condition, for the rest of the current test. */
 import { onTestFinished, vi } from 'vitest';
 import { createMachine, type AnyStateMachine } from 'xstate';
-import { SavedCache, SavedRecords } from '../../src/runtime/agent/saved-values.ts';
+import { SavedCache, SavedRecords } from '../../src/runtime/agent/workflows/saved-values.ts';
 
 /** Makes a task large enough to be cached, and a value long enough to be edited. */
 export const PADDING = Array.from({ length: 600 }, (_, i) => i.toString(36)).join('.. ');

@@ -44,7 +44,7 @@ const command = [
     (name) => `src/sdk/${name}.ts`,
   ),
   // For the same reason: `DoNotRetry`, and the texts of events.
-  ...['agent/attempts', 'agent/retry-later', 'reads/events/event-lines'].map(
+  ...['agent/attempts/attempts', 'agent/attempts/retry-later', 'reads/events/event-lines'].map(
     (name) => `src/runtime/${name}.ts`,
   ),
 ];

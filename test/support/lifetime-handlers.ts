@@ -1,6 +1,6 @@
 /** Handlers that continue and clean up, for tests of what people see of that. */
 import type { Handler } from '../../src/index.ts';
-import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 
 export const lifetimeHandlers: Record<string, Handler> = {
   /** Continues until its payload is 0. */

@@ -1,7 +1,7 @@
 /** The timing of an agent's heartbeats. */
 import { expect, it } from 'vitest';
 import { agentMachine } from '../../actors/agent.ts';
-import { AgentChart } from '../../src/runtime/agent/agent-chart.ts';
+import { AgentChart } from '../../src/runtime/agent/membership/agent-chart.ts';
 import { HeartbeatTimer } from '../../src/runtime/heartbeats/heartbeat-timer.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 

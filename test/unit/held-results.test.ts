@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { problem } from '../../src/domain/base/errors.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
-import { HeldResults } from '../../src/runtime/agent/held-results.ts';
-import type { AgentReport } from '../../src/runtime/agent/reports.ts';
+import { HeldResults } from '../../src/runtime/agent/workflows/held-results.ts';
+import type { AgentReport } from '../../src/runtime/agent/reports/reports.ts';
 
 const large = 'x'.repeat(2 ** 20);
 const stepOf = (name: string, value = '1') => ({ changes: { values: [{ name, value, kind: 'step' }] } });

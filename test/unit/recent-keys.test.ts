@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { RecentKeys } from '../../src/runtime/agent/recent-keys.ts';
+import { RecentKeys } from '../../src/runtime/agent/attempts/recent-keys.ts';
 
 const AT_LEAST = 10_000;
 

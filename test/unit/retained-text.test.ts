@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { firstCharacters, lastBytes, truncated } from '../../src/lib/cut-text.ts';
-import { taskErrorOf } from '../../src/runtime/agent/task-error.ts';
+import { taskErrorOf } from '../../src/runtime/agent/attempts/task-error.ts';
 import { cutNote } from '../../src/runtime/heartbeats/progress.ts';
 import { AttemptBuffer } from '../../src/runtime/output/attempt-buffer.ts';
 import { encodeLog } from '../../src/runtime/output/encode-piece.ts';

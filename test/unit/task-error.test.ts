@@ -1,8 +1,8 @@
 /** Whatever a handler throws becomes an error that can be recorded, and says why. */
 import { describe, expect, test } from 'vitest';
 import { errorText } from '../../src/domain/base/error-text.ts';
-import { taskErrorOf } from '../../src/runtime/agent/task-error.ts';
-import { DoNotRetry } from '../../src/runtime/agent/attempts.ts';
+import { taskErrorOf } from '../../src/runtime/agent/attempts/task-error.ts';
+import { DoNotRetry } from '../../src/runtime/agent/attempts/attempts.ts';
 import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { CAUSES_MAX, ReportSchema, STACK_MAX } from '../../src/wire/messages/work.ts';
 

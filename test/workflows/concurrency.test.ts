@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, type WorkflowHandler } from '../../src/index.ts';
-import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
 describe('a race', () => {

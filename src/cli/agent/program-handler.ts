@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync, closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { invalidField } from '../../domain/base/errors.ts';
 import type { Handler, HandlerContext } from '../../index.ts';
-import { DoNotRetry, type RunningTask } from '../../runtime/agent/attempts.ts';
+import { DoNotRetry, type RunningTask } from '../../runtime/agent/attempts/attempts.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseCommandLine } from '../../lib/parse/command-line.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
@@ -18,7 +18,7 @@ import { parseJson as checkJson } from '../../lib/parse/json.ts';
 import { fieldOf } from '../../lib/parse/parsed.ts';
 import { OUTPUT_BYTES_MAX, runProcess } from './program-process.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
-import { RetryLater } from '../../runtime/agent/retry-later.ts';
+import { RetryLater } from '../../runtime/agent/attempts/retry-later.ts';
 
 /** EX_DATAERR from sysexits.h: the input is invalid, so a retry would fail too. */
 const EXIT_DO_NOT_RETRY = 65;

@@ -3,7 +3,7 @@
  * assignments without running them.
  */
 import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
-import { reportFor, unrecordedVersion } from './versions.ts';
+import { reportFor, unrecordedVersion } from './attempts/versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -11,16 +11,16 @@ import { attemptKey } from '../../domain/base/state.ts';
 import type { Random } from '../../ports.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
-import { Attempts } from './attempts.ts';
-import type { AttemptHandler } from './handler-context.ts';
+import { Attempts } from './attempts/attempts.ts';
+import type { AttemptHandler } from './attempts/handler-context.ts';
 import type { Ballots, VoteHandler } from './ballots.ts';
-import type { Standing } from './heartbeat.ts';
-import { HeldResults } from './held-results.ts';
-import { ReportOutbox } from './report-outbox.ts';
-import { SavedCache } from './saved-values.ts';
-import { Shortage } from './shortage.ts';
+import type { Standing } from './membership/heartbeat.ts';
+import { HeldResults } from './workflows/held-results.ts';
+import { ReportOutbox } from './reports/report-outbox.ts';
+import { SavedCache } from './workflows/saved-values.ts';
+import { Shortage } from './reports/shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { isOutcome } from './reports.ts';
+import { isOutcome } from './reports/reports.ts';
 import { AgentOutput } from '../output/agent-output.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 

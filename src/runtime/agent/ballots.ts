@@ -15,9 +15,9 @@ import type { BallotMessage } from '../../wire/messages/votes.ts';
 import type { VoteRequest } from '../../wire/messages/work.ts';
 import { answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
-import { taskErrorOf } from './task-error.ts';
+import { taskErrorOf } from './attempts/task-error.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { withLargePayload } from './large-values.ts';
+import { withLargePayload } from './payloads/large-values.ts';
 
 /** The proposal that a voter judges. `data` comes from the proposer; for a task approval it is `{ type, target, payload }`. */
 export type JudgedProposal = Readonly<Omit<VoteRequest, 'data' | 'largePayload'>> & {

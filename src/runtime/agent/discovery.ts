@@ -7,7 +7,7 @@ import { contentTypes } from '../../wire/encoding/codec.ts';
 import { openMicroService } from '../messaging/micro-service.ts';
 import { mayAnswer } from '../messaging/respond.ts';
 import type { WorkOptions } from './assigned-work.ts';
-import type { Standing } from './heartbeat.ts';
+import type { Standing } from './membership/heartbeat.ts';
 import type { Worker } from './worker.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 

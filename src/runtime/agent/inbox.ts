@@ -12,8 +12,8 @@ import { InboxSchema, type InboxReply, type WorkMessage } from '../../wire/messa
 import { answer, mayAnswer } from '../messaging/respond.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import type { AssignedWork } from './assigned-work.ts';
-import type { Standing } from './heartbeat.ts';
-import { withPayloads } from './replicated-payloads.ts';
+import type { Standing } from './membership/heartbeat.ts';
+import { withPayloads } from './payloads/replicated-payloads.ts';
 
 export interface InboxOptions extends AgentDependencies {
   readonly standing: () => Pick<Standing, 'isLeading' | 'sequence' | 'replica'>;

@@ -5,7 +5,7 @@
 import { bytesInEntry } from '../../domain/base/sizes.ts';
 import { OPEN_CHILDREN_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { received } from '../tasks/standard-schema.ts';
 import { typeOf } from '../tasks/task-type.ts';

@@ -1,5 +1,5 @@
 /** The graceful cancellation of a task with `cleanupMs`: which operations throw `Cancelled`, and which signals are aborted. */
-import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from './cancelled.ts';
 import type { Operation } from './operation.ts';
 

@@ -2,8 +2,8 @@
 import { stepKinds } from '../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
-import type { WorkflowAttempt, Supervisor } from '../../runtime/agent/workflow-attempt.ts';
-import { deferralOf } from '../../runtime/agent/retry-later.ts';
+import type { WorkflowAttempt, Supervisor } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { Continuation } from './continuation.ts';
 import type { Failures } from './failures.ts';

@@ -1,6 +1,6 @@
 /** The ends that every kind of step shares, and what their records give on replay. */
 import { recordKinds, isWait } from '../../domain/workflows/step-kinds.ts';
-import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from './cancelled.ts';
 import { chainOf, type FailureRecord } from './failures.ts';
 import type { End, Operation, Settlement } from './operation.ts';

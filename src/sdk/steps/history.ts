@@ -4,7 +4,7 @@
  */
 import { isStepKind, recordKinds, isWait } from '../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../lib/heap.ts';
-import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Operation, Settlement } from './operation.ts';
 
 /** A node in the list of undelivered ends, which is sorted by order. */

@@ -3,7 +3,7 @@
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
 import { failureName, isWait } from '../../domain/workflows/step-kinds.ts';
-import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { GracefulCancel } from './cleanup.ts';
 import type { Definition } from './definition.ts';

@@ -6,7 +6,7 @@ import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { duration } from '../../lib/duration.ts';
-import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
 
 /** In place of a step's name: the handler returned. */
 const RETURN = '(return)';

@@ -2,8 +2,8 @@
 import { tooManyValuesText, type WorkflowBounds } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../domain/base/errors.ts';
 import { recordKinds, type StepKind, isWait } from '../../domain/workflows/step-kinds.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts.ts';
-import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import { DoNotRetry } from '../../runtime/agent/attempts/attempts.ts';
+import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Operation } from './operation.ts';
 
 /** Leaves room for the suffixes of children's keys and of further values. */

@@ -3,9 +3,9 @@
  * saves a write, and keeps a message unread until something has come of it.
  */
 import { bytesInMessage } from '../../domain/base/sizes.ts';
-import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
-import { RetryLater } from '../../runtime/agent/retry-later.ts';
+import { RetryLater } from '../../runtime/agent/attempts/retry-later.ts';
 
 /**
  * - `lazily`: with the next write.

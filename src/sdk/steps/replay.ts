@@ -4,7 +4,7 @@ import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { duration } from '../../lib/duration.ts';
-import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { GRACE_MS, type Delivery } from './delivery.ts';
 import { replayedOutcome } from './ends.ts';
 import type { FailureRecord, Failures } from './failures.ts';

@@ -1,6 +1,6 @@
 /** What a schema means for a value that is already stored. */
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Journal } from './journal.ts';
 import type { Operation, Settlement } from './operation.ts';
 

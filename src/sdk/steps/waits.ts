@@ -1,7 +1,7 @@
 /** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
 import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../domain/base/workflow-bounds.ts';
 import { isRecord } from '../../domain/base/fields.ts';
-import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { roundVoteTimeout } from '../../wire/messages/durations.ts';
 import { ProposeSchema } from '../../wire/messages/votes.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';

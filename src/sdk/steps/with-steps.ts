@@ -1,7 +1,7 @@
 /** Adds the steps to each handler's context. A handler that uses none pays for their closures and nothing else. */
 import type { StepKind } from '../../domain/workflows/step-kinds.ts';
-import { workflowOf } from '../../runtime/agent/workflow-attempt.ts';
-import type { AttemptContext, AttemptHandler } from '../../runtime/agent/handler-context.ts';
+import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import type { AttemptContext, AttemptHandler } from '../../runtime/agent/attempts/handler-context.ts';
 import type { WorkflowContext, WorkflowHandler } from '../tasks/handler.ts';
 import { call } from './call.ts';
 import { definitionKey, type Definition, type TakesDefinition } from './definition.ts';

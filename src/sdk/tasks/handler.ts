@@ -1,6 +1,6 @@
 /** A handler as users write it. */
-import type { AttemptContext } from '../../runtime/agent/handler-context.ts';
-import type { AssignedTask, RunningTask } from '../../runtime/agent/running-task.ts';
+import type { AttemptContext } from '../../runtime/agent/attempts/handler-context.ts';
+import type { AssignedTask, RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import type { StepFunctions, WorkflowFunctions } from '../steps/steps.ts';
 
 /** A handler's second argument. */

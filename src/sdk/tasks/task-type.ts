@@ -11,7 +11,7 @@ import {
 } from '../../domain/base/errors.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
-import type { AssignedTask } from '../../runtime/agent/running-task.ts';
+import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
 import { withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';

@@ -2,7 +2,7 @@
  * Propagates trace context from a task's submitter to its handler. The program supplies the OpenTelemetry API, so there is only
  * one copy of it, and no dependency for programs that do not trace.
  */
-import type { AttemptHandler } from '../../runtime/agent/handler-context.ts';
+import type { AttemptHandler } from '../../runtime/agent/attempts/handler-context.ts';
 import { given } from '../../domain/base/fields.ts';
 import { traceContextIn, type TraceContext } from '../../wire/trace-context.ts';
 

@@ -6,7 +6,7 @@ import { charts as wholeCharts } from '../../../actors/table.ts';
 import type { Settings } from '../../../src/domain/settings/settings.ts';
 import type { AgentId, TaskId } from '../../../src/domain/base/ids.ts';
 import type { FleetState, Task } from '../../../src/domain/base/state.ts';
-import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
+import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler-context.ts';
 import type { FleetNode, NodeCharts } from '../../../src/runtime/node.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import {

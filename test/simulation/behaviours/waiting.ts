@@ -1,6 +1,6 @@
 /** Tasks that suspend. */
-import { workflowOf } from '../../../src/runtime/agent/workflow-attempt.ts';
-import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
+import { workflowOf } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
+import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler-context.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 /** Suspends until it has a message. */

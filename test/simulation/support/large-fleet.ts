@@ -6,7 +6,7 @@
 import { charts } from '../../../actors/table.ts';
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 import { isEnded } from '../../../src/domain/base/state.ts';
-import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
+import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler-context.ts';
 import {
   Processor,
   SimulatedFleet,

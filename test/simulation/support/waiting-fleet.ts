@@ -7,7 +7,7 @@ import type { Entry, EventOf, EventType } from '../../../src/domain/base/events.
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import type { Handler, JoinOptions, RunningTask } from '../../../src/index.ts';
-import { workflowOf, type WorkflowAttempt } from '../../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';

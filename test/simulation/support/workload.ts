@@ -1,13 +1,13 @@
 /** The workload of a simulated fleet under faults: handlers with random behaviour, and a client that uses every operation. */
-import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
-import { DoNotRetry, type RunningTask } from '../../../src/runtime/agent/attempts.ts';
+import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler-context.ts';
+import { DoNotRetry, type RunningTask } from '../../../src/runtime/agent/attempts/attempts.ts';
 import type { Range, SeededRandom, SimulatedFleet } from '../../../src/simulation/index.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { ProposalInput, TaskInput } from '../../../src/index.ts';
 import type { Clock } from '../../../src/ports.ts';
 import type { InvariantChecker } from './invariant-checker.ts';
 import { changeLimit, groupAndCost } from './limited-work.ts';
-import { RetryLater } from '../../../src/runtime/agent/retry-later.ts';
+import { RetryLater } from '../../../src/runtime/agent/attempts/retry-later.ts';
 
 export interface Workload {
   /** Calls to the fleet that have not been answered. */

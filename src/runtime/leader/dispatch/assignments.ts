@@ -23,7 +23,7 @@ export interface Draft {
   /** Estimated size that one assignment with durable state may have, and that all of them may exceed only by the last. */
   readonly bytesMax: number;
   bytes: number;
-  /** The agent takes long payloads from its replica (`src/runtime/agent/replicated-payloads.ts`). */
+  /** The agent takes long payloads from its replica (`src/runtime/agent/payloads/replicated-payloads.ts`). */
   readonly omitsPayloads: boolean;
   /** The agent has the feature `cache`. */
   readonly hasCache: boolean;

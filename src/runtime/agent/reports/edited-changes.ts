@@ -1,9 +1,9 @@
 /** Sends only what has changed of a suspension's long values. If the leader refuses that for any reason, it gets them whole. */
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
-import { editOf } from '../../lib/text-edit.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { editOf } from '../../../lib/text-edit.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { AgentReport } from './reports.ts';
-import type { SavedRecords } from './saved-values.ts';
+import type { SavedRecords } from '../workflows/saved-values.ts';
 
 type Value = NonNullable<Changes['values']>[number];
 

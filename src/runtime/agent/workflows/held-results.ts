@@ -2,16 +2,16 @@
  * Results of steps that a full fleet could not store. Their attempt has ended and holds no slot. When there is room, the leader asks
  * for them; they are committed in order, and a `returned` report then lets the task continue.
  */
-import { errorKinds, type Problem } from '../../domain/base/errors.ts';
-import type { TaskId } from '../../domain/base/ids.ts';
-import { bytesInMemory } from '../../domain/base/sizes.ts';
-import { sumOf } from '../../lib/sum.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import type { Log } from '../messaging/log.ts';
-import { changesBytesOf } from './packed-changes.ts';
-import type { AgentReport } from './reports.ts';
-import { given } from '../../domain/base/fields.ts';
-import type { ReportedOutput } from '../../domain/output/record-output.ts';
+import { errorKinds, type Problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { bytesInMemory } from '../../../domain/base/sizes.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import type { Log } from '../../messaging/log.ts';
+import { changesBytesOf } from '../reports/packed-changes.ts';
+import type { AgentReport } from '../reports/reports.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { ReportedOutput } from '../../../domain/output/record-output.ts';
 
 /** Beyond this, the results that have been held longest are forgotten, and their steps run again. */
 const HELD_BYTES_MAX = 64 * 2 ** 20;

@@ -2,9 +2,9 @@
  * Converts a value thrown by a handler into the attempt's error: name, message, code, causes and stack. The value need not be an
  * Error or convertible to a string. Every field is limited in length.
  */
-import { firstCharacters } from '../../lib/cut-text.ts';
-import type { ErrorCause, TaskError } from '../../domain/base/events.ts';
-import { CAUSES_MAX, STACK_MAX } from '../../wire/messages/work.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { ErrorCause, TaskError } from '../../../domain/base/events.ts';
+import { CAUSES_MAX, STACK_MAX } from '../../../wire/messages/work.ts';
 
 const MESSAGE_MAX = 8_192;
 /** Longest message of a cause, characters. */

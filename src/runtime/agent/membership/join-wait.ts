@@ -2,12 +2,12 @@
  * Tracks a process that is waiting to join its fleet. Logs the latest reason for the delay periodically, and gives up after
  * `joinTimeoutMs`. The caller sends the join requests and reports their outcomes here.
  */
-import { problem, type Problem } from '../../domain/base/errors.ts';
-import { ledgerFaultText } from '../../domain/health/health.ts';
-import type { RequestOutcome } from '../../ports.ts';
+import { problem, type Problem } from '../../../domain/base/errors.ts';
+import { ledgerFaultText } from '../../../domain/health/health.ts';
+import type { RequestOutcome } from '../../../ports.ts';
 import type { HeartbeatSource } from './heartbeat.ts';
-import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { Timeout } from '../messaging/timeout.ts';
+import type { AgentDependencies } from '../../messaging/dependencies.ts';
+import { Timeout } from '../../messaging/timeout.ts';
 
 export interface JoinWaitOptions extends AgentDependencies, Pick<HeartbeatSource, 'profile' | 'standing'> {
   /** Null waits indefinitely. */

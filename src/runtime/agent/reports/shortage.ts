@@ -3,7 +3,7 @@
  * would make room, and so are assigned first. The more of them there are, the longer each must stay away. When the whole fleet is
  * full, the leader ignores the delay and calls the task when there is room.
  */
-import type { Clock } from '../../ports.ts';
+import type { Clock } from '../../../ports.ts';
 
 const DELAY_MS = 1_000;
 const DELAY_MS_MAX = 300_000;

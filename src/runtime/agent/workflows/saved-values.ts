@@ -2,13 +2,13 @@
  * A task's saved values on an agent, and the cache that keeps them between attempts. The ledger stays the only truth: an entry is used
  * only by the attempt that directly follows the one that left it, and only if the leader describes that attempt as the entry does.
  */
-import { valueBytes } from '../../domain/base/value-bytes.ts';
-import { isWorthCaching } from '../../domain/workflows/cached-values.ts';
-import { isStepKind } from '../../domain/workflows/step-kinds.ts';
-import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
-import { copyOfPlain } from '../../wire/encoding/plain.ts';
-import type { CachedValues, WorkflowPage } from '../../wire/messages/workflows.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { isWorthCaching } from '../../../domain/workflows/cached-values.ts';
+import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
+import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
+import { unpacked } from '../../../wire/encoding/packed.ts';
+import { copyOfPlain } from '../../../wire/encoding/plain.ts';
+import type { CachedValues, WorkflowPage } from '../../../wire/messages/workflows.ts';
 import type { SavedValue } from './workflow-attempt.ts';
 
 /** Memory of a record without its value. */

@@ -1,8 +1,8 @@
 /** Passes on what the handler of a running attempt writes and logs, with the step that it comes from. */
-import type { AgentOutput, Writer } from '../output/agent-output.ts';
-import { encodeLog, encodeValue, withStep } from '../output/encode-piece.ts';
+import type { AgentOutput, Writer } from '../../output/agent-output.ts';
+import { encodeLog, encodeValue, withStep } from '../../output/encode-piece.ts';
 import type { RunningAttempt } from './running-attempt.ts';
-import type { AgentReport } from './reports.ts';
+import type { AgentReport } from '../reports/reports.ts';
 
 /** The first ledger format that stores output. */
 const STORING_FORMAT = 4;

@@ -1,17 +1,17 @@
 /** Builds an agent's heartbeat from its profile, its condition and its process's role in the fleet. */
-import type { TypeVersions } from '../../domain/versions/versions.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import type { Profile } from '../../domain/base/events.ts';
-import { supportedFormat } from '../../domain/formats/format.ts';
-import type { AgentId } from '../../domain/base/ids.ts';
-import type { Settings } from '../../domain/settings/settings.ts';
-import type { WorkProblem } from '../../domain/base/work-problems.ts';
-import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
-import type { AppendFigures } from '../ledger/append-times.ts';
-import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { agentFeatures } from '../../domain/formats/agent-features.ts';
-import type { ReplicatedTasks } from './replicated-payloads.ts';
-import type { Capacity } from '../../domain/capacity/fullness.ts';
+import type { TypeVersions } from '../../../domain/versions/versions.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { Profile } from '../../../domain/base/events.ts';
+import { supportedFormat } from '../../../domain/formats/format.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
+import type { WorkProblem } from '../../../domain/base/work-problems.ts';
+import type { Heartbeat } from '../../../wire/messages/heartbeats.ts';
+import type { AppendFigures } from '../../ledger/append-times.ts';
+import type { AgentDependencies } from '../../messaging/dependencies.ts';
+import { agentFeatures } from '../../../domain/formats/agent-features.ts';
+import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
+import type { Capacity } from '../../../domain/capacity/fullness.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {

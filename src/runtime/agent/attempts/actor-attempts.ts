@@ -1,7 +1,7 @@
 /** The attempts on this agent that run promises and listeners of statecharts. */
-import { slotlessOf } from '../../domain/base/actor-tasks.ts';
+import { slotlessOf } from '../../../domain/base/actor-tasks.ts';
 import { keyOf, type RunningAttempt } from './running-attempt.ts';
-import type { Listener } from './workflow-attempt.ts';
+import type { Listener } from '../workflows/workflow-attempt.ts';
 
 export class ActorAttempts {
   readonly #listeners = new Map<string, RunningAttempt>();

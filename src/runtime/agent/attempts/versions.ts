@@ -5,10 +5,10 @@ import {
   VERSIONS_FORMAT,
   type TypeVersions,
   type VersionFields,
-} from '../../domain/versions/versions.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import type { Assignment } from '../../wire/messages/work.ts';
-import type { AgentReport } from './reports.ts';
+} from '../../../domain/versions/versions.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import type { Assignment } from '../../../wire/messages/work.ts';
+import type { AgentReport } from '../reports/reports.ts';
 
 /** Thrown by a handler that finds a state which a higher version has stored. */
 export class NeedsVersion extends Error {

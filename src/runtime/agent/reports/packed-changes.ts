@@ -1,28 +1,28 @@
 /** Checks an attempt's changes and converts their values to the stored form, so that bad input fails where it was given. */
-import { bytesInMessage } from '../../domain/base/sizes.ts';
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import {
   NAME_LENGTH_MAX,
   SAVED_VALUE_BYTES_MAX,
   SMALL_VALUE_BYTES_MAX,
-} from '../../domain/base/workflow-bounds.ts';
-import { journalBytes } from '../../domain/workflows/workflow-state.ts';
-import { ConclaveError, errorOf, invalidField } from '../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
-import { encode } from '../../wire/encoding/codec.ts';
-import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
+} from '../../../domain/base/workflow-bounds.ts';
+import { journalBytes } from '../../../domain/workflows/workflow-state.ts';
+import { ConclaveError, errorOf, invalidField } from '../../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import { encode } from '../../../wire/encoding/codec.ts';
+import { roundTaskDurations, roundVoteTimeout } from '../../../wire/messages/durations.ts';
 import {
   ChangesSchema,
   WakeSchema,
   type Changes,
   type MailboxMessage,
   type Wake,
-} from '../../wire/messages/workflows.ts';
-import { packed, packedToSend, unpacked } from '../../wire/encoding/packed.ts';
-import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
-import { validatorFor, type Admitted } from '../../wire/validation/validator.ts';
-import { VALUE_BYTES_MAX, VALUES_FORMAT } from '../../domain/values/references.ts';
+} from '../../../wire/messages/workflows.ts';
+import { packed, packedToSend, unpacked } from '../../../wire/encoding/packed.ts';
+import { plain, VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
+import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
+import { VALUE_BYTES_MAX, VALUES_FORMAT } from '../../../domain/values/references.ts';
 import type { AgentReport } from './reports.ts';
-import type { RunningAttempt } from './running-attempt.ts';
+import type { RunningAttempt } from '../attempts/running-attempt.ts';
 
 type StoredForm = ReturnType<typeof packed>;
 

@@ -2,8 +2,8 @@
  * The part of a handler's second argument that the runtime provides. Every member is an own, enumerable property that does not use
  * `this`, so it works when destructured and when a wrapper spreads or proxies the context.
  */
-import { getOrMake } from '../../lib/get-or-make.ts';
-import { workflowKey, type WorkflowAttempt } from './workflow-attempt.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { workflowKey, type WorkflowAttempt } from '../workflows/workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { AssignedTask } from './running-task.ts';
 

@@ -2,17 +2,17 @@
  * An agent's membership requests: join, profile update, drain and leave. All go to `conclave.<fleet>.agent.join.<id>`, and the
  * agent's statechart interprets the replies. A profile update is resent until the leader accepts it or refuses it permanently.
  */
-import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
-import type { Profile } from '../../domain/base/events.ts';
-import { JoinReplySchema, type JoinReply } from '../../wire/messages/answers.ts';
-import { contentTypes, encode } from '../../wire/encoding/codec.ts';
-import { validatorFor } from '../../wire/validation/validator.ts';
-import type { JoinMessage } from '../../wire/messages/members.ts';
-import type { Inbox } from './inbox.ts';
+import { errorKinds, problem, type Problem } from '../../../domain/base/errors.ts';
+import type { Profile } from '../../../domain/base/events.ts';
+import { JoinReplySchema, type JoinReply } from '../../../wire/messages/answers.ts';
+import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
+import { validatorFor } from '../../../wire/validation/validator.ts';
+import type { JoinMessage } from '../../../wire/messages/members.ts';
+import type { Inbox } from '../inbox.ts';
 import type { Silence } from './join-wait.ts';
-import { answered, type Answered } from '../messaging/answered.ts';
-import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { AgentDependencies } from '../messaging/dependencies.ts';
+import { answered, type Answered } from '../../messaging/answered.ts';
+import { RESEND_MS } from '../../messaging/inbox-call.ts';
+import type { AgentDependencies } from '../../messaging/dependencies.ts';
 
 /** Outcome of a join request. `postponed` means no reply, or a retryable refusal. */
 export type JoinVerdict =

@@ -1,13 +1,13 @@
 /** The state of an attempt that this agent has accepted and not yet ended. */
-import { attemptKey } from '../../domain/base/state.ts';
-import type { Problem } from '../../domain/base/errors.ts';
-import type { TaskId } from '../../domain/base/ids.ts';
-import type { Cancellation, WorkflowInput } from '../../wire/messages/workflows.ts';
-import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
-import type { Progress } from '../heartbeats/progress.ts';
-import type { TimerHandle } from '../../ports.ts';
-import type { WorkflowAttempt, Interruption, Listener } from './workflow-attempt.ts';
-import type { AgentReport } from './reports.ts';
+import { attemptKey } from '../../../domain/base/state.ts';
+import type { Problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { Cancellation, WorkflowInput } from '../../../wire/messages/workflows.ts';
+import type { Assignment, WorkMessage } from '../../../wire/messages/work.ts';
+import type { Progress } from '../../heartbeats/progress.ts';
+import type { TimerHandle } from '../../../ports.ts';
+import type { WorkflowAttempt, Interruption, Listener } from '../workflows/workflow-attempt.ts';
+import type { AgentReport } from '../reports/reports.ts';
 
 export interface RunningAttempt {
   listener?: Listener;

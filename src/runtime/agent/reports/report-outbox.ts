@@ -2,24 +2,24 @@
  * Delivers an agent's reports to the leader in batches, one request at a time, retrying until answered. A `started` report is
  * dropped if the attempt's outcome is queued too, since the outcome implies the start.
  */
-import { errorKinds, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
-import { bytesInMessage } from '../../domain/base/sizes.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
-import { attemptKey } from '../../domain/base/state.ts';
-import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { RequestOutcome } from '../../ports.ts';
-import { ReportReplySchema, type ReportReply } from '../../wire/messages/answers.ts';
-import { contentTypes, encode } from '../../wire/encoding/codec.ts';
-import { validatorFor } from '../../wire/validation/validator.ts';
-import type { ReportMessage } from '../../wire/messages/work.ts';
-import { answered, type Answered } from '../messaging/answered.ts';
-import type { Attempts } from './attempts.ts';
+import { errorKinds, problem as problemWith, type Problem } from '../../../domain/base/errors.ts';
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import { attemptKey } from '../../../domain/base/state.ts';
+import { RESEND_MS } from '../../messaging/inbox-call.ts';
+import type { RequestOutcome } from '../../../ports.ts';
+import { ReportReplySchema, type ReportReply } from '../../../wire/messages/answers.ts';
+import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
+import { validatorFor } from '../../../wire/validation/validator.ts';
+import type { ReportMessage } from '../../../wire/messages/work.ts';
+import { answered, type Answered } from '../../messaging/answered.ts';
+import type { Attempts } from '../attempts/attempts.ts';
 import { withoutEdits } from './edited-changes.ts';
 import { changesBytesOf } from './packed-changes.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
-import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { Timeout } from '../messaging/timeout.ts';
+import type { AgentDependencies } from '../../messaging/dependencies.ts';
+import { Timeout } from '../../messaging/timeout.ts';
 import { ReportUploads, type ReportUploadsOptions, type UploadPlan } from './report-uploads.ts';
 
 export interface ReportOutboxOptions extends ReportUploadsOptions, Pick<AgentDependencies, 'log'> {

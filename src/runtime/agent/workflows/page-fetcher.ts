@@ -1,13 +1,13 @@
 /** Fetches the saved values and messages that did not fit into an assignment. Retries until the leader answers. */
-import { errorKinds, errorOf } from '../../domain/base/errors.ts';
-import type { RequestOutcome } from '../../ports.ts';
-import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/encoding/codec.ts';
-import { FetchReplySchema, type WorkflowPage, type FetchMessage } from '../../wire/messages/workflows.ts';
-import { validatorFor } from '../../wire/validation/validator.ts';
-import { answered } from '../messaging/answered.ts';
-import { fetchLargeValues, type TransferOptions } from './large-values.ts';
-import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { RunningAttempt } from './running-attempt.ts';
+import { errorKinds, errorOf } from '../../../domain/base/errors.ts';
+import type { RequestOutcome } from '../../../ports.ts';
+import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../../wire/encoding/codec.ts';
+import { FetchReplySchema, type WorkflowPage, type FetchMessage } from '../../../wire/messages/workflows.ts';
+import { validatorFor } from '../../../wire/validation/validator.ts';
+import { answered } from '../../messaging/answered.ts';
+import { fetchLargeValues, type TransferOptions } from '../payloads/large-values.ts';
+import { RESEND_MS } from '../../messaging/inbox-call.ts';
+import type { RunningAttempt } from '../attempts/running-attempt.ts';
 
 export type PageFetcherOptions = TransferOptions;
 

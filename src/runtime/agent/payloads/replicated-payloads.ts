@@ -3,9 +3,9 @@
  * agent says in its reply whether its replica had the long payloads of a message. After `true`, the leader omits them; if one is then
  * missing, the agent takes nothing of that message and replies `false`, and the leader sends it again in full.
  */
-import type { TaskId } from '../../domain/base/ids.ts';
-import type { FleetState } from '../../domain/base/state.ts';
-import { isLongPayload, type WorkMessage } from '../../wire/messages/work.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import { isLongPayload, type WorkMessage } from '../../../wire/messages/work.ts';
 
 export type ReplicatedTasks = Pick<FleetState, 'term' | 'tasks'>;
 

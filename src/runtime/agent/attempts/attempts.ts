@@ -4,19 +4,19 @@
  */
 import { ActorAttempts } from './actor-attempts.ts';
 import { versionNeededBy } from './versions.ts';
-import { shareOf } from '../../domain/base/share.ts';
-import type { Problem } from '../../domain/base/errors.ts';
-import type { TaskId } from '../../domain/base/ids.ts';
-import { NOT_ASSIGNED, type Assignment } from '../../wire/messages/work.ts';
-import type { Log } from '../messaging/log.ts';
-import { Timeout } from '../messaging/timeout.ts';
-import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
-import { listedSteps, type RunningSteps } from '../heartbeats/running-steps.ts';
-import { AttemptJournal, type JournalHost } from './attempt-journal.ts';
-import { completionOf } from './packed-changes.ts';
-import type { AgentReport } from './reports.ts';
+import { shareOf } from '../../../domain/base/share.ts';
+import type { Problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { NOT_ASSIGNED, type Assignment } from '../../../wire/messages/work.ts';
+import type { Log } from '../../messaging/log.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import { cutNote, listed, type RunningAttemptReport } from '../../heartbeats/progress.ts';
+import { listedSteps, type RunningSteps } from '../../heartbeats/running-steps.ts';
+import { AttemptJournal, type JournalHost } from '../workflows/attempt-journal.ts';
+import { completionOf } from '../reports/packed-changes.ts';
+import type { AgentReport } from '../reports/reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
-import type { WorkflowAttempt } from './workflow-attempt.ts';
+import type { WorkflowAttempt } from '../workflows/workflow-attempt.ts';
 import {
   type JournalControl,
   type Formats,
@@ -29,9 +29,9 @@ import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
-import type { Cancellation } from '../../wire/messages/workflows.ts';
+import type { Cancellation } from '../../../wire/messages/workflows.ts';
 import { storeOutput, writeLog, writeValue } from './handler-output.ts';
-import { fetchPayload } from './large-values.ts';
+import { fetchPayload } from '../payloads/large-values.ts';
 
 export type { RunningTask };
 

@@ -1,9 +1,9 @@
 /** The error with which a handler asks to run its task again later. */
-import { invalidField } from '../../domain/base/errors.ts';
-import { YEAR_MS, fullDuration } from '../../lib/duration.ts';
-import type { Deferral } from '../../domain/reports/retry-later.ts';
-import { PAUSE_NAME_LENGTH_MAX } from '../../wire/messages/work.ts';
-import { checkNames } from '../../wire/validation/unknown-name.ts';
+import { invalidField } from '../../../domain/base/errors.ts';
+import { YEAR_MS, fullDuration } from '../../../lib/duration.ts';
+import type { Deferral } from '../../../domain/reports/retry-later.ts';
+import { PAUSE_NAME_LENGTH_MAX } from '../../../wire/messages/work.ts';
+import { checkNames } from '../../../wire/validation/unknown-name.ts';
 
 export interface RetryLaterOptions {
   /** Time until the next attempt, at most a year. A negative time means now. */

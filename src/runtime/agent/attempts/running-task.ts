@@ -1,8 +1,8 @@
 /** The first argument of a handler. */
-import type { Tick } from '../../domain/base/request-fields.ts';
-import { FIRST_VERSION } from '../../domain/versions/versions.ts';
-import type { Assignment } from '../../wire/messages/work.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
+import type { Tick } from '../../../domain/base/request-fields.ts';
+import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import type { Assignment } from '../../../wire/messages/work.ts';
+import { unpacked } from '../../../wire/encoding/packed.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,

@@ -1,17 +1,17 @@
 /** What an attempt is given of its task, from the cache or the leader, and the saved values that it leaves in the cache. */
-import { isStepKind, recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import {
   FIRST_CURSOR,
   type Changes,
   type MailboxMessage,
   type WorkflowInput,
   type WorkflowPage,
-} from '../../wire/messages/workflows.ts';
-import { withEdits } from './edited-changes.ts';
-import { copyBehind, unpackedMessage } from './packed-changes.ts';
+} from '../../../wire/messages/workflows.ts';
+import { withEdits } from '../reports/edited-changes.ts';
+import { copyBehind, unpackedMessage } from '../reports/packed-changes.ts';
 import { fetchPages, takePage, type PageFetcherOptions, type PageRequest } from './page-fetcher.ts';
-import type { AgentReport } from './reports.ts';
-import type { RunningAttempt } from './running-attempt.ts';
+import type { AgentReport } from '../reports/reports.ts';
+import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import { AttemptValue, SavedRecord, SavedRecords, type SavedCache } from './saved-values.ts';
 import type { SavedValue } from './workflow-attempt.ts';
 

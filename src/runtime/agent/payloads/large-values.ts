@@ -1,15 +1,15 @@
 /** Fetches the large values that an attempt or a vote needs before its handler gets them. */
-import { errorKinds, errorOf, problem, type Problem } from '../../domain/base/errors.ts';
-import type { LargeValue } from '../../domain/values/references.ts';
-import { run } from '../../coroutine.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
-import type { VoteRequest } from '../../wire/messages/work.ts';
-import type { WorkflowPage } from '../../wire/messages/workflows.ts';
-import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { download, settled, type Channel, type Transferred } from '../values/transfer.ts';
-import type { AgentReport } from './reports.ts';
-import { RetryLater } from './retry-later.ts';
-import type { RunningAttempt } from './running-attempt.ts';
+import { errorKinds, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
+import type { LargeValue } from '../../../domain/values/references.ts';
+import { run } from '../../../coroutine.ts';
+import { unpacked } from '../../../wire/encoding/packed.ts';
+import type { VoteRequest } from '../../../wire/messages/work.ts';
+import type { WorkflowPage } from '../../../wire/messages/workflows.ts';
+import type { AgentDependencies } from '../../messaging/dependencies.ts';
+import { download, settled, type Channel, type Transferred } from '../../values/transfer.ts';
+import type { AgentReport } from '../reports/reports.ts';
+import { RetryLater } from '../attempts/retry-later.ts';
+import type { RunningAttempt } from '../attempts/running-attempt.ts';
 
 export interface TransferOptions extends Pick<AgentDependencies, 'clock' | 'bus' | 'rejections'> {
   /** The agent's report subject. */

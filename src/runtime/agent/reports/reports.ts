@@ -1,8 +1,8 @@
 /** The reports that an agent sends, and what becomes of one that the leader refuses. */
-import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
-import type { TaskId } from '../../domain/base/ids.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import type { ReportMessage } from '../../wire/messages/work.ts';
+import { errorKinds, problem, type Problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { ReportMessage } from '../../../wire/messages/work.ts';
 import type { Shortage } from './shortage.ts';
 
 export type AgentReport = ReportMessage['reports'][number] & { readonly id: TaskId };

@@ -3,14 +3,14 @@
  * that queue up meanwhile and only save values share the next report. Results of steps that are refused for the time being are kept
  * for `held-results.ts`.
  */
-import { ConclaveError, errorKinds, errorOf, type Problem } from '../../domain/base/errors.ts';
-import type { ReportedOutput } from '../../domain/output/record-output.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import { changesBytesOf } from './packed-changes.ts';
-import { RetryLater } from './retry-later.ts';
-import type { Shortage } from './shortage.ts';
+import { ConclaveError, errorKinds, errorOf, type Problem } from '../../../domain/base/errors.ts';
+import type { ReportedOutput } from '../../../domain/output/record-output.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import { changesBytesOf } from '../reports/packed-changes.ts';
+import { RetryLater } from '../attempts/retry-later.ts';
+import type { Shortage } from '../reports/shortage.ts';
 import type { HeldCommit, Unstored } from './held-results.ts';
-import { tooManyValuesText, type WorkflowBounds } from '../../domain/base/workflow-bounds.ts';
+import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 
 interface Commit {
   /** Already packed. */

@@ -1,8 +1,8 @@
 /** The running `agent` chart. Its getters read the state value directly, because they are called for every task. */
 import { createActor, type ActorOptions, type ActorRefFrom } from 'xstate';
-import type { AgentEvent, agentMachine } from '../../../actors/agent.ts';
-import { present } from '../../lib/assert.ts';
-import { nameOf } from '../messaging/chart-record.ts';
+import type { AgentEvent, agentMachine } from '../../../../actors/agent.ts';
+import { present } from '../../../lib/assert.ts';
+import { nameOf } from '../../messaging/chart-record.ts';
 import type { Level } from './occupancy.ts';
 
 type AgentActor = ActorRefFrom<typeof agentMachine>;

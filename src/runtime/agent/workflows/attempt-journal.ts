@@ -1,30 +1,30 @@
 /** Implements `WorkflowAttempt` for one running attempt, and holds back its last report until its commits are answered. */
-import { setListener } from './actor-attempts.ts';
-import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
-import { ConclaveError, type Problem } from '../../domain/base/errors.ts';
-import type { Blame } from '../../domain/base/events.ts';
-import type { Clock, Random } from '../../ports.ts';
+import { setListener } from '../attempts/actor-attempts.ts';
+import { FIRST_VERSION, versionIn, type TypeVersions } from '../../../domain/versions/versions.ts';
+import { ConclaveError, type Problem } from '../../../domain/base/errors.ts';
+import type { Blame } from '../../../domain/base/events.ts';
+import type { Clock, Random } from '../../../ports.ts';
 import type {
   Cancellation,
   Changes,
   WorkflowInput,
   MailboxMessage,
   Wake,
-} from '../../wire/messages/workflows.ts';
-import { NEWS_CURSOR } from '../../wire/messages/workflows.ts';
-import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
+} from '../../../wire/messages/workflows.ts';
+import { NEWS_CURSOR } from '../../../wire/messages/workflows.ts';
+import type { AgentOutput, TryEnd } from '../../output/agent-output.ts';
 import { AttemptInput, type InputHost } from './attempt-input.ts';
 import { CommitQueue } from './commit-queue.ts';
 import type { WorkflowAttempt, Interruption, Listener, SavedValue, Supervisor } from './workflow-attempt.ts';
 import type { HeldResults } from './held-results.ts';
-import { checkedWake, packedChanges, unpackedMessage } from './packed-changes.ts';
+import { checkedWake, packedChanges, unpackedMessage } from '../reports/packed-changes.ts';
 import { fetchPages } from './page-fetcher.ts';
-import type { AgentReport } from './reports.ts';
-import { forever, type JournalControl, type RunningAttempt } from './running-attempt.ts';
-import type { Shortage } from './shortage.ts';
-import { storeOutput } from './handler-output.ts';
-import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../domain/base/workflow-bounds.ts';
-import { VALUES_FORMAT } from '../../domain/values/references.ts';
+import type { AgentReport } from '../reports/reports.ts';
+import { forever, type JournalControl, type RunningAttempt } from '../attempts/running-attempt.ts';
+import type { Shortage } from '../reports/shortage.ts';
+import { storeOutput } from '../attempts/handler-output.ts';
+import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
+import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {

@@ -1,7 +1,7 @@
 /** Sends load changes to the agent's statechart. Only changes of level are sent, and short gaps between tasks are ignored. */
-import type { AgentEvent } from '../../../actors/agent.ts';
-import type { Clock } from '../../ports.ts';
-import { Timeout } from '../messaging/timeout.ts';
+import type { AgentEvent } from '../../../../actors/agent.ts';
+import type { Clock } from '../../../ports.ts';
+import { Timeout } from '../../messaging/timeout.ts';
 
 export interface Load {
   readonly running: number;

@@ -2,15 +2,15 @@
  * Uploads the large values of a report, which then names the uploads instead. The handler has done its work, so an upload is retried
  * for as long as the leader wants the report.
  */
-import { problem, type Problem } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import { SMALL_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
-import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../domain/values/decide-values.ts';
-import { VALUES_FORMAT } from '../../domain/values/references.ts';
-import type { Random } from '../../ports.ts';
-import { run, type Coroutine } from '../../coroutine.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
+import { problem, type Problem } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import { SMALL_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../../domain/values/decide-values.ts';
+import { VALUES_FORMAT } from '../../../domain/values/references.ts';
+import type { Random } from '../../../ports.ts';
+import { run, type Coroutine } from '../../../coroutine.ts';
+import { unpacked } from '../../../wire/encoding/packed.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
 import {
   hashOfText,
   isUploadGone,
@@ -18,8 +18,8 @@ import {
   uploadedMessage,
   type Channel,
   type Transferred,
-} from '../values/transfer.ts';
-import type { TransferOptions } from './large-values.ts';
+} from '../../values/transfer.ts';
+import type { TransferOptions } from '../payloads/large-values.ts';
 import type { AgentReport } from './reports.ts';
 import { changesBytesOf } from './packed-changes.ts';
 

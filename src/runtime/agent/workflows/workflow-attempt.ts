@@ -2,11 +2,11 @@
  * The primitive under steps and statecharts: what an attempt was given, and how it saves and suspends. Values are plain here; the
  * runtime checks and packs them.
  */
-import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
-import type { Blame } from '../../domain/base/events.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
-import type { Cancellation, Changes, MailboxMessage, Wake } from '../../wire/messages/workflows.ts';
-import type { TryEnd, TryToken } from '../output/agent-output.ts';
+import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
+import type { Blame } from '../../../domain/base/events.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import type { Cancellation, Changes, MailboxMessage, Wake } from '../../../wire/messages/workflows.ts';
+import type { TryEnd, TryToken } from '../../output/agent-output.ts';
 
 export interface SavedValue {
   /** The attempt's own copy. */
