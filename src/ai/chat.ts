@@ -6,7 +6,7 @@ import type { ModelMessage, UserModelMessage } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
-import { checkedOptions } from '../sdk/steps/options.ts';
+import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
 import { anyMessage, isCondition } from './conditions.ts';
 import { forModel, forPage, questionIn } from './question.ts';

@@ -1,6 +1,6 @@
 /** Keeps Conclave's own conditions apart from the errors and messages of a conversation. */
 import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
-import { Cancelled } from '../sdk/steps/cancelled.ts';
+import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
 import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 

@@ -3,7 +3,7 @@ import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import { invalidFields, PROBLEMS_MAX } from '../domain/base/errors.ts';
 import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { StoredActor, PersistedState, StoredTimer } from './stored.ts';
-import { Cancelled } from '../sdk/steps/cancelled.ts';
+import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { ActorError } from './actors.ts';

@@ -1,5 +1,5 @@
 /** References to actors in the values of an instance: how they are stored, and what they become when they leave it. */
-import { lostClassOf } from '../sdk/steps/stored-error.ts';
+import { lostClassOf } from '../sdk/steps/errors/stored-error.ts';
 import { forEachAddress, withoutStarts } from './outside-data.ts';
 import type { AnyActor, AnyEventObject } from 'xstate';
 import { ConclaveError } from '../domain/base/errors.ts';

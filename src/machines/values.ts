@@ -8,7 +8,7 @@ import { isRecord } from '../domain/base/fields.ts';
 import { reservedKeys } from '../lib/reserved-keys.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { isError, lostClassOf, restored, storedError } from '../sdk/steps/stored-error.ts';
+import { isError, lostClassOf, restored, storedError } from '../sdk/steps/errors/stored-error.ts';
 import { hasLoneSurrogate, hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import type { Mark, Packed, Path } from './stored.ts';
 import { unsupported } from './unsupported.ts';

@@ -7,7 +7,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'waiting, saving',
     breaks: 'a saved step runs again',
-    file: 'src/sdk/steps/journal.ts',
+    file: 'src/sdk/steps/journal/journal.ts',
     find: 'if (saved !== undefined && isEnd)',
     replace: "if (saved !== undefined && isEnd && kind !== 'step')",
     tests: of('simulation/steps', 'matches by name across deployments'),
@@ -15,7 +15,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'waiting, saving',
     breaks: 'a handler catches the loss of its attempt',
-    file: 'src/sdk/steps/journal.ts',
+    file: 'src/sdk/steps/journal/journal.ts',
     find: 'await this.ending.unlessOwnCondition(refusal.error);',
     replace: '',
     tests: of('simulation/steps', 'by a stale attempt ends the attempt without reaching a catch block'),
@@ -23,7 +23,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'waiting, suspending',
     breaks: 'a task suspends before the steps beside its wait are saved',
-    file: 'src/sdk/steps/delivery.ts',
+    file: 'src/sdk/steps/journal/delivery.ts',
     find: 'else if (isBusy) this.#watch(',
     replace: 'else if (isBusy && waits.length === 0) this.#watch(',
     tests: of(
@@ -34,7 +34,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'waiting, saving',
     breaks: 'a message is read before anything has come of it',
-    file: 'src/sdk/steps/waits.ts',
+    file: 'src/sdk/steps/kinds/waits.ts',
     find: "isRefused ? 'ifHandled' : 'lazily'",
     replace: "'first'",
     tests: of(
@@ -45,7 +45,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a failure that the handler went on from is not stored',
-    file: 'src/sdk/steps/journal.ts',
+    file: 'src/sdk/steps/journal/journal.ts',
     find: 'if (problem === null) this.failures.goOn(scope, operation);',
     replace: '',
     tests: differential,
@@ -53,7 +53,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a replay goes on from a stored failure in another way',
-    file: 'src/sdk/steps/journal.ts',
+    file: 'src/sdk/steps/journal/journal.ts',
     find: 'saved !== undefined || !this.isAstray',
     replace: 'true',
     tests: of('workflows/failures', 'of an unlisted class fails a replay that takes a different path %s'),
@@ -61,7 +61,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a replay delivers ends in another order',
-    file: 'src/sdk/steps/history.ts',
+    file: 'src/sdk/steps/journal/history.ts',
     find: 'if (first === undefined || isFree(first)) return first ?? null;',
     replace: 'if (first === undefined || first.order > 0) return [...this.#asked.values()].at(-1) ?? null;',
     tests: differential,
@@ -69,7 +69,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'an effect follows the end of a wait that is not stored',
-    file: 'src/sdk/steps/step.ts',
+    file: 'src/sdk/steps/kinds/step.ts',
     find: 'const barrier = outbox.beforeEffect();',
     replace: 'const barrier = null;',
     tests: of('workflows/failures', 'is refused below ledger format 4, before the next effect'),
@@ -77,7 +77,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'an end overtakes an earlier one that is asked for late',
-    file: 'src/sdk/steps/history.ts',
+    file: 'src/sdk/steps/journal/history.ts',
     find: 'return previous === null || previous.order <= after;',
     replace: 'return true;',
     tests: of(
@@ -88,7 +88,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, cleanup',
     breaks: 'a step that a crash cut off throws Cancelled although it has run',
-    file: 'src/sdk/steps/step.ts',
+    file: 'src/sdk/steps/kinds/step.ts',
     find: 'journal.definition.cleanupMs !== undefined && operation.scope === null',
     replace: 'false',
     tests: of('workflows/cleanup', 'waits for a step that a crash has cut off, and then cleans up after it'),
@@ -96,7 +96,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a refused send counts as sent at the next try of its outer step',
-    file: 'src/sdk/steps/effects.ts',
+    file: 'src/sdk/steps/kinds/effects.ts',
     find: 'journal.recorder.refused(operation);',
     replace: '',
     tests: of('workflows/inner-steps', 'a send that was refused is tried again with its outer step'),

@@ -1,6 +1,6 @@
 /** When the output of a step counts as saved. */
 import { expect, test } from 'vitest';
-import { PendingChanges } from '../../src/sdk/steps/pending-changes.ts';
+import { PendingChanges } from '../../src/sdk/steps/journal/pending-changes.ts';
 
 test('a try is saved with its own commit, not with an earlier queued one', async () => {
   const calls: string[] = [];

@@ -12,7 +12,7 @@ import type {
   TaskHandle,
   TaskOutcome,
 } from '../../../src/index.ts';
-import { Cancelled } from '../../../src/sdk/steps/cancelled.ts';
+import { Cancelled } from '../../../src/sdk/steps/errors/cancelled.ts';
 import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';

@@ -2,11 +2,11 @@
  * The journal cannot see plain I/O, so a task may suspend while a branch is still on its way to a step. That branch then wakes the task,
  * and the next attempt waits for it.
  */
-import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
-import { duration } from '../../lib/duration.ts';
-import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { NAME_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { duration } from '../../../lib/duration.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 
 /** In place of a step's name: the handler returned. */
 const RETURN = '(return)';

@@ -1,9 +1,9 @@
 /** The names that an attempt has used, and the room for their records. */
-import { tooManyValuesText, type WorkflowBounds } from '../../domain/base/workflow-bounds.ts';
-import { ConclaveError, invalidField, type ErrorCode } from '../../domain/base/errors.ts';
-import { recordKinds, type StepKind, isWait } from '../../domain/workflows/step-kinds.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts/attempts.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
+import { ConclaveError, invalidField, type ErrorCode } from '../../../domain/base/errors.ts';
+import { recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Operation } from './operation.ts';
 
 /** Leaves room for the suffixes of children's keys and of further values. */

@@ -1,7 +1,7 @@
-import { CHILD_FAILED } from '../../domain/workflows/apply-workflow.ts';
-import { errorText } from '../../domain/base/error-text.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts/attempts.ts';
-import type { ChildOutcome } from './steps.ts';
+import { CHILD_FAILED } from '../../../domain/workflows/apply-workflow.ts';
+import { errorText } from '../../../domain/base/error-text.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import type { ChildOutcome } from '../steps.ts';
 
 /**
  * What `call` throws if a child failed or was cancelled. Unless it is caught, the parent fails at once: the child has used its own

@@ -1,10 +1,10 @@
 /** The ends that every kind of step shares, and what their records give on replay. */
-import { recordKinds, isWait } from '../../domain/workflows/step-kinds.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled } from './cancelled.ts';
+import { recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { Cancelled } from '../errors/cancelled.ts';
 import { chainOf, type FailureRecord } from './failures.ts';
 import type { End, Operation, Settlement } from './operation.ts';
-import { restored, storedError } from './stored-error.ts';
+import { restored, storedError } from '../errors/stored-error.ts';
 
 /** Upper bound of a stored error's size. */
 const ERROR_BYTES = 40_000;

@@ -1,7 +1,7 @@
 /** What wakes a task whose branches all wait. */
-import { NOTE_LENGTH_MAX, WAKE_TYPES_MAX } from '../../domain/base/workflow-bounds.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import type { Wake } from '../../wire/messages/workflows.ts';
+import { NOTE_LENGTH_MAX, WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { Wake } from '../../../wire/messages/workflows.ts';
 import type { OpenWait } from './operation.ts';
 
 const NOTES_MAX = 5;

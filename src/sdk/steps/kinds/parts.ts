@@ -1,9 +1,9 @@
 /** Further saved values of a step whose answer does not fit into one. */
-import { bytesInMessage } from '../../domain/base/sizes.ts';
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
-import { recordKinds } from '../../domain/workflows/step-kinds.ts';
-import { packed } from '../../wire/encoding/packed.ts';
-import type { Value } from './operation.ts';
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { packed } from '../../../wire/encoding/packed.ts';
+import type { Value } from '../journal/operation.ts';
 
 export function bytesOf(value: unknown): number {
   return Buffer.byteLength(packed(value));

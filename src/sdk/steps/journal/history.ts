@@ -2,9 +2,9 @@
  * The ends that earlier attempts recorded, and the order in which a replay delivers them. An end is held back only for earlier ends of
  * work that ran beside it, so a deployment may add, remove and reorder steps that run one after the other.
  */
-import { isStepKind, recordKinds, isWait } from '../../domain/workflows/step-kinds.ts';
-import { Heap } from '../../lib/heap.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { isStepKind, recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { Heap } from '../../../lib/heap.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Operation, Settlement } from './operation.ts';
 
 /** A node in the list of undelivered ends, which is sorted by order. */

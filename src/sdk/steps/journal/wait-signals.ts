@@ -1,5 +1,5 @@
 /** Listens to the signals of open waits. Many waits may share one, and Node.js warns of more than ten listeners. */
-import { getOrMake } from '../../lib/get-or-make.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Operation } from './operation.ts';
 
 export class WaitSignals {

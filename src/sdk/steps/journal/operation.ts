@@ -1,11 +1,11 @@
 /** One use of a step or wait in an attempt: the promise that the handler holds, and what the journal knows of the work behind it. */
-import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
-import type { StepKind } from '../../domain/workflows/step-kinds.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import { Cancelled } from './cancelled.ts';
+import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
+import type { StepKind } from '../../../domain/workflows/step-kinds.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import { Cancelled } from '../errors/cancelled.ts';
 import type { StepScope } from './step-scope.ts';
-import type { ErrorClass } from './steps.ts';
+import type { ErrorClass } from '../steps.ts';
 
 /** One call of a step's function. */
 export type StepTry = StepScope<Operation>;

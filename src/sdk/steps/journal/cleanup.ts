@@ -1,6 +1,6 @@
 /** The graceful cancellation of a task with `cleanupMs`: which operations throw `Cancelled`, and which signals are aborted. */
-import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled } from './cancelled.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { Cancelled } from '../errors/cancelled.ts';
 import type { Operation } from './operation.ts';
 
 export class GracefulCancel {

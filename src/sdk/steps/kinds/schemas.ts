@@ -1,8 +1,8 @@
 /** What a schema means for a value that is already stored. */
-import { ConclaveError } from '../../domain/base/errors.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Journal } from './journal.ts';
-import type { Operation, Settlement } from './operation.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { Operation, Settlement } from '../journal/operation.ts';
 
 /** The outcome of a check that an earlier attempt passed. Rejects, which ends the attempt, if the schema has changed so that it fails. */
 export async function replayedThrough(

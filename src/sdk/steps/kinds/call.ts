@@ -2,14 +2,14 @@
  * `call`: submits children, waits for all of them, and keeps their outcomes in the order of the list. A long list is submitted in
  * several commits, and in rounds of as many children as a task may have open.
  */
-import { bytesInEntry } from '../../domain/base/sizes.ts';
-import { OPEN_CHILDREN_MAX } from '../../domain/base/workflow-bounds.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import { received } from '../tasks/standard-schema.ts';
-import { typeOf } from '../tasks/task-type.ts';
-import type { TaskInput } from '../tasks/task.ts';
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
+import { OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import { received } from '../../tasks/standard-schema.ts';
+import { typeOf } from '../../tasks/task-type.ts';
+import type { TaskInput } from '../../tasks/task.ts';
 import {
   CallRecord,
   numbersOf,
@@ -18,15 +18,15 @@ import {
   type ChildFailure,
   type SavedCall,
 } from './call-record.ts';
-import { ChildFailed } from './child-failed.ts';
+import { ChildFailed } from '../errors/child-failed.ts';
 import { checkPayload, messageOf } from './input.ts';
-import type { Journal } from './journal.ts';
-import { changed, misuse } from './names.ts';
-import type { End, Operation, Settlement, OpenWait } from './operation.ts';
+import type { Journal } from '../journal/journal.ts';
+import { changed, misuse } from '../journal/names.ts';
+import type { End, Operation, Settlement, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, flagCheck, waitChecks } from './options.ts';
 import { bytesOf } from './parts.ts';
 import * as schemas from './schemas.ts';
-import type { ChildOptions, ChildOutcome } from './steps.ts';
+import type { ChildOptions, ChildOutcome } from '../steps.ts';
 import { waitFields } from './waits.ts';
 import { createHash } from 'node:crypto';
 

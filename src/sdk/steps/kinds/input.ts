@@ -1,13 +1,13 @@
 /** Checks the tasks and proposals that a handler passes to a wait, so that the error names the argument. */
-import { errorOf, invalidField, renamed } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import { VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
-import { roundTaskDurations } from '../../wire/messages/durations.ts';
-import { TaskSchema, type TaskMessage } from '../../wire/messages/submit.ts';
-import { validatorFor, type MessageValidator } from '../../wire/validation/validator.ts';
-import { asSent, received } from '../tasks/standard-schema.ts';
-import { isTaskType, typeOf, untyped } from '../tasks/task-type.ts';
-import type { TaskInput } from '../tasks/task.ts';
+import { errorOf, invalidField, renamed } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
+import { roundTaskDurations } from '../../../wire/messages/durations.ts';
+import { TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
+import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
+import { asSent, received } from '../../tasks/standard-schema.ts';
+import { isTaskType, typeOf, untyped } from '../../tasks/task-type.ts';
+import type { TaskInput } from '../../tasks/task.ts';
 
 const taskValidator = validatorFor(TaskSchema);
 

@@ -1,18 +1,18 @@
 /** `start`, `send` and `continueAsNew`. The leader does the first two in the entry that stores their record, so each happens once. */
-import { invalidField } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import { checkNames } from '../../wire/validation/unknown-name.ts';
-import { asSent, received } from '../tasks/standard-schema.ts';
-import { asStart, isTaskType, versionFieldsOf } from '../tasks/task-type.ts';
-import type { TaskInput } from '../tasks/task.ts';
-import { Continuation } from './continuation.ts';
-import { failedEnd } from './ends.ts';
+import { invalidField } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import { checkNames } from '../../../wire/validation/unknown-name.ts';
+import { asSent, received } from '../../tasks/standard-schema.ts';
+import { asStart, isTaskType, versionFieldsOf } from '../../tasks/task-type.ts';
+import type { TaskInput } from '../../tasks/task.ts';
+import { Continuation } from '../continuation.ts';
+import { failedEnd } from '../journal/ends.ts';
 import { checkPayload, messageOf } from './input.ts';
-import type { Journal } from './journal.ts';
-import type { End, Operation } from './operation.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { End, Operation } from '../journal/operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
-import type { CancellableOptions, NamedRecipient, Recipient } from './steps.ts';
+import type { CancellableOptions, NamedRecipient, Recipient } from '../steps.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 

@@ -2,11 +2,11 @@
  * The steps and waits of one attempt. It makes a handler behave as in one process that never crashes: work that has a record is not
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
-import { failureName, isWait } from '../../domain/workflows/step-kinds.ts';
-import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
+import { failureName, isWait } from '../../../domain/workflows/step-kinds.ts';
+import type { WorkflowAttempt, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
 import { GracefulCancel } from './cleanup.ts';
-import type { Definition } from './definition.ts';
+import type { Definition } from '../definition.ts';
 import { Ending } from './ending.ts';
 import { interruptedEnd } from './ends.ts';
 import { Failures, type FailureRecord, type Next } from './failures.ts';
@@ -30,7 +30,7 @@ import { Delivery, type Finished, type PlacedEnd, type DeliveryHost } from './de
 import { Replay, sinceIn, type GivenEnd } from './replay.ts';
 import { enclosingScope } from './step-scope.ts';
 import { WaitSignals } from './wait-signals.ts';
-import { workflowBoundsIn } from '../../domain/base/workflow-bounds.ts';
+import { workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
 
 export class Journal implements DeliveryHost {
   readonly attempt: WorkflowAttempt;

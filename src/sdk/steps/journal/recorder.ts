@@ -2,11 +2,11 @@
  * Writes the records of an attempt's operations. Below ledger format 4 it writes only what release 0.3.0 reads, until something needs
  * more.
  */
-import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
-import { failureName, recordKinds } from '../../domain/workflows/step-kinds.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
-import { given } from '../../domain/base/fields.ts';
-import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
+import { failureName, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { WorkflowAttempt, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History } from './history.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';

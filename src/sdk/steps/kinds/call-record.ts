@@ -2,12 +2,12 @@
  * What a `call` has saved: how many children it has submitted, and the outcomes of the first so many. Outcomes that do not fit into
  * the record go into parts, each written once and together with the messages that it reads.
  */
-import { given } from '../../domain/base/fields.ts';
-import type { Journal } from './journal.ts';
-import type { MessageOf } from './mailbox.ts';
-import type { Operation } from './operation.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { MessageOf } from '../journal/mailbox.ts';
+import type { Operation } from '../journal/operation.ts';
 import { bytesOf, isLarge, partName, partOf } from './parts.ts';
-import type { ChildOutcome } from './steps.ts';
+import type { ChildOutcome } from '../steps.ts';
 
 export type ChildEnd = MessageOf<'child'>;
 export type ChildFailure = Exclude<ChildOutcome, { status: 'completed' }>;

@@ -1,21 +1,21 @@
 /** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
-import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../domain/base/workflow-bounds.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import { roundVoteTimeout } from '../../wire/messages/durations.ts';
-import { ProposeSchema } from '../../wire/messages/votes.ts';
-import { validatorFor } from '../../wire/validation/validator.ts';
-import type { ProposalInput } from '../fleet/proposal.ts';
-import { received } from '../tasks/standard-schema.ts';
+import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
+import { ProposeSchema } from '../../../wire/messages/votes.ts';
+import { validatorFor } from '../../../wire/validation/validator.ts';
+import type { ProposalInput } from '../../fleet/proposal.ts';
+import { received } from '../../tasks/standard-schema.ts';
 import { checkedInput, copyOfInput } from './input.ts';
-import type { Journal } from './journal.ts';
-import type { MessageOf } from './mailbox.ts';
-import { misuse } from './names.ts';
-import type { End, Operation, Settlement, OpenWait } from './operation.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { MessageOf } from '../journal/mailbox.ts';
+import { misuse } from '../journal/names.ts';
+import type { End, Operation, Settlement, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
-import type { AskResult, ReceiveOptions, WaitOptions } from './steps.ts';
+import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
 

@@ -1,25 +1,25 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
-import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
-import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import { defaultSettings } from '../../domain/settings/settings.ts';
-import { backoffMs } from '../../lib/backoff.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import { duration } from '../../lib/duration.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts/attempts.ts';
-import type { SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
-import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
-import { plain } from '../../wire/encoding/plain.ts';
-import { received } from '../tasks/standard-schema.ts';
-import { unstorable } from './ending.ts';
-import { asCancelled, failedEnd, interruptedEnd } from './ends.ts';
-import type { Journal } from './journal.ts';
-import { forever, type End, type Operation, type Settlement, type StepTry } from './operation.ts';
+import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
+import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
+import { defaultSettings } from '../../../domain/settings/settings.ts';
+import { backoffMs } from '../../../lib/backoff.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { duration } from '../../../lib/duration.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
+import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
+import { plain } from '../../../wire/encoding/plain.ts';
+import { received } from '../../tasks/standard-schema.ts';
+import { unstorable } from '../journal/ending.ts';
+import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
+import type { Journal } from '../journal/journal.ts';
+import { forever, type End, type Operation, type Settlement, type StepTry } from '../journal/operation.ts';
 import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
-import { StepScope } from './step-scope.ts';
-import type { StepOptions, TryInfo } from './steps.ts';
-import { isError, restored, storedError, withoutClasses } from './stored-error.ts';
+import { StepScope } from '../journal/step-scope.ts';
+import type { StepOptions, TryInfo } from '../steps.ts';
+import { isError, restored, storedError, withoutClasses } from '../errors/stored-error.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;

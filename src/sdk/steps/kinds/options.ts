@@ -1,9 +1,9 @@
 /** Checks the options of steps and waits. Every function throws `INVALID`. */
-import { invalidField } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import { checkNames } from '../../wire/validation/unknown-name.ts';
-import { isStandardSchema } from '../tasks/standard-schema.ts';
-import type { StepOptions, WaitOptions } from './steps.ts';
+import { invalidField } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import { checkNames } from '../../../wire/validation/unknown-name.ts';
+import { isStandardSchema } from '../../tasks/standard-schema.ts';
+import type { StepOptions, WaitOptions } from '../steps.ts';
 
 /** A hundred years. */
 const WAIT_MS_MAX = 3_155_760_000_000;

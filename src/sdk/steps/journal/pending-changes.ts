@@ -2,10 +2,10 @@
  * The changes of an attempt that have yet to be stored, in their order. Most go with the next step, the suspension or the result. That
  * saves a write, and keeps a message unread until something has come of it.
  */
-import { bytesInMessage } from '../../domain/base/sizes.ts';
-import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import { RetryLater } from '../../runtime/agent/attempts/retry-later.ts';
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import { RetryLater } from '../../../runtime/agent/attempts/retry-later.ts';
 
 /**
  * - `lazily`: with the next write.

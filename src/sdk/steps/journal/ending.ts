@@ -1,11 +1,11 @@
 /** How an attempt with steps ends: it suspends, its handler returns or throws, or one of Conclave's own conditions stops it. */
-import { stepKinds } from '../../domain/workflows/step-kinds.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
-import { given } from '../../domain/base/fields.ts';
-import type { WorkflowAttempt, Supervisor } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
-import type { Changes } from '../../wire/messages/workflows.ts';
-import { Continuation } from './continuation.ts';
+import { stepKinds } from '../../../domain/workflows/step-kinds.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { WorkflowAttempt, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import { Continuation } from '../continuation.ts';
 import type { Failures } from './failures.ts';
 import type { History } from './history.ts';
 import type { LateBranches } from './late-branches.ts';

@@ -2,7 +2,7 @@
  * Gives the handler one end at a time, and lets it react before the next. Recorded ends come first, in their recorded order. New ones
  * follow in the order of their ledger times, and get their place in the history before the handler sees them.
  */
-import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History, RecordedEnd } from './history.ts';
 import type { LateBranches } from './late-branches.ts';
 import type { Mailbox } from './mailbox.ts';

@@ -2,8 +2,8 @@
  * The failures of an attempt's steps. One is stored only when the handler has awaited it and goes on: until then nothing depends on it,
  * and the task's retry may run the step again. Once it is stored, every replay must go on in the same way.
  */
-import { ConclaveError } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
 import type { Operation, StepTry } from './operation.ts';
 
 /** The value of a failed step's record. */

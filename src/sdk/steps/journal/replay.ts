@@ -1,17 +1,17 @@
 /** Gives a handler what earlier attempts have recorded, and keeps the output that they have written from being repeated. */
-import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
-import { recordKinds } from '../../domain/workflows/step-kinds.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import { duration } from '../../lib/duration.ts';
-import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import { duration } from '../../../lib/duration.ts';
+import type { WorkflowAttempt, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { GRACE_MS, type Delivery } from './delivery.ts';
 import { replayedOutcome } from './ends.ts';
 import type { FailureRecord, Failures } from './failures.ts';
 import type { History, RecordedEnd } from './history.ts';
 import type { Operation, Settlement } from './operation.ts';
 import type { Recorder } from './recorder.ts';
-import { lostClassOf } from './stored-error.ts';
+import { lostClassOf } from '../errors/stored-error.ts';
 
 /** What the journal notes of an end that the handler is given. */
 export type GivenEnd = { readonly [Field in 'order' | 'mark' | 'message']?: JournalEntry[Field] | undefined };

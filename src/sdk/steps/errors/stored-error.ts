@@ -1,11 +1,11 @@
 /** Converts what a step throws, and the errors in what it returns, to plain data and back. */
-import { ConclaveError } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts/attempts.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
 import { Cancelled } from './cancelled.ts';
 import { ChildFailed } from './child-failed.ts';
-import type { ErrorClass } from './steps.ts';
+import type { ErrorClass } from '../steps.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */
 const CLASSES = '$classes';

@@ -1,7 +1,7 @@
 /** The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since. */
-import { getOrMake } from '../../lib/get-or-make.ts';
-import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { MailboxMessage } from '../../wire/messages/workflows.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { MailboxMessage } from '../../../wire/messages/workflows.ts';
 
 export type MessageOf<Kind extends MailboxMessage['kind']> = Extract<MailboxMessage, { readonly kind: Kind }>;
 type ReceivedMessage = MessageOf<'sent'>;
