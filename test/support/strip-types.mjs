@@ -1,9 +1,26 @@
-/** A module hook that turns types into blanks, so that every line and column stays where it is. */
-import { readFileSync } from 'node:fs';
-import { transformSync } from '@swc/wasm-typescript';
+/**
+ * A module hook that turns types into blanks, so that every line and column stays where it is. Every test process loads some thousand
+ * sources, so the results are kept under the digest of their source. `npm ci` empties that cache, also when it changes the compiler.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { threadId } from 'node:worker_threads';
 
-export function load(url, context, next) {
+const folder = join(import.meta.dirname, '../../node_modules/.cache/stripped-types');
+
+export async function load(url, context, next) {
   if (!url.endsWith('.ts')) return next(url, context);
-  const { code } = transformSync(readFileSync(new URL(url), 'utf8'), { mode: 'strip-only', filename: url });
-  return { format: 'module', source: code, shortCircuit: true };
+  const source = readFileSync(new URL(url));
+  const kept = join(folder, createHash('sha1').update(source).digest('hex'));
+  if (!existsSync(kept)) {
+    const { transformSync } = await import('@swc/wasm-typescript');
+    const { code } = transformSync(source.toString(), { mode: 'strip-only', filename: url });
+    // Another process must never read half a file.
+    const written = `${kept}.${process.pid}.${threadId}`;
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(written, code);
+    renameSync(written, kept);
+  }
+  return { format: 'module', source: readFileSync(kept), shortCircuit: true };
 }
