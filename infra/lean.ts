@@ -28,7 +28,7 @@ export const lean = {
   },
 } satisfies RolldownOptions;
 
-/** Optional packages that bundled ones try to load. A bundler that packs a user's program would look for them. */
+/** Optional packages that bundled ones try to load. A bundler of a user's program would look for them. */
 function unused(): Plugin {
   const prefix = '\0unused:';
   return {
@@ -39,7 +39,7 @@ function unused(): Plugin {
     },
     load: {
       filter: { id: new RegExp(`^${prefix}`) },
-      handler: () => 'throw new Error("not packed");',
+      handler: () => 'throw new Error("not bundled");',
     },
   };
 }

@@ -1,4 +1,4 @@
-/** Packs the declarations of the package into few files beside its code, with those of its dependencies, so that users need none of them. */
+/** Bundles the declarations of the package into few files beside its code, with those of its dependencies, so that users need none of them. */
 import { createRequire } from 'node:module';
 import { dts } from 'rollup-plugin-dts';
 

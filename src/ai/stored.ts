@@ -1,16 +1,16 @@
 /** What a model or a tool has returned, as a step's result: dates, bytes and errors come back as they were. */
-import type { Packed } from '../machines/stored.ts';
-import { pack, unpack } from '../machines/values.ts';
+import type { Serialized } from '../machines/stored.ts';
+import { serialize, deserialize } from '../machines/values.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 
-const packer = { referenceIn: () => undefined, losesClass: () => undefined };
+const serializer = { referenceIn: () => undefined, losesClass: () => undefined };
 
-export function stored(value: unknown, field: string): Packed {
-  return pack(value, field, packer, []);
+export function stored(value: unknown, field: string): Serialized {
+  return serialize(value, field, serializer, []);
 }
 
 export function loaded(result: unknown, field: string, errors: readonly ErrorClass[] = []): unknown {
-  return unpack(result as Packed, field, {
+  return deserialize(result as Serialized, field, {
     referenceTo: (json) => json,
     revived: (address) => address,
     errors,

@@ -14,9 +14,9 @@ import { ACTOR_ERROR, ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import type { CompiledChart } from './chart.ts';
 import type { ActorMessage } from './effects.ts';
 import { kindOf } from './sources.ts';
-import type { Packed } from './stored.ts';
+import type { Serialized } from './stored.ts';
 import { unsupported } from './unsupported.ts';
-import { pack, unpack, type Packer, type Unpacker } from './values.ts';
+import { serialize, deserialize, type Serializer, type Deserializer } from './values.ts';
 import * as xstate from './xstate-internals.ts';
 
 export interface ActorPayload {
@@ -24,7 +24,7 @@ export interface ActorPayload {
   readonly path: readonly string[];
   readonly id: string;
   readonly key: string;
-  readonly input: Packed;
+  readonly input: Serialized;
 }
 
 /** What a failed attempt saves. The leader hands it to the instance with the task's end. */
@@ -32,7 +32,7 @@ export interface ActorFailure {
   /** The message of the attempt's error, which tells whether the task ended with this failure. */
   readonly message: string;
   /** Absent if the actor did something that it cannot do in a fleet, which no `onError` may take. */
-  readonly thrown?: Packed;
+  readonly thrown?: Serialized;
 }
 
 /** How long the task of a stopped promise waits for it to settle. */
@@ -77,8 +77,8 @@ interface RunOptions {
 
 type Ending = { readonly output: unknown } | { readonly error: unknown };
 
-class ActorRun implements xstate.SystemHost, Packer, Unpacker {
-  readonly errors: Unpacker['errors'];
+class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
+  readonly errors: Deserializer['errors'];
   readonly #options: RunOptions;
   readonly #isPromise: boolean;
   readonly #outbox: ActorMessage[] = [];
@@ -113,13 +113,19 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
     if (durable.cancellation !== null) return null;
     const isDone = 'output' in ending;
     if (!isDone && ending.error instanceof RetryLater) throw ending.error;
-    const packed =
+    const serialized =
       this.#refusal === null
-        ? this.#pack(isDone ? ending.output : ending.error, `${payload.id}.${isDone ? 'output' : 'error'}`)
+        ? this.#serialize(
+            isDone ? ending.output : ending.error,
+            `${payload.id}.${isDone ? 'output' : 'error'}`,
+          )
         : undefined;
-    if (isDone && packed !== undefined) return packed;
+    if (isDone && serialized !== undefined) return serialized;
     const error = this.#refusal ?? (ending as { readonly error: unknown }).error;
-    const failure: ActorFailure = { message: taskErrorOf(error).message, ...(packed && { thrown: packed }) };
+    const failure: ActorFailure = {
+      message: taskErrorOf(error).message,
+      ...(serialized && { thrown: serialized }),
+    };
     await durable.commit({ values: [{ name: ACTOR_ERROR, value: failure }] });
     throw error;
   }
@@ -128,7 +134,7 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
     const { logic, payload, durable, context } = this.#options;
     const system = new xstate.System(this);
     const parent = { system, send: (event: AnyEventObject) => this.#post({ event }) };
-    const input = unpack(payload.input, 'input', this);
+    const input = deserialize(payload.input, 'input', this);
     const actor = (this.#actor = xstate.newActor(logic, { id: payload.id, parent, input }));
     xstate.scopeOf(actor).emit = context.write;
     let last = actor.getSnapshot() as Snapshot<unknown>;
@@ -196,7 +202,7 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
       this.#read.push(message.number);
       if (message.kind !== 'sent' || message.type !== ACTOR_MESSAGE) continue;
       const event = present((message.data as ActorMessage).event, 'event of a message');
-      xstate.deliver(this.#actor, unpack(event, 'event', this) as AnyEventObject);
+      xstate.deliver(this.#actor, deserialize(event, 'event', this) as AnyEventObject);
     }
     if (this.#read.length > 0) this.#flushing ??= this.#flush();
   }
@@ -214,9 +220,9 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
       return;
     }
     const fields = Object.entries(values).map(
-      ([name, value]) => [name, this.#pack(value, `${id}.${name}`)] as const,
+      ([name, value]) => [name, this.#serialize(value, `${id}.${name}`)] as const,
     );
-    if (fields.some(([, packed]) => packed === undefined)) return;
+    if (fields.some(([, serialized]) => serialized === undefined)) return;
     this.#outbox.push({ type: ACTOR_MESSAGE, from: key, ...Object.fromEntries(fields) });
     this.#flushing ??= this.#flush();
   }
@@ -254,9 +260,9 @@ class ActorRun implements xstate.SystemHost, Packer, Unpacker {
     return first.filter((each, i) => (length += JSON.stringify(each).length) <= COMMIT_LENGTH_MAX || i === 0);
   }
 
-  #pack(value: unknown, field: string): Packed | undefined {
+  #serialize(value: unknown, field: string): Serialized | undefined {
     try {
-      return pack(value, field, this, this.errors);
+      return serialize(value, field, this, this.errors);
     } catch (error) {
       this.#refuse(error as Error);
       return undefined;

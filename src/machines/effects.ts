@@ -10,7 +10,7 @@ import {
   needsTreeFormat,
   reportable,
   statePaths,
-  type Packed,
+  type Serialized,
   type StoredMachine,
 } from './stored.ts';
 
@@ -32,10 +32,10 @@ export interface ActorMessage {
   readonly from?: string;
   /** The recipient: a key in an address from another instance, or any target that a task has. Default: the sender's parent. */
   readonly actor?: string;
-  readonly to?: Packed;
-  readonly event?: Packed;
+  readonly to?: Serialized;
+  readonly event?: Serialized;
   /** Instead of an event, the sender's new snapshot. */
-  readonly snapshot?: Packed;
+  readonly snapshot?: Serialized;
 }
 
 export function actorMessage(fields: Omit<ActorMessage, 'type'>): {

@@ -9,7 +9,7 @@ import type { ActorMessage } from './effects.ts';
 import { isReserved, outcomeOf, unhandled, type ActorEnd, type ActorOutcome } from './events.ts';
 import { locate } from './known.ts';
 import { nameOf, update } from './stand-ins.ts';
-import type { Packed, StoredActor, StoredMachine, StoredTimer } from './stored.ts';
+import type { Serialized, StoredActor, StoredMachine, StoredTimer } from './stored.ts';
 import type { ActorTree } from './tree.ts';
 import { unsupported } from './unsupported.ts';
 import { present } from '../lib/assert.ts';
@@ -69,7 +69,7 @@ export function takeMessage(
       tree.step(() => {
         const { references, nodes } = tree;
         const local = actor === undefined ? nodes.get(from ?? '')?.parent : nodes.get(actor);
-        const target = to === undefined ? local?.actor : references.unpack(to, 'target');
+        const target = to === undefined ? local?.actor : references.deserialize(to, 'target');
         tree.relay(undefined, target, references.received(event, `${field}.event`) as AnyEventObject);
       }),
   };
@@ -114,7 +114,7 @@ function fromOutside({ references }: ActorTree, outcome: ActorOutcome): ActorOut
 function actorOutcome({ references }: ActorTree, { id }: StoredActor, end: ActorEnd): ActorOutcome | null {
   if (end.kind !== 'child') return null;
   if (end.status === 'completed')
-    return { status: 'done', output: references.received(end.result as Packed, `${id}.output`) };
+    return { status: 'done', output: references.received(end.result as Serialized, `${id}.output`) };
   const failure = end.result as ActorFailure | null | undefined;
   if (failure?.message === undefined || failure.message !== end.error?.message) {
     const { code = '', message = '' } = end.error ?? {};

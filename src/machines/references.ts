@@ -7,10 +7,10 @@ import { isRecord } from '../domain/base/fields.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import { isAddress, type TaskAddress } from './actors.ts';
-import { ROOT, type Packed } from './stored.ts';
+import { ROOT, type Serialized } from './stored.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
-import { pack, unpack, withoutMembers, type Packer, type Unpacker } from './values.ts';
+import { serialize, deserialize, withoutMembers, type Serializer, type Deserializer } from './values.ts';
 import { isRunning } from './xstate-internals.ts';
 
 /** The key of an actor that the instance no longer has. */
@@ -52,8 +52,8 @@ export function taskSnapshot<T extends object>(tree: TreeView, id: string, known
   );
 }
 
-export class References implements Packer, Unpacker {
-  /** The actors that the packed values refer to. */
+export class References implements Serializer, Deserializer {
+  /** The actors that the serialized values refer to. */
   readonly referred = new Set<TreeNode>();
   /** The children of the instance's machine, while it is restored. */
   rootChildren: Readonly<Record<string, AnyActor | undefined>> | null = null;
@@ -63,17 +63,17 @@ export class References implements Packer, Unpacker {
     this.#tree = tree;
   }
 
-  get errors(): Unpacker['errors'] {
+  get errors(): Deserializer['errors'] {
     return this.#tree.chart.errors;
   }
 
   /** `isInContext`: the value is stored at once as the context of the instance's machine, where an id can be enough to find an actor. */
-  pack(value: unknown, field: string, isInContext = false): Packed {
-    const packer = isInContext ? this.#contextPacker() : this;
-    const packed = pack(value, field, packer, this.errors);
-    if (packed.marks === undefined || this.#tree.site.hasTreeFormat) return packed;
+  serialize(value: unknown, field: string, isInContext = false): Serialized {
+    const serializer = isInContext ? this.#contextSerializer() : this;
+    const serialized = serialize(value, field, serializer, this.errors);
+    if (serialized.marks === undefined || this.#tree.site.hasTreeFormat) return serialized;
     // Release 0.3.0 may have to continue, and stores the JSON alone.
-    const [path, kind] = packed.marks.find((mark) => mark[1] !== 'undefined' && mark[1] !== 'same') ?? [];
+    const [path, kind] = serialized.marks.find((mark) => mark[1] !== 'undefined' && mark[1] !== 'same') ?? [];
     if (path !== undefined && kind !== 'actor')
       this.#tree.site.log(
         `${[field, ...path].join('.')} is stored as JSON until the fleet has ledger format 4`,
@@ -83,8 +83,8 @@ export class References implements Packer, Unpacker {
     };
   }
 
-  unpack(packed: Packed, field: string): unknown {
-    return unpack(packed, field, this);
+  deserialize(serialized: Serialized, field: string): unknown {
+    return deserialize(serialized, field, this);
   }
 
   /** An input, event or result from outside, with addresses that start nothing and have the methods of a reference. */
@@ -97,8 +97,8 @@ export class References implements Packer, Unpacker {
     return safe;
   }
 
-  /** Unpacks what the task of a promise or listener has sent, which may hold data from outside. */
-  received({ value, marks }: Packed, field: string): unknown {
+  /** Deserializes what the task of a promise or listener has sent, which may hold data from outside. */
+  received({ value, marks }: Serialized, field: string): unknown {
     for (const [path, kind, data] of marks ?? []) {
       const lost =
         kind === 'Error'
@@ -108,7 +108,7 @@ export class References implements Packer, Unpacker {
             : null;
       if (typeof lost === 'string') this.losesClass(lost, [field, ...path].join('.'));
     }
-    return this.unpack({ value: withoutStarts(value), ...(marks && { marks }) }, field);
+    return this.deserialize({ value: withoutStarts(value), ...(marks && { marks }) }, field);
   }
 
   /** The value as another task gets it: plain data, with an address for each reference. */
@@ -183,7 +183,7 @@ export class References implements Packer, Unpacker {
   }
 
   /** Leaves out the marks that release 0.3.0 did without, so that its agents can still continue such an instance. */
-  #contextPacker(): Packer {
+  #contextSerializer(): Serializer {
     return {
       losesClass: (name, field) => this.losesClass(name, field),
       referenceIn: (value, field) => {

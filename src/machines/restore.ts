@@ -81,7 +81,8 @@ export function readingSite(taskId: string): StepSite {
 function childSnapshot(tree: ActorTree, node: TreeNode, record: StoredActor, children: Children): unknown {
   const { id, end: status = 'active', state, nodes, snapshot, omitted = [] } = record;
   if (node.kind === 'task') return taskSnapshot(tree, id, { status });
-  const fields = snapshot === undefined ? { status } : tree.references.unpack(snapshot, `${id}.snapshot`);
+  const fields =
+    snapshot === undefined ? { status } : tree.references.deserialize(snapshot, `${id}.snapshot`);
   const tables = tablesOfLogic(node.logic);
   if (tables !== undefined && state !== undefined)
     return Object.assign(machineSnapshot(tree, node, tables, { state, nodes }, children), fields);
@@ -108,7 +109,7 @@ function machineSnapshot(
   const bare = { status, value, context: {}, children: {}, output: undefined, error: undefined };
   const snapshot = tables.machine.restoreSnapshot(bare, scopeOf(node.actor)) as AnyMachineSnapshot;
   const field = node.key === ROOT ? 'context' : `${node.actor.id}.context`;
-  snapshot.context = tree.references.unpack({ value: context, ...given({ marks }) }, field);
+  snapshot.context = tree.references.deserialize({ value: context, ...given({ marks }) }, field);
   snapshot.children = children;
   // XState would look the states up by a path, which fails for an id with a dot.
   snapshot.historyValue = Object.fromEntries(

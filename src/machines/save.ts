@@ -59,7 +59,7 @@ function stateOf({ references }: ActorTree, { key, actor }: TreeNode): Persisted
   const snapshot = actor.getSnapshot() as AnyMachineSnapshot;
   const history = Object.entries(snapshot.historyValue);
   const field = key === ROOT ? 'context' : `${actor.id}.context`;
-  const { value: context, marks } = references.pack(snapshot.context, field, key === ROOT);
+  const { value: context, marks } = references.serialize(snapshot.context, field, key === ROOT);
   return {
     status: snapshot.status === 'done' ? 'done' : 'active',
     value: snapshot.value as PersistedState['value'],
@@ -99,7 +99,7 @@ function actorsOf(tree: ActorTree): StoredActor[] {
       if (node !== undefined) referred.add(node);
     }
   }
-  // Packing a state may find references to further actors, and a set's iteration visits what is added.
+  // Serializing a state may find references to further actors, and a set's iteration visits what is added.
   const states = new Map<TreeNode, Partial<StoredActor>>();
   for (let size = -1; size < kept.size;) {
     for (const node of kept) {
@@ -171,13 +171,13 @@ function localStateOf(tree: ActorTree, node: TreeNode): Partial<StoredActor> {
   if (logic === undefined)
     return given({ state: stored?.state, nodes: stored?.nodes, snapshot: stored?.snapshot });
   if (kind === 'logic')
-    return { snapshot: tree.references.pack(defined(actor.getPersistedSnapshot()), field) };
+    return { snapshot: tree.references.serialize(defined(actor.getPersistedSnapshot()), field) };
   if (kind !== 'machine') return {};
   const snapshot = actor.getSnapshot() as AnyMachineSnapshot;
   const { status, output, error } = snapshot as Snapshot<unknown>;
   const outcome = isRunning(actor)
     ? {}
-    : { snapshot: tree.references.pack(defined({ status, output, error }), field) };
+    : { snapshot: tree.references.serialize(defined({ status, output, error }), field) };
   // A machine whose XState is older than 5.20 has no state if it threw while it started.
   if (!('value' in snapshot)) return outcome;
   const nodes = tablesOfLogic(logic)?.keepsNodes === true ? nodeIdsOf(snapshot) : undefined;
@@ -192,13 +192,13 @@ function taskStateOf({ references }: ActorTree, node: TreeNode): Partial<StoredA
   const field = `${actor.id}.snapshot`;
   const isLarge = ([name, value]: (typeof all)[number]): boolean =>
     name !== 'context' &&
-    JSON.stringify(references.pack(value, `${field}.${name}`).value).length > KEPT_LENGTH_MAX;
+    JSON.stringify(references.serialize(value, `${field}.${name}`).value).length > KEPT_LENGTH_MAX;
   const large = references.referred.has(node) ? [] : all.filter(isLarge);
   const omitted = [...(stored?.omitted ?? []), ...large.map(([name]) => name)].filter(
     (name) => name !== 'input' || isRunning(actor),
   );
   return {
-    snapshot: references.pack(Object.fromEntries(all.filter((each) => !large.includes(each))), field),
+    snapshot: references.serialize(Object.fromEntries(all.filter((each) => !large.includes(each))), field),
     ...(omitted.length > 0 && { omitted }),
   };
 }

@@ -108,7 +108,7 @@ function actorTask(tree: Host, node: TreeNode, input: unknown): StepEffect {
     path,
     id: actor.id,
     key,
-    input: tree.references.pack(input, `${name}.input`),
+    input: tree.references.serialize(input, `${name}.input`),
   };
   const { cancellable: _, ...own } = optionsOf(tree.chart, node);
   const options = {
@@ -126,7 +126,7 @@ function actorTask(tree: Host, node: TreeNode, input: unknown): StepEffect {
 function send(tree: Host, node: TreeNode, work: ActorWork | null, event: AnyEventObject): void {
   const to = { child: node.key };
   if (node.kind === 'listener') {
-    const content = actorMessage({ event: tree.references.pack(event, 'event') });
+    const content = actorMessage({ event: tree.references.serialize(event, 'event') });
     tree.effects.push({ kind: 'send', send: { to, ...content } });
   } else if (work?.kind === 'task') {
     if (isReserved(event.type))

@@ -20,7 +20,7 @@ export type Mark = readonly [
 ];
 
 /** A value as JSON, with marks where it is more than that. */
-export interface Packed {
+export interface Serialized {
   readonly value: unknown;
   readonly marks?: readonly Mark[];
 }
@@ -39,7 +39,7 @@ export interface StoredTimer {
   /** Key of the child that set it. Absent for the instance's own machine. */
   readonly owner?: string;
   /** The target of a `sendTo`, unless that is the owner. */
-  readonly to?: Packed;
+  readonly to?: Serialized;
   /** No state handled the event when it was raised, so this is no sign of changed code. */
   readonly isUnhandled?: true;
   /** Another timer took over the id. As in XState, this one still fires, and `cancel` does not reach it. */
@@ -74,7 +74,7 @@ export interface StoredActor {
   readonly state?: PersistedState;
   readonly nodes?: readonly string[];
   /** The snapshot of any other logic, and the output and error of a child machine. */
-  readonly snapshot?: Packed;
+  readonly snapshot?: Serialized;
   /** The fields that were too large to keep in `snapshot`. */
   readonly omitted?: readonly string[];
 }

@@ -111,9 +111,9 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     const { event = { type: timer.id }, marks, to } = timer;
     const source = this.nodes.get(ownerOf(timer))?.actor;
     this.timers = afterFiring(this.timers, timer);
-    const target = to === undefined ? source : this.references.unpack(to, 'target');
-    const unpacked = this.references.unpack({ value: event, ...given({ marks }) }, 'event');
-    this.relay(source, target, unpacked as AnyEventObject);
+    const target = to === undefined ? source : this.references.deserialize(to, 'target');
+    const deserialized = this.references.deserialize({ value: event, ...given({ marks }) }, 'event');
+    this.relay(source, target, deserialized as AnyEventObject);
   }
 
   refuse(error: unknown): never {
@@ -199,8 +199,8 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       const timer = { id, at: dueAt(this.site.now(), delay), label: after?.label ?? event.type };
       if (key !== ROOT) Object.assign(timer, { owner: key });
       if (after === undefined) {
-        const { value, marks } = this.references.pack(event, 'event');
-        const to = target === source ? undefined : this.references.pack(target, 'target');
+        const { value, marks } = this.references.serialize(event, 'event');
+        const to = target === source ? undefined : this.references.serialize(target, 'target');
         const isUnhandled = to === undefined && tables?.handles(event.type) === true ? undefined : true;
         Object.assign(timer, given({ event: value, marks, to, isUnhandled }));
       }

@@ -10,10 +10,10 @@ import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { isError, lostClassOf, restored, storedError } from '../sdk/steps/errors/stored-error.ts';
 import { hasLoneSurrogate, hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
-import type { Mark, Packed, Path } from './stored.ts';
+import type { Mark, Serialized, Path } from './stored.ts';
 import { unsupported } from './unsupported.ts';
 
-export interface Packer {
+export interface Serializer {
   /** The JSON of a reference to an actor, with what finds the actor again if the JSON does not. Undefined for any other object. */
   referenceIn(
     value: object,
@@ -23,7 +23,7 @@ export interface Packer {
   losesClass(name: string, field: string): void;
 }
 
-export interface Unpacker {
+export interface Deserializer {
   /** `key` is undefined for a reference that has no mark. */
   referenceTo(json: unknown, key: string | undefined): unknown;
   /** Gives an address the methods of a reference. */
@@ -32,8 +32,13 @@ export interface Unpacker {
 }
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
-export function pack(value: unknown, field: string, packer: Packer, errors: readonly ErrorClass[]): Packed {
-  return new Packing(value, field, packer, errors).result();
+export function serialize(
+  value: unknown,
+  field: string,
+  serializer: Serializer,
+  errors: readonly ErrorClass[],
+): Serialized {
+  return new Serialization(value, field, serializer, errors).result();
 }
 
 /** Bounds the work for a value that holds the same objects many times. */
@@ -41,10 +46,10 @@ const VALUES_MAX = 8_000_000;
 /** The objects that stand for instances of classes, each with its mark's data. */
 const flattened = new WeakMap<object, readonly string[]>();
 
-class Packing {
+class Serialization {
   readonly #value: unknown;
   readonly #field: string;
-  readonly #packer: Packer;
+  readonly #serializer: Serializer;
   readonly #errors: readonly ErrorClass[];
   readonly #path: (string | number)[] = [];
   readonly #marks: Mark[] = [];
@@ -55,14 +60,14 @@ class Packing {
   #repeating = 0;
   #count = 0;
 
-  constructor(value: unknown, field: string, packer: Packer, errors: readonly ErrorClass[]) {
+  constructor(value: unknown, field: string, serializer: Serializer, errors: readonly ErrorClass[]) {
     this.#value = value;
     this.#field = field;
-    this.#packer = packer;
+    this.#serializer = serializer;
     this.#errors = errors;
   }
 
-  result(): Packed {
+  result(): Serialized {
     const value = this.#any(this.#value);
     return this.#marks.length === 0 ? { value } : { value, marks: this.#marks };
   }
@@ -114,7 +119,7 @@ class Packing {
 
   #object(value: object): unknown {
     const isPlain = Array.isArray(value) || isPlainObject(value);
-    const reference = isPlain ? undefined : this.#packer.referenceIn(value, this.#where);
+    const reference = isPlain ? undefined : this.#serializer.referenceIn(value, this.#where);
     if (reference !== undefined)
       return reference.key === undefined
         ? reference.json
@@ -200,13 +205,17 @@ class Packing {
     const json = {};
     for (const [i, name] of (names as string[]).entries()) put(json, name, this.#at(name, map.get(keys[i])));
     const isImplied = Object.keys(json).every((name, i) => name === keys[i]);
-    return this.#mark(json, 'Map', isImplied ? undefined : pack(keys, this.#where(), this.#packer, []));
+    return this.#mark(
+      json,
+      'Map',
+      isImplied ? undefined : serialize(keys, this.#where(), this.#serializer, []),
+    );
   }
 
   #error(error: Error): unknown {
     const stored = storedError(error);
     const lost = lostClassOf(stored, this.#errors);
-    if (lost !== null) this.#packer.losesClass(lost, this.#where());
+    if (lost !== null) this.#serializer.losesClass(lost, this.#where());
     let json: unknown;
     try {
       json = asSent(error, this.#where());
@@ -220,13 +229,13 @@ class Packing {
   /** Keeps the fields, and the names of the methods and getters, so that using one fails with advice. */
   #instance(value: object, name: string, tag: string): unknown {
     if (tag !== 'Object' || 'toJSON' in value) return this.#converted(value, name);
-    this.#packer.losesClass(name, this.#where());
+    this.#serializer.losesClass(name, this.#where());
     return this.#mark(this.#fields(value), 'instance', [name, ...membersOf(value)]);
   }
 
   #converted(value: object, name: string): unknown {
     const json = asSent(value, this.#where());
-    this.#packer.losesClass(name, this.#where());
+    this.#serializer.losesClass(name, this.#where());
     const members = membersOf(value).filter((each) => !isRecord(json) || !(each in json));
     return isRecord(json) ? this.#mark(json, 'instance', [name, ...members]) : json;
   }
@@ -266,8 +275,12 @@ interface MarkNode {
 }
 
 /** Returns a new value each time, which the machine may mutate. */
-export function unpack({ value, marks }: Packed, field: string, unpacker: Unpacker): unknown {
-  if (marks === undefined) return copyOf(value, unpacker);
+export function deserialize(
+  { value, marks }: Serialized,
+  field: string,
+  deserializer: Deserializer,
+): unknown {
+  if (marks === undefined) return copyOf(value, deserializer);
   const root: MarkNode = { below: new Map() };
   const nodeAt = (path: Path): MarkNode =>
     path.reduce((node: MarkNode, step) => {
@@ -281,7 +294,7 @@ export function unpack({ value, marks }: Packed, field: string, unpacker: Unpack
   }
   const jsonAt = (path: Path): unknown => path.reduce((json, step) => Reflect.get(Object(json), step), value);
   const make = (json: unknown, node: MarkNode | undefined): unknown => {
-    if (node === undefined) return copyOf(json, unpacker);
+    if (node === undefined) return copyOf(json, deserializer);
     const [path = [], kind, data] = node.mark ?? [];
     const contents = (): unknown => {
       if (Array.isArray(json)) return json.map((each, i) => make(each, node.below.get(String(i))));
@@ -294,31 +307,31 @@ export function unpack({ value, marks }: Packed, field: string, unpacker: Unpack
     if (kind === 'same') return make(jsonAt(data as Path), nodeAt(data as Path));
     const where = (): string => [field, ...path].join('.');
     node.made ??= {
-      value: kind === undefined ? contents() : makers[kind]({ json, data, contents, where, unpacker }),
+      value: kind === undefined ? contents() : makers[kind]({ json, data, contents, where, deserializer }),
     };
     return node.made.value;
   };
   return make(value, root);
 }
 
-function copyOf(json: unknown, unpacker: Unpacker): unknown {
+function copyOf(json: unknown, deserializer: Deserializer): unknown {
   if (typeof json !== 'object' || json === null) return json;
-  if (Array.isArray(json)) return json.map((each) => copyOf(each, unpacker));
+  if (Array.isArray(json)) return json.map((each) => copyOf(each, deserializer));
   const fields = json as Readonly<Record<string, unknown>>;
   if (fields['xstate$$type'] === 1 && typeof fields['id'] === 'string')
-    return unpacker.referenceTo(json, undefined);
+    return deserializer.referenceTo(json, undefined);
   const copy = {};
-  for (const key of Object.keys(fields)) put(copy, key, copyOf(fields[key], unpacker));
-  return isAddress(copy) && !('send' in copy) && !('getSnapshot' in copy) ? unpacker.revived(copy) : copy;
+  for (const key of Object.keys(fields)) put(copy, key, copyOf(fields[key], deserializer));
+  return isAddress(copy) && !('send' in copy) && !('getSnapshot' in copy) ? deserializer.revived(copy) : copy;
 }
 
 interface Marked {
   readonly json: unknown;
   readonly data: unknown;
-  /** The list or object that `json` is, with its items unpacked. */
+  /** The list or object that `json` is, with its items deserialized. */
   readonly contents: () => unknown;
   readonly where: () => string;
-  readonly unpacker: Unpacker;
+  readonly deserializer: Deserializer;
 }
 
 const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unknown>> = {
@@ -331,14 +344,17 @@ const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unkn
   Buffer: ({ json }) => Buffer.from(json as number[]),
   Uint8Array: ({ json }) => Uint8Array.from(json as number[]),
   Set: ({ contents }) => new Set(contents() as unknown[]),
-  Map: ({ data, contents, unpacker }) => {
+  Map: ({ data, contents, deserializer }) => {
     const held = contents() as [unknown, unknown][] | Record<string, unknown>;
     if (Array.isArray(held)) return new Map(held);
-    const keys = data === undefined ? Object.keys(held) : (unpack(data as Packed, '', unpacker) as unknown[]);
+    const keys =
+      data === undefined
+        ? Object.keys(held)
+        : (deserialize(data as Serialized, '', deserializer) as unknown[]);
     return new Map(keys.map((key) => [key, held[String(key)]]));
   },
-  Error: ({ data, unpacker }) => restored(data, unpacker.errors),
-  actor: ({ json, data, unpacker }) => unpacker.referenceTo(json, data as string),
+  Error: ({ data, deserializer }) => restored(data, deserializer.errors),
+  actor: ({ json, data, deserializer }) => deserializer.referenceTo(json, data as string),
   instance: ({ data, contents, where }) => {
     const object = contents() as object;
     const [name, ...members] = data as string[];

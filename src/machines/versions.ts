@@ -14,7 +14,7 @@ import { ROOT, type StoredActor, type StoredMachine } from './stored.ts';
 import { ownerOf } from './timers.ts';
 import type { StepSite } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
-import { pack, unpack, type Packer, type Unpacker } from './values.ts';
+import { serialize, deserialize, type Serializer, type Deserializer } from './values.ts';
 import { activeNodes, newActor } from './xstate-internals.ts';
 
 /**
@@ -84,7 +84,7 @@ function complete(tree: ActorTree, active: readonly AnyStateNode[]): void {
 }
 
 /** To `migrate`, a reference to an actor is an object that it can move, and nothing else. */
-function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Packer & Unpacker {
+function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Serializer & Deserializer {
   const references = new Map<object, { json: unknown; key: string }>();
   return {
     errors,
@@ -112,7 +112,7 @@ export async function convert(
   const { value, marks, historyValue = {} } = snapshot;
   const references = opaqueReferences(chart, site);
   const context = (): unknown =>
-    unpack({ value: snapshot.context, ...given({ marks }) }, 'context', references);
+    deserialize({ value: snapshot.context, ...given({ marks }) }, 'context', references);
   const before = { value, historyValue, timers, actors };
   // A copy, since `migrate` may change its argument.
   const returned: unknown = await migrate(
@@ -122,8 +122,12 @@ export async function convert(
   if (!isRecord(returned))
     throw invalidField('migrate', 'must return the fields that change, such as { value, context }');
   const { context: newContext = context(), ...others } = given(returned);
-  const packed = pack(newContext, 'migrate.context', references, chart.errors);
-  const after = { ...before, ...(asSent(others, 'migrate') as Partial<OldInstance>), context: packed.value };
+  const serialized = serialize(newContext, 'migrate.context', references, chart.errors);
+  const after = {
+    ...before,
+    ...(asSent(others, 'migrate') as Partial<OldInstance>),
+    context: serialized.value,
+  };
   checkShape(after);
   return withoutOrphans({
     ...rest,
@@ -131,7 +135,7 @@ export async function convert(
       status: 'active',
       value: after.value,
       context: after.context,
-      ...given({ marks: packed.marks }),
+      ...given({ marks: serialized.marks }),
       historyValue: after.historyValue,
     },
     timers: after.timers,

@@ -6,7 +6,7 @@ import { AgentsSchema } from '../wire/messages/members.ts';
 import { ByIdSchema, NothingSchema } from '../wire/messages/fields.ts';
 import { ProposalsSchema } from '../wire/messages/votes.ts';
 import { TasksSchema } from '../wire/messages/tasks.ts';
-import { unpacked } from '../wire/encoding/packed.ts';
+import { fromJsonText } from '../wire/encoding/json-text.ts';
 import { Closed, type OutcomeView } from '../wire/views/views.ts';
 import { pick, toolOf, type Ask, type ToolContext } from './tool.ts';
 import { shapes } from './views.ts';
@@ -139,8 +139,8 @@ async function outcomeOf({ ask }: ToolContext, id: string, signal: AbortSignal):
     const { outcomes, dropped } = await ask('outcomes', { ids: [id], ...(isOver ? {} : { waitMs: ASK_MS }) });
     const [outcome] = outcomes;
     if (outcome === null) throw new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id)));
-    // The leader sends results to Conclave's own processes in their stored, packed form.
+    // The leader sends results to Conclave's own processes as JSON text, their stored form.
     if (outcome !== undefined)
-      return 'result' in outcome ? { ...outcome, result: unpacked(outcome.result) } : outcome;
+      return 'result' in outcome ? { ...outcome, result: fromJsonText(outcome.result) } : outcome;
   }
 }

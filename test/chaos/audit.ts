@@ -10,7 +10,7 @@ import type { Entry, EventOf, LedgerEvent } from '../../src/domain/base/events.t
 import type { EndStatus } from '../../src/domain/base/state.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Executions } from './executions.ts';
-import { unpacked } from '../../src/wire/encoding/packed.ts';
+import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
 import { isLargeValue } from '../../src/domain/values/references.ts';
 import { Workflows } from './workflows.ts';
 import { Finding, type Check } from './finding.ts';
@@ -188,7 +188,7 @@ export class Audit {
       }
       case 'task.completed':
         this.#compareMark(event.id, event.result);
-        return this.#end(sequence, event.id, endOf('completed', unpacked(event.result)));
+        return this.#end(sequence, event.id, endOf('completed', fromJsonText(event.result)));
       case 'task.failed':
         return this.#end(sequence, event.id, endOf('failed', null));
       case 'task.cancelled':
@@ -262,7 +262,7 @@ export class Audit {
 
 function markIn(payload: unknown): number {
   if (isLargeValue(payload)) return Number(/"mark":(\d+)/.exec(payload.preview)?.[1]);
-  return Number((unpacked(payload) as { readonly mark?: unknown } | null)?.mark);
+  return Number((fromJsonText(payload) as { readonly mark?: unknown } | null)?.mark);
 }
 
 function endOf(status: EndStatus, result: unknown): string {

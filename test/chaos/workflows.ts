@@ -1,7 +1,7 @@
 /** Checks the ledger's record of the workflows that `test/support/agent-process.mjs` runs. A workflow is forgotten when it ends. */
 import type { EventOf, LedgerEvent } from '../../src/domain/base/events.ts';
 import { isLargeValue } from '../../src/domain/values/references.ts';
-import { unpacked } from '../../src/wire/encoding/packed.ts';
+import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
 import { Finding, type Check } from './finding.ts';
 
 /** What a client sends to each workflow, in this order. */
@@ -48,7 +48,7 @@ export class Workflows {
 
   #submitted({ task: { id, type, payload, parent } }: EventOf<'task.submitted'>): void {
     if (type === 'workflow') {
-      const { mark, isSaga = false } = unpacked(payload) as { mark: unknown; isSaga?: boolean };
+      const { mark, isSaga = false } = fromJsonText(payload) as { mark: unknown; isSaga?: boolean };
       this.#open.set(id, {
         mark,
         isSaga,
@@ -69,7 +69,7 @@ export class Workflows {
     if (record === undefined) return;
     for (const { name, value } of values.filter(({ kind }) => kind === 'step')) {
       if (record.steps.has(name)) this.#steps.note(`task ${id}: ${name}`);
-      record.steps.set(name, unpacked(value));
+      record.steps.set(name, fromJsonText(value));
     }
     for (const number of read) {
       if (record.read.has(number)) this.#messages.note(`task ${id}: message ${number}`);
@@ -92,19 +92,19 @@ export class Workflows {
     if (record === undefined) return;
     this.completed += 1;
     if (record.isSaga) {
-      this.#sagaEnded(id, unpacked(result));
+      this.#sagaEnded(id, fromJsonText(result));
       return;
     }
     this.#open.delete(id);
     if (record.isArchive) {
       this.archives += 1;
-      if ((unpacked(result) as { isIntact?: boolean }).isIntact !== true) this.#values.note(`task ${id}`);
+      if ((fromJsonText(result) as { isIntact?: boolean }).isIntact !== true) this.#values.note(`task ${id}`);
       return;
     }
     const { mark, steps } = record;
     const draw = steps.get('draw');
     const children = Array.from({ length: CHILDREN }, (_, child) => ({ mark, draw, child }));
-    const found = JSON.stringify(unpacked(result));
+    const found = JSON.stringify(fromJsonText(result));
     if (found !== JSON.stringify({ mark, draw, children, notes: NOTES }))
       this.#results.note(`task ${id}: ${found}`);
   }

@@ -114,8 +114,8 @@ describe('schema', () => {
     });
     const names = JSON.parse((await conclave(['schema', '--json'])).stdout) as string[];
     expect(names).toEqual(expect.arrayContaining(['heartbeat', 'inbox', 'submit', 'submit.reply']));
-    const packed = readdirSync(join(import.meta.dirname, '../../dist/schemas'));
-    expect(packed.sort()).toEqual(names.map((name) => `${name}.json`).sort());
+    const shipped = readdirSync(join(import.meta.dirname, '../../dist/schemas'));
+    expect(shipped.sort()).toEqual(names.map((name) => `${name}.json`).sort());
     const wrong = await conclave(['schema', 'jion']);
     expect([wrong.exitCode, wrong.stderr]).toEqual([2, expect.stringContaining('message must be one of')]);
   });

@@ -27,26 +27,26 @@ const resultOf = async (type: string, payload: unknown): Promise<unknown> =>
   (await fleet.submit({ type, payload })).result();
 
 test('an agent is sent JSON unless it has asked for something else, also by the next leader', async () => {
-  const [plain, packed] = [
+  const [plain, binary] = [
     await startJsonAgent({ servers: server().url, id: 'cas', handles: ['plain'] }),
     await startJsonAgent({
       servers: server().url,
       id: 'dan',
-      handles: ['packed'],
+      handles: ['binary'],
       profile: { encoding: 'msgpack' },
     }),
   ];
   const payload = { text: 'ünï 💥', number: 2 ** 53 - 1 };
   expect(await resultOf('plain', payload)).toEqual(payload);
-  expect(await resultOf('packed', payload)).toEqual(payload);
+  expect(await resultOf('binary', payload)).toEqual(payload);
   const [first] = leaders.splice(0, 1);
   await first?.leave();
   expect(await resultOf('plain', payload)).toEqual(payload);
-  expect(await resultOf('packed', payload)).toEqual(payload);
+  expect(await resultOf('binary', payload)).toEqual(payload);
   expect((await fleet.election()).leader).toBe('bob');
   expect(new Set(plain.heard)).toEqual(new Set(['application/json']));
-  expect(new Set(packed.heard)).toEqual(new Set(['application/msgpack']));
+  expect(new Set(binary.heard)).toEqual(new Set(['application/msgpack']));
   expect((await fleet.agents()).map(({ id, state }) => [id, state])).toContainEqual(['cas', 'alive']);
   await plain.close();
-  await packed.close();
+  await binary.close();
 });

@@ -56,9 +56,9 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: fleet('a missing one holds cold tasks, which use neither slots nor retries, until it is restored'),
   },
   {
-    breaks: 'a new leader forgets the timers of packed tasks',
+    breaks: 'a new leader forgets the timers of compressed tasks',
     file: 'src/domain/fleet/timers.ts',
-    find: 'if (state.tasks.packedSize > 0) this.#loadResting(state.at);',
+    find: 'if (state.tasks.compressedSize > 0) this.#loadLeftOut(state.at);',
     replace: '',
     tests: fleet(
       'share messages, take events, and keep their timers under a leader that starts from a snapshot',

@@ -5,7 +5,7 @@ import type { Clock } from '../../src/ports.ts';
 import { Attempts } from '../../src/runtime/agent/attempts/attempts.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { unpacked } from '../../src/wire/encoding/packed.ts';
+import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
 import { Stage } from './behaviours/stage.ts';
 
 /** One that leads and has no handler, and `w`, which alone works. */
@@ -78,7 +78,7 @@ test("an attempt lost while running counts, and the thawed agent's report is ref
   await stage.until('w is told to stop', () => stage.aborted.includes(`w ${id}/1`));
   await stage.becomes(id, 'completed', 20_000);
   expect(endsOf(stage, id)).toEqual(['lost', 'completed']);
-  expect(unpacked(stage.task(id).result)).toBe('done by v');
+  expect(fromJsonText(stage.task(id).result)).toBe('done by v');
   expect(stage.aborted).toEqual([`w ${id}/1`]);
   stage.over();
 });

@@ -208,8 +208,8 @@ describe('cold instances', () => {
     const ids = [];
     for (const name of names) ids.push((await fleet.submit(counter, textOf(1_000, name), { name })).id);
     await cool();
-    state.tasks.pack();
-    expect(state.tasks.packedSize).toBe(40);
+    state.tasks.compress();
+    expect(state.tasks.compressedSize).toBe(40);
     expect(state.packs.size).toBeLessThan(8);
     const first = fleet.named(counter, 'c😀0');
     expect((await first.snapshot()).context.count).toBe(0);

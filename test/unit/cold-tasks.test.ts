@@ -1,4 +1,4 @@
-/** The decisions by which parts of tasks move to the value stream, and the packed form of a cold task. */
+/** The decisions by which parts of tasks move to the value stream, and the compressed form of a cold task. */
 import { expect, test } from 'vitest';
 import { taskBytes } from '../../src/domain/base/bytes.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
@@ -84,7 +84,7 @@ test('a pack is released only when its live parts have been copied', () => {
   expect([state.valueStream?.released, [...state.packs.keys()], violations(state)]).toEqual([1, [2], []]);
 });
 
-test('a packed task unpacks as it was, also from a snapshot, and counts as little', () => {
+test('a compressed task decompresses as it was, also from a snapshot, and counts as little', () => {
   const { fleet, state, waiting, written } = stage();
   const notes = ['waits', 'waits, and waits', 'wait😀', 'wait😁', 'wa"it\\', '', '語,', '$& \u0001'];
   const ids = notes.map((note) => waiting(text('a', 20_000), note));
@@ -92,10 +92,10 @@ test('a packed task unpacks as it was, also from a snapshot, and counts as littl
   ids.forEach((id, i) => written(id, 1, 200 * i)());
   expect(taskBytes(fleet.task(ids[0]!))).toBeLessThan(150);
   const before = canonical(state);
-  state.tasks.pack();
-  expect([state.tasks.packedSize, canonical(state)]).toEqual([notes.length, before]);
+  state.tasks.compress();
+  expect([state.tasks.compressedSize, canonical(state)]).toEqual([notes.length, before]);
   const restored = throughPages(state);
-  expect([restored.tasks.packedSize, canonical(restored)]).toEqual([notes.length, before]);
+  expect([restored.tasks.compressedSize, canonical(restored)]).toEqual([notes.length, before]);
   expect([...restored.tasks.keys()]).toEqual([...ids, open]);
 });
 
@@ -119,7 +119,7 @@ test('the pages of a snapshot stay small when request keys have many receipts', 
   const { state, waiting, written } = stage();
   const id = waiting(text('a', 100));
   written(id, 1)();
-  state.tasks.pack();
+  state.tasks.compress();
   const receipts = Array.from({ length: 1_000 }, (_, number) => ({ id, number, isStarted: false }));
   state.requests.clear();
   for (let i = 0; i < 50; i += 1)

@@ -9,7 +9,7 @@ import { DurationHistogram } from '../../src/runtime/reads/statistics/type-stati
 import { parseTimeBound } from '../../src/lib/parse/time-bound.ts';
 import { withFleetOption } from '../../src/lib/suggestions.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../../src/runtime/reads/paging/page.ts';
-import { packed } from '../../src/wire/encoding/packed.ts';
+import { toJsonText } from '../../src/wire/encoding/json-text.ts';
 import { QueriesStage } from './queries-fixture.ts';
 
 const MINUTE = 60_000;
@@ -39,7 +39,7 @@ function run(
   type: string,
   { error, payload, waitMs = 0, runMs = 0 }: Run = {},
 ): TaskId {
-  const id = fleet.submit({ type, payload: packed(payload) });
+  const id = fleet.submit({ type, payload: toJsonText(payload) });
   fleet.wait(waitMs);
   fleet.assign(id, 'a');
   fleet.wait(runMs);

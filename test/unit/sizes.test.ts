@@ -47,7 +47,7 @@ type Input = typeof inputs extends fc.Arbitrary<infer Value> ? Value : never;
 type Samples<Table> = Record<keyof Table, (input: Input) => number>;
 
 const utf8 = (value: string): number => Buffer.byteLength(value);
-const packedBytes = (value: unknown): number => encode(value, 'msgpack').length;
+const encodedBytes = (value: unknown): number => encode(value, 'msgpack').length;
 const jsonBytes = (value: unknown): number => encode(value, 'json').length;
 const digest = digestOf('a request');
 const traceparent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
@@ -74,7 +74,7 @@ describe('a snapshot', () => {
   /** How much the snapshot grows by the last change, after the others. */
   function growth(input: Input, ...changes: Change[]): number {
     const fleet = fleetOf(input);
-    const sizeOf = (): number => packedBytes(snapshotOf({ ...fleet.state, format: 4 }, { lastHash: '' }));
+    const sizeOf = (): number => encodedBytes(snapshotOf({ ...fleet.state, format: 4 }, { lastHash: '' }));
     for (const change of changes.slice(0, -1)) change(fleet);
     const before = sizeOf();
     changes.at(-1)?.(fleet);
@@ -119,7 +119,7 @@ describe('a snapshot', () => {
       -growth(input, ofTask({ attempts: [] }), ({ state }) => {
         for (const id of [...state.tasks.keys()]) state.tasks.delete(id);
       }) +
-      packedBytes(input.id) -
+      encodedBytes(input.id) -
       input.name.length,
     attempt: (input) => -growth(input, ofTask({ attempts: [] })) - input.name.length,
     versions: (input) =>
@@ -163,7 +163,7 @@ describe('a snapshot', () => {
       return growth(input, charts([]), charts([version]));
     },
     proposal: (input) =>
-      -growth(input, ({ state }) => state.proposals.clear()) + packedBytes(input.id) - 3 * input.name.length,
+      -growth(input, ({ state }) => state.proposals.clear()) + encodedBytes(input.id) - 3 * input.name.length,
     voter: (input) =>
       -growth(input, ({ proposal }) => Object.assign(proposal.spec, { electorate: [] })) - input.name.length,
     ballot: (input) =>
@@ -258,7 +258,7 @@ describe('an entry', () => {
     proposal: (input) =>
       bytesOf(input, opened(input)) -
       bytesInEntry.event -
-      packedBytes(proposalOf({ type: input.name, proposer: input.name })),
+      encodedBytes(proposalOf({ type: input.name, proposer: input.name })),
     voter: (input) => namedVoter(input) - input.name.length,
     namedVoter,
     deferral: (input) => {
@@ -270,7 +270,7 @@ describe('an entry', () => {
         reason: `task ${id}: ${label}`,
       });
     },
-    attempt: ({ id, count }) => packedBytes(`${id}/${count % 100_000}`),
+    attempt: ({ id, count }) => encodedBytes(`${id}/${count % 100_000}`),
     item: (input) => {
       const values = [{ name: '', value: '', kind: 'step', tookMs: input.count }];
       const link =
@@ -315,8 +315,8 @@ describe('an entry', () => {
     },
     move: (input) =>
       bytesOf(input, { type: 'schedule.moved', id: input.name, nextAt: input.at, from: input.at }),
-    id: ({ id }) => packedBytes(id),
-    reference: ({ at }) => packedBytes({ sequence: at, offset: 0, length: 262_144, hash: 'h'.repeat(22) }),
+    id: ({ id }) => encodedBytes(id),
+    reference: ({ at }) => encodedBytes({ sequence: at, offset: 0, length: 262_144, hash: 'h'.repeat(22) }),
     output: (input) => bytesOf(input, wrote(input, [])),
     unsavedTry: (input) => bytesOf(input, wrote(input, [input.count])) - bytesOf(input, wrote(input, [])),
   };
@@ -357,15 +357,15 @@ describe('a message', () => {
 
   const samples: Samples<typeof bytesInMessage> = {
     headers,
-    report: ({ id, count }) => packedBytes({ kind: 'completed', id, attempt: count, result: '' }),
-    savedValue: ({ count }) => packedBytes({ name: '', value: '', kind: 'step', tookMs: count }),
-    stepRecord: (input) => packedBytes({ ...step(input), name: input.name }),
-    number: ({ count }) => packedBytes(count),
+    report: ({ id, count }) => encodedBytes({ kind: 'completed', id, attempt: count, result: '' }),
+    savedValue: ({ count }) => encodedBytes({ name: '', value: '', kind: 'step', tookMs: count }),
+    stepRecord: (input) => encodedBytes({ ...step(input), name: input.name }),
+    number: ({ count }) => encodedBytes(count),
     resultRecord: ({ label, count }) => jsonBytes({ message: null, number: count, type: label }),
     assignment: (input) => {
       // Assignments travel in lists, which name each field once.
       const values = Object.values(assignment(input, { type: 'resize' }) as object);
-      return packedBytes(values);
+      return encodedBytes(values);
     },
     loneAssignment: (input) => {
       const { id, name, count, at } = input;

@@ -31,7 +31,7 @@ import {
   type ReportMessage,
 } from '../../wire/messages/work.ts';
 import { JoinSchema, type JoinMessage } from '../../wire/messages/members.ts';
-import { packed, encodedFor, storedFrom, unpacked } from '../../wire/encoding/packed.ts';
+import { toJsonText, encodedFor, storedFrom, fromJsonText } from '../../wire/encoding/json-text.ts';
 import type { AgentOperation, Subjects } from '../../wire/subjects.ts';
 
 /** The reply to send, or null for none. */
@@ -299,14 +299,14 @@ function withPayloads(message: InboxMessage, format: Format): InboxMessage {
   if (message.kind !== 'work') return message;
   const assign = message.assign.map((each) => ({
     ...each,
-    payload: encodedFor(format, packed(each.payload)),
+    payload: encodedFor(format, toJsonText(each.payload)),
     ...(each.durable && { durable: { ...each.durable, ...encodedPage(each.durable, format) } }),
   }));
   return { ...message, assign };
 }
 
 function encodedPage({ saved, messages, open, next }: WorkflowPage, format: Format) {
-  const encoded = (value: unknown): unknown => encodedFor(format, packed(value));
+  const encoded = (value: unknown): unknown => encodedFor(format, toJsonText(value));
   return {
     saved: saved.map((each) => ({ ...each, value: encoded(each.value) })),
     messages: messages.flatMap((each) =>
@@ -321,11 +321,11 @@ function encodedPage({ saved, messages, open, next }: WorkflowPage, format: Form
 function withResult(report: SentReport, format: Format): SentReport {
   if (report.kind === 'saved') {
     const { values = [] } = report.changes;
-    const decoded = values.map((each) => ({ ...each, value: unpacked(storedFrom(each.value, format)) }));
+    const decoded = values.map((each) => ({ ...each, value: fromJsonText(storedFrom(each.value, format)) }));
     return { ...report, changes: { ...report.changes, values: decoded } };
   }
   if (report.kind !== 'completed') return report;
-  return { ...report, result: unpacked(storedFrom(report.result, format)) };
+  return { ...report, result: fromJsonText(storedFrom(report.result, format)) };
 }
 
 function friendly(intervalMs: () => number): Manner {

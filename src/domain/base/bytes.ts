@@ -31,16 +31,16 @@ export function taskBytes(task: Task): number {
   if (task.logs !== undefined) bytes += logBytes(task);
   if (task.segments !== undefined)
     bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
-  if (isResting(task)) bytes -= savedByPacking(task);
+  if (isCompressible(task)) bytes -= savedByCompression(task);
   return bytes + valueBytes(error);
 }
 
 /** Whether the task is cold, and suspended, completed or cancelled. It does not ask for the status, which `applyTask` sets last. */
-export function isResting({ cold, error, endedAt, durable }: Task): boolean {
+export function isCompressible({ cold, error, endedAt, durable }: Task): boolean {
   return cold !== undefined && error === null && (endedAt ?? durable?.wake ?? null) !== null;
 }
 
-function savedByPacking({ spec, attempts, result, durable }: Task): number {
+function savedByCompression({ spec, attempts, result, durable }: Task): number {
   const { task, attempt, workflow, savedValue } = bytesInSnapshot;
   const last = attempts.at(-1);
   let bytes = task - bytesInPage.task + spec.type.length;

@@ -58,7 +58,7 @@ export type HandoverReason = (typeof handoverReasons)[number];
 export interface TaskSpec {
   readonly id: TaskId;
   readonly type: string;
-  /** In its stored form (`src/wire/encoding/packed.ts`), which the domain treats as opaque. */
+  /** In its stored form (`src/wire/encoding/json-text.ts`), which the domain treats as opaque. */
   readonly payload: unknown;
   /** 1–10, 10 first. */
   readonly priority: number;

@@ -35,7 +35,7 @@ export const bytesInSnapshot = {
 
 /** Like `bytesInSnapshot`, in the compressed pages that hold cold tasks. */
 export const bytesInPage = {
-  /** A task at rest, with one attempt and an empty workflow. */
+  /** A compressed task, with one attempt and an empty workflow. */
   task: 30,
   /** How much of its wake condition, note, and current and visited states it is taken to share with similar tasks. */
   shared: 200,

@@ -1,5 +1,5 @@
 /**
- * How the state holds its tasks. A cold task rests in packed form: its snapshot row as a difference, beside the few fields that scans need. The
+ * How the state holds its tasks. A cold task may be compressed: held as its snapshot row as a difference, beside the few fields that scans need. The
  * form is local to a process, and no decision depends on it.
  */
 import type { Sample } from '../../lib/json-difference.ts';
@@ -9,36 +9,36 @@ import type { taskStatuses } from './statuses.ts';
 type TaskStatus = (typeof taskStatuses)[number];
 
 /**
- * The tasks in the order of their submission. `get` unpacks a task in place, and `pack` packs it again, so nobody may keep the object of a
- * suspended, completed or cancelled task from one entry to the next. Only those are ever packed.
+ * The tasks in the order of their submission. `get` decompresses a task in place, and `compress` undoes that, so nobody may keep the object of a
+ * suspended, completed or cancelled task from one entry to the next. Only those are ever compressed.
  */
 export interface Tasks<Task> extends Iterable<[TaskId, Task]> {
   readonly size: number;
-  readonly packedSize: number;
+  readonly compressedSize: number;
   has(id: TaskId): boolean;
-  isPacked(id: TaskId): boolean;
+  isCompressed(id: TaskId): boolean;
   get(id: TaskId): Task | undefined;
   /** The task as it is stored. */
-  head(id: TaskId): Task | PackedTask | undefined;
-  set(id: TaskId, task: Task | PackedTask): void;
+  head(id: TaskId): Task | CompressedTask | undefined;
+  set(id: TaskId, task: Task | CompressedTask): void;
   delete(id: TaskId): boolean;
-  /** Call when a task may have come to rest. */
-  mayPack(task: Task): void;
+  /** Call when a task may have become compressible. */
+  mayCompress(task: Task): void;
   /** Call between entries, when no decision holds a task. */
-  pack(): void;
+  compress(): void;
   keys(): IterableIterator<TaskId>;
   /** All tasks as they are stored, or those that pass the test. This is the cheap scan. */
-  heads(test?: (stored: Task | PackedTask) => boolean): (Task | PackedTask)[];
-  unpacked(): Task[];
-  /** The tasks that are not packed, and copies of the packed ones that pass the test. */
-  where(test: (packed: PackedTask) => boolean): IterableIterator<Task>;
-  /** For statistics: `where` a task was submitted or has ended since this time, but only so many of the packed ones. */
+  heads(test?: (stored: Task | CompressedTask) => boolean): (Task | CompressedTask)[];
+  uncompressed(): Task[];
+  /** The tasks that are not compressed, and copies of the compressed ones that pass the test. */
+  where(test: (compressed: CompressedTask) => boolean): IterableIterator<Task>;
+  /** For statistics: `where` a task was submitted or has ended since this time, but only so many of the compressed ones. */
   recent(since: number): Iterable<Task>;
-  /** Slow if many tasks are packed. */
+  /** Slow if many tasks are compressed. */
   values(): IterableIterator<Task>;
 }
 
-export const restingTimers = ['task.due', 'task.expiry', 'task.drop'] as const;
+export const compressedTimers = ['task.due', 'task.expiry', 'task.drop'] as const;
 
 /** What lists index a task by. */
 export interface Traits {
@@ -49,7 +49,7 @@ export interface Traits {
   readonly capabilities: readonly string[];
 }
 
-/** What many packed tasks have in common. */
+/** What many compressed tasks have in common. */
 export interface TaskShape extends Traits {
   readonly isRun: boolean;
   /** It has a parent, or a schedule submitted it. */
@@ -57,12 +57,12 @@ export interface TaskShape extends Traits {
   /** It may need a version above the first. */
   readonly isVersioned: boolean;
   /** What happens at `timerAt`. */
-  readonly timer: (typeof restingTimers)[number];
+  readonly timer: (typeof compressedTimers)[number];
   /** A similar row. */
   readonly model: Sample;
 }
 
-export class PackedTask {
+export class CompressedTask {
   readonly id: TaskId;
   readonly shape: TaskShape;
   /** How its row differs from the model of its shape. */
@@ -73,7 +73,7 @@ export class PackedTask {
   readonly enteredAt: number;
   readonly timerAt: number | null;
 
-  constructor(fields: Omit<PackedTask, 'status' | 'endedAt'>) {
+  constructor(fields: Omit<CompressedTask, 'status' | 'endedAt'>) {
     this.id = fields.id;
     this.shape = fields.shape;
     this.difference = fields.difference;

@@ -48,7 +48,7 @@ export class RoomQueue implements RoomKeeper {
   constructor(fleet: LimitedState) {
     this.#fleet = fleet;
     this.#reserve = new Reserve(fleet);
-    for (const task of fleet.state.tasks.unpacked()) this.#enqueue(task);
+    for (const task of fleet.state.tasks.uncompressed()) this.#enqueue(task);
   }
 
   /** Number of tasks that wait for room. */

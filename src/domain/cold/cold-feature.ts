@@ -64,7 +64,7 @@ function change(state: FleetState, id: TaskId, edit: (task: Task) => void): void
   const before = taskBytes(task);
   edit(task);
   addGrowth(state, task, taskBytes(task) - before);
-  state.tasks.mayPack(task);
+  state.tasks.mayCompress(task);
 }
 
 function depart(state: FleetState, task: Task, { add, drop, stubs }: Departure): void {

@@ -76,7 +76,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   state.counts.tasks[status] += 1;
   task.status = status;
   task.changed = state.sequence;
-  state.tasks.mayPack(task);
+  state.tasks.mayCompress(task);
   // The keys, the name, the parent and the schedule of a task that continues wait for the end of its successor.
   const isContinued = task.durable?.successor !== undefined;
   if (isEnded(task)) addEnded(state, task);

@@ -30,7 +30,7 @@ const STOPPED_MS = 10_000;
 
 /** Applies a whole entry. The caller has checked genesis, term and chain. */
 export function applyEntry(state: FleetState, entry: Entry, sequence: number, charts: Charts): void {
-  state.tasks.pack();
+  state.tasks.compress();
   beginEntry(state, { sequence, term: entry.term, at: entry.at });
   const author = leaderOf(entry);
   for (const event of entry.events) apply(state, event, author, charts);

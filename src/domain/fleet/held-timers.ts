@@ -5,7 +5,7 @@
 import { firstEntry } from '../../lib/first-entry.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { TaskId } from '../base/ids.ts';
-import { PackedTask } from '../base/task-store.ts';
+import { CompressedTask } from '../base/task-store.ts';
 import { usedBytesOf, type LimitedState } from '../capacity/capacity.ts';
 import { typeOf } from './task-table.ts';
 
@@ -19,7 +19,7 @@ export class HeldTimers {
   /** The cold tasks that have woken and are pending, by type. No set is empty. */
   readonly #woken = new Map<string, Set<TaskId>>();
   /** By type, in the order in which they became due. No map is empty. */
-  readonly #held = new Map<string, Map<TaskId, PackedTask>>();
+  readonly #held = new Map<string, Map<TaskId, CompressedTask>>();
 
   constructor(fleet: LimitedState) {
     this.#fleet = fleet;
@@ -32,21 +32,21 @@ export class HeldTimers {
   /** Call when a task has changed. `hasWoken` if it may have become pending. */
   observe(id: TaskId, hasWoken: boolean): void {
     const task = hasWoken || this.#woken.size > 0 ? this.#fleet.state.tasks.head(id) : undefined;
-    if (task === undefined || task instanceof PackedTask) return;
+    if (task === undefined || task instanceof CompressedTask) return;
     const { type } = task.spec;
     if (task.status === 'pending' && task.cold !== undefined && task.attempt > 0)
       getOrMake(this.#woken, type, () => new Set()).add(id);
     else removeFrom(this.#woken, type, id);
   }
 
-  has(task: PackedTask): boolean {
+  has(task: CompressedTask): boolean {
     return this.#held.get(typeOf(task))?.has(task.id) === true;
   }
 
   /** Call when the task is due. Returns whether it must wait for `release`. */
   hold(id: TaskId): boolean {
     const task = this.#woken.size > 0 ? this.#fleet.state.tasks.head(id) : undefined;
-    if (!(task instanceof PackedTask) || this.#hasRoom(typeOf(task))) return false;
+    if (!(task instanceof CompressedTask) || this.#hasRoom(typeOf(task))) return false;
     getOrMake(this.#held, typeOf(task), () => new Map()).set(id, task);
     return true;
   }

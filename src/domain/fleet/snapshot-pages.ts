@@ -1,5 +1,5 @@
 /**
- * The snapshot of a state with packed tasks. What grows with their number is immutable, so it is only listed when the snapshot is taken, and
+ * The snapshot of a state with compressed tasks. What grows with their number is immutable, so it is only listed when the snapshot is taken, and
  * goes into pages. A process writes and reads one page at a time, and does other work in between.
  */
 import { broken, Fields } from '../base/fields.ts';
@@ -11,12 +11,12 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Sample } from '../../lib/json-difference.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { nameRow } from '../workflows/workflows-model.ts';
-import { PackedTask, restingTimers, type TaskShape } from '../base/task-store.ts';
+import { CompressedTask, compressedTimers, type TaskShape } from '../base/task-store.ts';
 import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { idOf, TaskTable } from './task-table.ts';
 
-/** A request key also counts its tasks and receipts, and a packed task each of these lengths of its difference. */
+/** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;
 const ITEM_LENGTH = 500;
 
@@ -29,13 +29,13 @@ export interface PagedSnapshot {
 
 /** `state` must be between two entries. */
 export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: string }): PagedSnapshot {
-  if (state.tasks.packedSize === 0) return { main: snapshotOf(state, point), pages: [] };
-  const packed = state.tasks.heads((each) => each instanceof PackedTask) as PackedTask[];
+  if (state.tasks.compressedSize === 0) return { main: snapshotOf(state, point), pages: [] };
+  const compressed = state.tasks.heads((each) => each instanceof CompressedTask) as CompressedTask[];
   const lists = { names: [...state.names.values()], requests: [...state.requests], keys: [...state.keys] };
-  const tasks = new TaskTable(state.tasks.unpacked());
+  const tasks = new TaskTable(state.tasks.uncompressed());
   const rest = { ...state, tasks, names: new Map(), requests: new Map(), keys: new Map() };
   function* pages(): Iterable<object> {
-    for (const some of slicesOf(packed, ({ difference }) => Math.floor(difference.length / ITEM_LENGTH)))
+    for (const some of slicesOf(compressed, ({ difference }) => Math.floor(difference.length / ITEM_LENGTH)))
       yield pageOfTasks(some);
     for (const some of slicesOf(lists.names, () => 0))
       yield { names: some.map((each) => nameRow.write(each)) };
@@ -55,7 +55,7 @@ export function* restorePaged(
   isCheck: boolean,
 ): Generator<undefined, Restored> {
   const { records, lastHash } = recordsIn(main);
-  const others = records.tasks.unpacked().reverse();
+  const others = records.tasks.uncompressed().reverse();
   const tasks = new TaskTable();
   let count = others.length;
   const addOthers = (below: number): void => {
@@ -63,10 +63,10 @@ export function* restorePaged(
       tasks.set(idOf(next), others.pop() ?? next);
   };
   for (const page of pages) {
-    const { packed, names, requests, keys } = pageIn(page);
-    count += packed.length;
+    const { compressed, names, requests, keys } = pageIn(page);
+    count += compressed.length;
     if (!isCheck) {
-      for (const task of packed) {
+      for (const task of compressed) {
         addOthers(task.ordinal);
         tasks.set(task.id, task);
       }
@@ -112,11 +112,11 @@ const shapeRow = rowOf<TaskShape>('the shape of a task', {
   isRun: column.flag,
   hasOrigin: column.flag,
   isVersioned: column.flag,
-  timer: column.oneOf(restingTimers),
+  timer: column.oneOf(compressedTimers),
   model: { write: (model) => JSON.stringify(model), read: (fields) => JSON.parse(fields.text()) as Sample },
 });
 
-function pageOfTasks(tasks: readonly PackedTask[]): object {
+function pageOfTasks(tasks: readonly CompressedTask[]): object {
   const places = new Map<TaskShape, number>();
   const rows = tasks.map(({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt }) => {
     const place = getOrMake(places, shape, () => places.size);
@@ -130,16 +130,16 @@ function pageIn(page: unknown) {
   const list = <T>(name: string, read: (row: unknown) => T): T[] =>
     name in (page as object) ? field(name).list(read) : [];
   const shapes = list('shapes', shapeRow.read);
-  const packedIn = (row: unknown): PackedTask => {
-    const fields = Fields.row(row, 8, 'a packed task');
+  const compressedIn = (row: unknown): CompressedTask => {
+    const fields = Fields.row(row, 8, 'a compressed task');
     const [id, shape] = [fields.text() as TaskId, shapes[fields.count()]];
     if (shape === undefined) throw broken(`task ${id} has no shape`);
     const [difference, name, ordinal] = [fields.text(), fields.textOrNull(), fields.count()];
     const [submittedAt, enteredAt, timerAt] = [fields.number(), fields.number(), fields.numberOrNull()];
-    return new PackedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
+    return new CompressedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
   };
   return {
-    packed: list('tasks', packedIn),
+    compressed: list('tasks', compressedIn),
     names: list('names', nameRow.read),
     requests: list('requests', rememberedIn),
     keys: list('keys', rememberedIn),

@@ -37,7 +37,7 @@ import { sumOf } from '../../lib/sum.ts';
 import { bytesOfWindows } from '../limits/window.ts';
 import { chartBytes } from '../statecharts/statecharts-model.ts';
 import { TaskTable } from './task-table.ts';
-import { PackedTask } from '../base/task-store.ts';
+import { CompressedTask } from '../base/task-store.ts';
 
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
@@ -217,7 +217,8 @@ function checkReferences(state: Records): void {
     for (const id of state[queue]) {
       const task = tasks.head(id);
       if (task === undefined || task.endedAt === null) throw broken(`task ${id} is wrongly listed as ended`);
-      const right = task instanceof PackedTask ? (task.shape.isRun ? 'runs' : 'ended') : queueOf(state, task);
+      const right =
+        task instanceof CompressedTask ? (task.shape.isRun ? 'runs' : 'ended') : queueOf(state, task);
       if (right !== queue) throw broken(`task ${id} is in the wrong list`);
     }
   for (const id of decided) {

@@ -2,35 +2,35 @@
 import { IdMap } from '../base/id-map.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Task } from '../base/state.ts';
-import { PackedTask, type Tasks } from '../base/task-store.ts';
-import { TaskPacker, unpackTask } from './packed-tasks.ts';
+import { CompressedTask, type Tasks } from '../base/task-store.ts';
+import { TaskCompressor, decompressTask } from './compressed-tasks.ts';
 
-export type StoredTask = Task | PackedTask;
+export type StoredTask = Task | CompressedTask;
 
-/** Packed tasks that `recent` unpacks at most. */
+/** Compressed tasks that `recent` decompresses at most. */
 const RECENT_MAX = 5_000;
 
 export function idOf(stored: StoredTask): TaskId {
-  return stored instanceof PackedTask ? stored.id : stored.spec.id;
+  return stored instanceof CompressedTask ? stored.id : stored.spec.id;
 }
 
 export function typeOf(stored: StoredTask): string {
-  return stored instanceof PackedTask ? stored.shape.type : stored.spec.type;
+  return stored instanceof CompressedTask ? stored.shape.type : stored.spec.type;
 }
 
-/** For reading only: a packed task is returned as a copy. */
+/** For reading only: a compressed task is returned as a copy. */
 export function readable(stored: StoredTask): Task {
-  return stored instanceof PackedTask ? unpackTask(stored) : stored;
+  return stored instanceof CompressedTask ? decompressTask(stored) : stored;
 }
 
 export class TaskTable implements Tasks<Task> {
   readonly #tasks = new IdMap<TaskId, StoredTask>();
-  /** Cold tasks that may be ready for packing. */
+  /** Cold tasks that may be ready for compression. */
   readonly #loose = new Set<TaskId>();
-  readonly #packer = new TaskPacker();
-  #packed = 0;
+  readonly #compressor = new TaskCompressor();
+  #compressed = 0;
   /** A new leader asks for these many times in a row. Null after any change. */
-  #unpacked: Task[] | null = null;
+  #uncompressed: Task[] | null = null;
 
   constructor(tasks: Iterable<StoredTask> = []) {
     for (const task of tasks) this.set(idOf(task), task);
@@ -40,22 +40,22 @@ export class TaskTable implements Tasks<Task> {
     return this.#tasks.size;
   }
 
-  get packedSize(): number {
-    return this.#packed;
+  get compressedSize(): number {
+    return this.#compressed;
   }
 
   has(id: TaskId): boolean {
     return this.#tasks.has(id);
   }
 
-  isPacked(id: TaskId): boolean {
-    return this.#packed > 0 && this.#tasks.get(id) instanceof PackedTask;
+  isCompressed(id: TaskId): boolean {
+    return this.#compressed > 0 && this.#tasks.get(id) instanceof CompressedTask;
   }
 
   get(id: TaskId): Task | undefined {
     const stored = this.#tasks.get(id);
-    if (!(stored instanceof PackedTask)) return stored;
-    const task = unpackTask(stored);
+    if (!(stored instanceof CompressedTask)) return stored;
+    const task = decompressTask(stored);
     this.set(id, task);
     return task;
   }
@@ -65,29 +65,30 @@ export class TaskTable implements Tasks<Task> {
   }
 
   set(id: TaskId, task: StoredTask): void {
-    if (this.isPacked(id)) this.#packed -= 1;
+    if (this.isCompressed(id)) this.#compressed -= 1;
     this.#tasks.set(id, task);
-    this.#unpacked = null;
-    if (task instanceof PackedTask) this.#packed += 1;
-    else this.mayPack(task);
+    this.#uncompressed = null;
+    if (task instanceof CompressedTask) this.#compressed += 1;
+    else this.mayCompress(task);
   }
 
   delete(id: TaskId): boolean {
-    if (this.isPacked(id)) this.#packed -= 1;
-    this.#unpacked = null;
+    if (this.isCompressed(id)) this.#compressed -= 1;
+    this.#uncompressed = null;
     return this.#tasks.delete(id);
   }
 
-  mayPack(task: Task): void {
+  mayCompress(task: Task): void {
     if (task.cold !== undefined) this.#loose.add(task.spec.id);
   }
 
-  pack(): void {
+  compress(): void {
     if (this.#loose.size === 0) return;
     for (const id of this.#loose) {
       const stored = this.#tasks.get(id);
-      const packed = stored === undefined || stored instanceof PackedTask ? null : this.#packer.pack(stored);
-      if (packed !== null) this.set(id, packed);
+      const compressed =
+        stored === undefined || stored instanceof CompressedTask ? null : this.#compressor.compress(stored);
+      if (compressed !== null) this.set(id, compressed);
     }
     this.#loose.clear();
   }
@@ -100,13 +101,13 @@ export class TaskTable implements Tasks<Task> {
     return this.#tasks.filter(test);
   }
 
-  unpacked(): Task[] {
-    this.#unpacked ??= this.heads((stored) => !(stored instanceof PackedTask)) as Task[];
-    return [...this.#unpacked];
+  uncompressed(): Task[] {
+    this.#uncompressed ??= this.heads((stored) => !(stored instanceof CompressedTask)) as Task[];
+    return [...this.#uncompressed];
   }
 
-  *where(test: (packed: PackedTask) => boolean): IterableIterator<Task> {
-    for (const stored of this.heads((each) => !(each instanceof PackedTask) || test(each)))
+  *where(test: (compressed: CompressedTask) => boolean): IterableIterator<Task> {
+    for (const stored of this.heads((each) => !(each instanceof CompressedTask) || test(each)))
       yield readable(stored);
   }
 

@@ -23,8 +23,8 @@ import { openRunsOf } from '../schedules/open-runs.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
-import { isResting } from '../base/bytes.ts';
-import { PackedTask } from '../base/task-store.ts';
+import { isCompressible } from '../base/bytes.ts';
+import { CompressedTask } from '../base/task-store.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { StoredTask } from './task-table.ts';
 
@@ -51,7 +51,7 @@ type ChangedBy = Partial<Record<string, 'all' | ((event: LedgerEvent) => string 
 
 const taskFollowers = timerSources.filter((source) => source.changedByTask !== undefined);
 
-/** The timers of resting tasks are too many for the heap. A scan finds those that are due within this time. */
+/** The timers of compressible tasks are too many for the heap. A scan finds those that are due within this time. */
 const HORIZON_MS = 60_000;
 
 export class Timers {
@@ -61,8 +61,8 @@ export class Timers {
   readonly #ended: readonly { readonly queue: EndedQueue; readonly watch: RetentionWatch<TaskId> }[];
   readonly #decided: RetentionWatch<ProposalId>;
   readonly #held: HeldTimers;
-  /** No timer of a resting task that is left out of the heap is due before this. */
-  #restingAt = Infinity;
+  /** No timer of a compressible task that is left out of the heap is due before this. */
+  #leftOutAt = Infinity;
 
   constructor(state: FleetState, settings: TimerSettings, isAwaited?: (id: TaskId) => boolean) {
     this.#state = state;
@@ -73,11 +73,11 @@ export class Timers {
     }));
     this.#decided = new RetentionWatch(() => keptProposals(state, settings));
     this.#held = new HeldTimers({ state, settings });
-    for (const task of state.tasks.unpacked()) {
+    for (const task of state.tasks.uncompressed()) {
       this.#watchTask(task);
       if (task.cold !== undefined) this.#held.observe(task.spec.id, true);
     }
-    if (state.tasks.packedSize > 0) this.#loadResting(state.at);
+    if (state.tasks.compressedSize > 0) this.#loadLeftOut(state.at);
     for (const source of timerSources) for (const id of source.ids(state)) this.#watchRecord(source, id);
     for (const id of state.members.keys()) this.#watchMember(id);
   }
@@ -106,7 +106,7 @@ export class Timers {
         this.#watchChanged(event);
         break;
       case 'format.raised':
-        for (const task of this.#state.tasks.unpacked()) this.#watchTask(task);
+        for (const task of this.#state.tasks.uncompressed()) this.#watchTask(task);
         break;
       case 'segments.written':
         for (const each of event.tasks) this.#watchTask(this.#state.tasks.get(each.id));
@@ -135,7 +135,7 @@ export class Timers {
     if (this.#held.canRelease) return this.#state.at;
     let at = Math.min(
       this.#heap.peek()?.timer.at ?? Infinity,
-      this.#restingAt,
+      this.#leftOutAt,
       this.#decided.nextAt() ?? Infinity,
     );
     for (const { queue, watch } of this.#ended)
@@ -145,7 +145,7 @@ export class Timers {
 
   /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
   takeDue(now: number): Timer | null {
-    if (this.#restingAt <= Math.min(now, this.#heap.peek()?.timer.at ?? Infinity)) this.#loadResting(now);
+    if (this.#leftOutAt <= Math.min(now, this.#heap.peek()?.timer.at ?? Infinity)) this.#loadLeftOut(now);
     const released = this.#held.release();
     if (released !== null) this.#watchTask(this.#state.tasks.get(released), now);
     for (let next = this.#heap.peek(); next !== undefined && next.timer.at <= now; next = this.#heap.peek()) {
@@ -197,21 +197,21 @@ export class Timers {
   #watchTask(task: Task | undefined, now = this.#state.at): void {
     if (task === undefined) return;
     const timer = dropTimerOf(task) ?? orExpiry(this.#state, task, timerOf(task, this.#state));
-    const isLeftOut = timer !== null && isResting(task) && timer.at > now + HORIZON_MS;
-    if (isLeftOut) this.#restingAt = Math.min(this.#restingAt, timer.at);
+    const isLeftOut = timer !== null && isCompressible(task) && timer.at > now + HORIZON_MS;
+    if (isLeftOut) this.#leftOutAt = Math.min(this.#leftOutAt, timer.at);
     this.#set(task.spec.id, isLeftOut ? null : timer);
   }
 
-  #loadResting(now: number): void {
-    this.#restingAt = Infinity;
+  #loadLeftOut(now: number): void {
+    this.#leftOutAt = Infinity;
     const isNear = (stored: StoredTask): boolean => {
-      if (!(stored instanceof PackedTask)) return isResting(stored);
+      if (!(stored instanceof CompressedTask)) return isCompressible(stored);
       const at = stored.timerAt ?? Infinity;
-      if (at > now + HORIZON_MS) this.#restingAt = Math.min(this.#restingAt, at);
+      if (at > now + HORIZON_MS) this.#leftOutAt = Math.min(this.#leftOutAt, at);
       return at <= now + HORIZON_MS && !this.#held.has(stored);
     };
     for (const stored of this.#state.tasks.heads(isNear))
-      if (!(stored instanceof PackedTask)) this.#watchTask(stored, now);
+      if (!(stored instanceof CompressedTask)) this.#watchTask(stored, now);
       else this.#set(stored.id, { kind: stored.shape.timer, at: stored.timerAt ?? now, id: stored.id });
   }
 

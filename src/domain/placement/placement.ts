@@ -119,7 +119,7 @@ export class Placement {
     this.#options = options;
     this.#limiter = new Limiter(state, this.#waiting);
     for (const id of state.members.keys()) this.touch(id);
-    for (const task of state.tasks.unpacked()) if (task.status === 'pending') this.#add(task);
+    for (const task of state.tasks.uncompressed()) if (task.status === 'pending') this.#add(task);
   }
 
   /** Number of queued tasks including stale ones, at most about twice the number pending. */

@@ -95,7 +95,7 @@ export function decideDropForValues(context: DecisionContext, bytesMax: number):
 function oldestWithSegments(state: FleetState, queue: EndedQueue): TaskId[] {
   const ids: TaskId[] = [];
   for (const id of state[queue]) {
-    if (state.tasks.isPacked(id) || state.tasks.get(id)?.segments !== undefined) ids.push(id);
+    if (state.tasks.isCompressed(id) || state.tasks.get(id)?.segments !== undefined) ids.push(id);
     if (ids.length === DROP_BATCH_MAX) break;
   }
   return ids;

@@ -20,7 +20,7 @@ export function indexRun({ openRuns }: Indexed, { spec: { id, tick }, endedAt }:
 
 /** Fills the index of a state that was restored from a snapshot. */
 export function indexRuns(state: Indexed): void {
-  for (const task of state.tasks.unpacked()) indexRun(state, task);
+  for (const task of state.tasks.uncompressed()) indexRun(state, task);
 }
 
 /** In no particular order. */

@@ -78,7 +78,7 @@ function loseSegments(state: FleetState, task: Task, kept: SequenceRange | null)
   });
   addGrowth(state, own, taskBytes(own) - before);
   // No decision holds a task, and all of them at once might not fit into memory.
-  state.tasks.pack();
+  state.tasks.compress();
 }
 
 export function streamOf({ valueStream }: Pick<ValueState, 'valueStream'>): KnownStream {

@@ -130,7 +130,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   const segmentBytes = sumOf(readReplica.state.packs.values(), ({ liveBytes }) => liveBytes);
   fleet.setOne('conclave_large_value_bytes', readReplica.state.liveValueBytes - segmentBytes);
   fleet.setOne('conclave_segment_bytes', segmentBytes);
-  fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.packedSize);
+  fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.compressedSize);
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);
   fillStates(fleet, readReplica);

@@ -16,7 +16,7 @@ import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { shapes, someOf } from '../schemas/schemas.ts';
 import type { Shutdown } from '../shutdown.ts';
-import { largeIn } from '../../wire/encoding/packed.ts';
+import { largeIn } from '../../wire/encoding/json-text.ts';
 
 interface SnapshotsRequest {
   readonly Params: { readonly task_id: string };

@@ -174,13 +174,13 @@ export class Replica {
     this.#adoptTries = this.#restarts = 0;
     this.#commit(entry.genesis, sequence);
     this.#options.onEntry(entry, sequence);
-    state.tasks.pack();
+    state.tasks.compress();
     if (!hadReadMuch && this.#hasReadMuch()) this.#lookAhead(entry.genesis);
   }
 
   /** Records that our own entry was acknowledged. Its events have already been applied. */
   advance(data: Uint8Array, sequence: number): void {
-    this.#state.tasks.pack();
+    this.#state.tasks.compress();
     this.#lastHash = hashOf(data);
     this.#count(data);
     this.#commit(this.#state.genesis, sequence);

@@ -12,7 +12,7 @@ import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import { pagedSnapshotOf, restorePaged } from '../../domain/fleet/snapshot-pages.ts';
-import { packLarge } from '../../wire/encoding/msgpack.ts';
+import { encodeLarge } from '../../wire/encoding/msgpack.ts';
 import { decodePage, encodePage } from '../../wire/encoding/pages.ts';
 
 export type Loaded =
@@ -154,5 +154,5 @@ export function* encodeSteps(state: FleetState, point: { readonly lastHash: stri
     yield;
     pages.push(encodePage(page));
   }
-  return packLarge(pages.length === 0 ? main : { ...main, pages }, kept);
+  return encodeLarge(pages.length === 0 ? main : { ...main, pages }, kept);
 }

@@ -65,7 +65,7 @@ import { withMoved } from './instances/instance-records.ts';
 import { keyOfProposal } from './indexes/proposal-list.ts';
 import { shownTask, tasksPage } from './views/task-pages.ts';
 
-/** Packed tasks that `prepareSome` indexes. */
+/** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
 
 export class Queries {
@@ -104,7 +104,7 @@ export class Queries {
     this.#statisticsNow();
   }
 
-  /** Indexes some more packed tasks, so that the first list need not index them all. Returns whether it is done. */
+  /** Indexes some more compressed tasks, so that the first list need not index them all. Returns whether it is done. */
   prepareSome(): boolean {
     const state = this.#stateNow();
     return (this.#catalog ??= new Catalog(state)).build(INDEXED_AT_ONCE);

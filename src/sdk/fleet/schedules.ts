@@ -12,7 +12,7 @@ import type { TaskHandle, TaskInput } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
 import { addressOf, type ValueReader } from '../requests/large-values.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../wire/encoding/json-text.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
 export interface ScheduleSpec {
@@ -100,7 +100,10 @@ async function withLargePayload(reader: ValueReader, view: ScheduleView): Promis
   const { payloadPreview, task, ...others } = view;
   const address = addressOf(view.name, 'schedule', payloadPreview);
   if (address === null || task === undefined) return view;
-  return { ...others, task: { ...task, payload: unpacked((await reader.readValue(address)).toString()) } };
+  return {
+    ...others,
+    task: { ...task, payload: fromJsonText((await reader.readValue(address)).toString()) },
+  };
 }
 
 export async function runSchedule(

@@ -15,7 +15,7 @@ import {
   type SnapshotBatch,
   type InstanceRecord,
 } from '../../wire/messages/instances.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import type { RequestBody, Sendable } from '../../wire/operations.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
@@ -151,7 +151,7 @@ function isSame(last: InstanceRecord | undefined, next: InstanceRecord): boolean
 
 /** Parses the values of a snapshot that has them in their stored form. */
 export function decoded(snapshot: InstanceRecord): InstanceRecord {
-  return { ...snapshot, state: unpacked(snapshot.state), result: unpacked(snapshot.result) };
+  return { ...snapshot, state: fromJsonText(snapshot.state), result: fromJsonText(snapshot.result) };
 }
 
 /** One page of an instance's history. */

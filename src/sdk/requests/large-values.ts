@@ -15,7 +15,7 @@ import {
   settled,
 } from '../../runtime/values/transfer.ts';
 import { contentTypes, decode, DEPTH_MAX } from '../../wire/encoding/codec.ts';
-import { largeIn, packedToSend, unpacked } from '../../wire/encoding/packed.ts';
+import { largeIn, jsonTextToSend, fromJsonText } from '../../wire/encoding/json-text.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { InstanceRecord } from '../../wire/messages/instances.ts';
 import type { WorkflowView } from '../../wire/messages/send.ts';
@@ -71,7 +71,7 @@ function slotsIn(body: Record<string, unknown>): Slot[] {
 /** The request in these bytes, as its sender gave it. The sender may have changed its own objects since. */
 export function sentIn(data: Uint8Array): object {
   const body = decode(data, { 'Content-Type': contentTypes.columns }) as Record<string, unknown>;
-  for (const { owner, field } of slotsIn(body)) owner[field] = unpacked(owner[field]);
+  for (const { owner, field } of slotsIn(body)) owner[field] = fromJsonText(owner[field]);
   return body;
 }
 
@@ -115,8 +115,8 @@ const IN_DOUBT = '; the request may or may not have been applied';
 function textsOf(body: Record<string, unknown>): (Slot & { readonly text: Uint8Array })[] {
   return slotsIn(body)
     .map((slot) => {
-      const packed = packedToSend(slot.owner[slot.field]);
-      const text = typeof packed === 'string' ? Buffer.from(packed) : packed;
+      const sent = jsonTextToSend(slot.owner[slot.field]);
+      const text = typeof sent === 'string' ? Buffer.from(sent) : sent;
       if (text.length <= VALUE_BYTES_MAX) return { ...slot, text };
       const what = `${slot.what} has ${text.length} bytes; the limit is ${VALUE_BYTES_MAX}`;
       throw new ConclaveError('TOO_LARGE', `${what}; ${LARGE_VALUE_HINT}`);
@@ -162,7 +162,10 @@ export async function withLargeItems(reader: ValueReader, view: WorkflowView): P
     const { preview, ...others } = item;
     const address = addressOf(view.id, 'workflow', preview);
     if (address === null) return item;
-    return { ...others, value: unpacked((await reader.readValue(address)).toString()) } as unknown as Item;
+    return {
+      ...others,
+      value: fromJsonText((await reader.readValue(address)).toString()),
+    } as unknown as Item;
   };
   return {
     ...view,
@@ -216,7 +219,7 @@ export async function withLargeValues(reader: ValueReader, task: TaskView): Prom
     if (address === null) continue;
     try {
       const { [`${field}Preview` as const]: _, ...rest } = whole;
-      whole = { ...rest, [field]: unpacked((await reader.readValue(address)).toString()) };
+      whole = { ...rest, [field]: fromJsonText((await reader.readValue(address)).toString()) };
     } catch (error) {
       if (problemOf(error).code !== 'LEDGER_BROKEN') throw error;
     }

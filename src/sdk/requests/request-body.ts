@@ -6,7 +6,7 @@ import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { DEPTH_MAX, encode } from '../../wire/encoding/codec.ts';
 import { holdsReservedKey } from '../../lib/reserved-keys.ts';
 import { JsonWriter } from '../../wire/encoding/json-bytes.ts';
-import { packed, packedToSend } from '../../wire/encoding/packed.ts';
+import { toJsonText, jsonTextToSend } from '../../wire/encoding/json-text.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { OperationName } from '../../wire/operations.ts';
@@ -41,14 +41,14 @@ export function messageOf(operation: OperationName, body: object, bytesMax: numb
   );
 }
 
-/** Packs the payload and rounds the durations of a copied task, or list of tasks, in place. Malformed tasks are left for the leader to reject. */
+/** Converts the payload to JSON text and rounds the durations of a copied task, or list of tasks, in place. Malformed tasks are left for the leader to reject. */
 function prepareTasks(copy: unknown, writer: JsonWriter): void {
   if (!isRecord(copy)) return;
   const sent: { payload?: unknown; tasks?: unknown } = copy;
   if (Array.isArray(sent.tasks)) for (const task of sent.tasks) prepareTasks(task, writer);
   // A 0.2.0 leader would take text with a reserved key for a string. Given the value itself, it refuses it.
   else if (sent.payload !== undefined && !holdsReservedKey(sent.payload))
-    sent.payload = packedToSend(sent.payload, writer);
+    sent.payload = jsonTextToSend(sent.payload, writer);
   roundTaskDurations(sent);
 }
 
@@ -58,6 +58,6 @@ function prepareMessage(
 ): void {
   if (Array.isArray(copy.messages))
     for (const each of copy.messages) if (isRecord(each)) prepareMessage(each, writer);
-  if (copy.message !== undefined) copy.message = packed(copy.message);
+  if (copy.message !== undefined) copy.message = toJsonText(copy.message);
   prepareTasks(copy.orStart, writer);
 }

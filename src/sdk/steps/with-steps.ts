@@ -11,7 +11,7 @@ import { step } from './kinds/step.ts';
 import type { WorkflowFunctions } from './steps.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
 import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
-import { packed } from '../../wire/encoding/packed.ts';
+import { toJsonText } from '../../wire/encoding/json-text.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
@@ -66,7 +66,7 @@ async function save(journal: Journal, name: string, given: unknown): Promise<voi
   const value = plain(given ?? null, { field: `value ${name}`, bytesMax: VALUE_BYTES_MAX });
   const names = overwritten.get(journal) ?? new Set<string>();
   // A handler that runs again from the top would otherwise write everything again.
-  if (!names.has(name) && packed(value) === journal.attempt.saved.get(name)?.stored) return undefined;
+  if (!names.has(name) && toJsonText(value) === journal.attempt.saved.get(name)?.stored) return undefined;
   overwritten.set(journal, names.add(name));
   const entry = journal.recorder.checkpoint(journal.delivered);
   return journal.commit({ values: [{ name, value, ...entry }] });

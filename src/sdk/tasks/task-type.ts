@@ -22,7 +22,7 @@ import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import { asSent, isStandardSchema, received, type StandardSchema } from './standard-schema.ts';
-import { unpacked } from '../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
@@ -278,11 +278,11 @@ export async function checkedCopies(
   return copies;
 }
 
-/** Converts a received outcome to its public form, unpacking the stored result. */
+/** Converts a received outcome to its public form, parsing the stored result. */
 export function outcomeOf({ id, agent, attempt, status, result, error, unread }: EndedView): TaskOutcome {
   const outcome: TaskOutcome =
     status === 'completed'
-      ? { id, agent, attempt, status, result: unpacked(result) }
+      ? { id, agent, attempt, status, result: fromJsonText(result) }
       : { id, agent, attempt, status, ...(error === undefined ? {} : { error }) };
   return unread === undefined ? outcome : { ...outcome, unread };
 }

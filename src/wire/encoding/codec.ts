@@ -11,8 +11,8 @@ import { isRecord } from '../../domain/base/fields.ts';
 import type { Headers } from '../../ports.ts';
 import { parseJson } from './json.ts';
 import { fromColumns, toColumns, withIdRuns, withIds } from './columns.ts';
-import { decodeTrusted, pack, unpackLossless } from './msgpack.ts';
-import { unpacked } from './packed.ts';
+import { decodeTrusted, encodeMsgpack, decodeLossless } from './msgpack.ts';
+import { fromJsonText } from './json-text.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasOnlyUtf8, hasPossibleLengths, retagBinaryAsStrings } from './msgpack-scan.ts';
 import { LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
@@ -47,9 +47,9 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 /** Encodes plain data. The caller owns the bytes; later calls do not overwrite them. */
 export function encode(value: unknown, format: Format): Uint8Array {
   if (format === 'json') return Buffer.from(JSON.stringify(value));
-  if (format === 'msgpack') return pack(value);
-  const data = pack(withLists(withIdRuns(value), forMessage));
-  // JSON text that is already encoded (`packedToSend`) travels as a string, like any other.
+  if (format === 'msgpack') return encodeMsgpack(value);
+  const data = encodeMsgpack(withLists(withIdRuns(value), forMessage));
+  // JSON text that is already encoded (`jsonTextToSend`) travels as a string, like any other.
   if (data.length > LONG_STRING_LENGTH_MIN) retagBinaryAsStrings(data);
   return data;
 }
@@ -88,9 +88,9 @@ export function decodeShown(data: Uint8Array): unknown {
 export function withValues(row: unknown): unknown {
   if (!isRecord(row)) return row;
   const { task, result } = row;
-  if (isRecord(task)) return { ...row, task: { ...task, payload: unpacked(task['payload']) } };
-  if ('payload' in row) return { ...row, payload: unpacked(row['payload']) };
-  return 'result' in row ? { ...row, result: unpacked(result) } : row;
+  if (isRecord(task)) return { ...row, task: { ...task, payload: fromJsonText(task['payload']) } };
+  if ('payload' in row) return { ...row, payload: fromJsonText(row['payload']) };
+  return 'result' in row ? { ...row, result: fromJsonText(result) } : row;
 }
 
 export function formatOf(data: Uint8Array, headers: Headers): Format {
@@ -136,7 +136,7 @@ function parse(data: Uint8Array, format: Format): unknown {
   try {
     if (format === 'json') return parseJson(utf8.decode(data));
     if (!hasPossibleLengths(data)) throw new SyntaxError('a length exceeds the message');
-    const value = unpackLossless(data);
+    const value = decodeLossless(data);
     if (hasOnlyUtf8(data)) return value;
   } catch (cause) {
     if (cause instanceof RangeError && cause.message.includes('call stack'))

@@ -17,19 +17,19 @@ const unusable = Buffer.allocUnsafeSlow(64);
 const protoKey = Buffer.from('\xa9__proto__', 'latin1');
 
 /** The caller owns the bytes; later calls do not overwrite them. */
-export function pack(value: unknown): Uint8Array {
-  const written = packInto(scratch, value);
+export function encodeMsgpack(value: unknown): Uint8Array {
+  const written = encodeInto(scratch, value);
   const copy = Buffer.allocUnsafe(written.length);
   copy.set(written);
   return copy;
 }
 
-/** Like `pack`, for a snapshot: the bytes are written in place, into a buffer that need not grow. */
-export function packLarge(value: unknown, expectedBytes: number): Uint8Array {
-  return packInto(Buffer.allocUnsafeSlow(Math.ceil(1.1 * expectedBytes) + SCRATCH_BYTES), value);
+/** Like `encodeMsgpack`, for a snapshot: the bytes are written in place, into a buffer that need not grow. */
+export function encodeLarge(value: unknown, expectedBytes: number): Uint8Array {
+  return encodeInto(Buffer.allocUnsafeSlow(Math.ceil(1.1 * expectedBytes) + SCRATCH_BYTES), value);
 }
 
-function packInto(buffer: Buffer, value: unknown): Uint8Array {
+function encodeInto(buffer: Buffer, value: unknown): Uint8Array {
   packr.useBuffer(buffer);
   try {
     return packr.pack(value);
@@ -39,7 +39,7 @@ function packInto(buffer: Buffer, value: unknown): Uint8Array {
 }
 
 /** Decodes untrusted input, with objects as `Map`s, so that unsafe integers and non-string keys can be detected. */
-export function unpackLossless(data: Uint8Array): unknown {
+export function decodeLossless(data: Uint8Array): unknown {
   return lossless.unpack(data);
 }
 

@@ -1,6 +1,6 @@
 /**
  * Schemas of tasks that wait: what an attempt changes, when a suspended task wakes, and what its next attempt is given. Every
- * `value`, `message`, `data`, `payload` and `result` here is encoded like a payload (`src/wire/encoding/packed.ts`), except a vote's `data`.
+ * `value`, `message`, `data`, `payload` and `result` here is encoded like a payload (`src/wire/encoding/json-text.ts`), except a vote's `data`.
  */
 import { actorRoles } from '../../domain/base/actor-tasks.ts';
 import {

@@ -17,7 +17,7 @@ import type { SimulatedFleet, StoredEntry } from '../../../src/simulation/index.
 import { decodeEntry, hashOf } from '../../../src/wire/encoding/entry.ts';
 import { LostAttemptCheck } from './lost-attempt-check.ts';
 import { ReplicaCheck } from './replica-check.ts';
-import { unpacked } from '../../../src/wire/encoding/packed.ts';
+import { fromJsonText } from '../../../src/wire/encoding/json-text.ts';
 import { watchPurges } from './purges.ts';
 
 export type EntrySink = (sequence: number, entry: Entry, atMs: number) => void;
@@ -159,7 +159,7 @@ export class InvariantChecker {
     }
     if (event.type !== 'task.submitted') return;
     this.#outcomes.set(event.task.id, null);
-    const mark = (unpacked(event.task.payload) as { mark?: string } | null)?.mark;
+    const mark = (fromJsonText(event.task.payload) as { mark?: string } | null)?.mark;
     if (mark !== undefined) this.#count(this.#submits, mark, 'submit');
   }
 

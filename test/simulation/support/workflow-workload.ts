@@ -17,7 +17,7 @@ import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
-import { unpacked } from '../../../src/wire/encoding/packed.ts';
+import { fromJsonText } from '../../../src/wire/encoding/json-text.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
 
 const moves = [
@@ -265,7 +265,7 @@ export class Workflows {
         if (kind !== 'step') continue;
         const key = `${event.id}/${name}`;
         if (this.#saved.has(key)) checker.note(`step ${key} is saved twice`);
-        this.#saved.set(key, { attempt: event.attempt, value: unpacked(value) });
+        this.#saved.set(key, { attempt: event.attempt, value: fromJsonText(value) });
       }
       for (const key of (event.read ?? []).map((number) => `${event.id}/${number}`)) {
         if (this.#read.has(key)) checker.note(`message ${key} is read twice`);

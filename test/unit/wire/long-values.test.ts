@@ -8,7 +8,7 @@ import { contentTypes, decode, decodeTrusted, encode } from '../../../src/wire/e
 import { JsonWriter } from '../../../src/wire/encoding/json-bytes.ts';
 import { forwardedBytesMax } from '../../../src/wire/encoding/json-growth.ts';
 import { withoutLongStrings } from '../../../src/wire/encoding/msgpack-scan.ts';
-import { packedToSend, unpacked } from '../../../src/wire/encoding/packed.ts';
+import { jsonTextToSend, fromJsonText } from '../../../src/wire/encoding/json-text.ts';
 import { plain } from '../../../src/wire/encoding/plain.ts';
 
 const textOf = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString();
@@ -72,8 +72,8 @@ describe('the JSON writer', () => {
   });
 
   test('does not overwrite a result that waits to be sent', () => {
-    const first = packedToSend('a'.repeat(5_000));
-    packedToSend('b'.repeat(5_000));
+    const first = jsonTextToSend('a'.repeat(5_000));
+    jsonTextToSend('b'.repeat(5_000));
     expect(textOf(first)).toBe(JSON.stringify('a'.repeat(5_000)));
   });
 });
@@ -109,7 +109,7 @@ test('no text exceeds its bound when it is forwarded as JSON', () => {
   );
   fc.assert(
     fc.property(text, (json) => {
-      const forwarded = Buffer.byteLength(JSON.stringify(unpacked(json)));
+      const forwarded = Buffer.byteLength(JSON.stringify(fromJsonText(json)));
       return forwardedBytesMax(Buffer.from(json)) >= forwarded;
     }),
     { numRuns: 2_000 },

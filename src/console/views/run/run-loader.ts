@@ -10,7 +10,7 @@ const SIBLINGS_MAX = 3;
 /** The page of the chart has the rest. */
 const EVENTS_SHOWN = 100;
 
-const restingStatuses: readonly Task['status'][] = ['suspended', 'completed', 'failed', 'cancelled'];
+const idleStatuses: readonly Task['status'][] = ['suspended', 'completed', 'failed', 'cancelled'];
 
 interface Load {
   readonly moment: Query;
@@ -20,7 +20,7 @@ interface Load {
 }
 
 export class RunLoader {
-  /** Saved values, which are not read again while their task rests. */
+  /** Saved values, which are not read again while their task is idle. */
   readonly #saved = new Map<string, { readonly stamp: string; readonly saved: Workflow['saved'] }>();
   /** They stay unfolded when they end, so that no rows vanish. */
   readonly #unfolded = new Set<string>();
@@ -44,7 +44,7 @@ export class RunLoader {
   async #workflow({ task_id: id, status, attempt }: Task, load: Load): Promise<Workflow> {
     const stamp = JSON.stringify([load.moment, status, attempt]);
     const known = this.#saved.get(id);
-    if (known?.stamp === stamp && restingStatuses.includes(status)) {
+    if (known?.stamp === stamp && idleStatuses.includes(status)) {
       const rest = await readPages(id, { saved: false }, load);
       if (rest.totals.saved === known.saved.length) return { ...rest, saved: known.saved };
     }

@@ -13,7 +13,7 @@ import { Timeout } from '../../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../../heartbeats/progress.ts';
 import { listedSteps, type RunningSteps } from '../../heartbeats/running-steps.ts';
 import { AttemptJournal, type JournalHost } from '../workflows/attempt-journal.ts';
-import { completionOf } from '../reports/packed-changes.ts';
+import { completionOf } from '../reports/stored-changes.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
 import type { WorkflowAttempt } from '../workflows/workflow-attempt.ts';

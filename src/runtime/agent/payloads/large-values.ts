@@ -2,7 +2,7 @@
 import { errorKinds, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { LargeValue } from '../../../domain/values/references.ts';
 import { run } from '../../../coroutine.ts';
-import { unpacked } from '../../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { VoteRequest } from '../../../wire/messages/work.ts';
 import type { WorkflowPage } from '../../../wire/messages/workflows.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
@@ -131,5 +131,5 @@ export async function withLargePayload(
   );
   if (fetched.kind === 'failed') throw errorOf(fetched.problem);
   const { payloadPreview: _, ...data } = request.data as Record<string, unknown>;
-  return { ...request, data: { ...data, payload: unpacked(fetched.value.toString()) } };
+  return { ...request, data: { ...data, payload: fromJsonText(fetched.value.toString()) } };
 }

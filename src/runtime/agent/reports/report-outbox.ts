@@ -15,7 +15,7 @@ import type { ReportMessage } from '../../../wire/messages/work.ts';
 import { answered, type Answered } from '../../messaging/answered.ts';
 import type { Attempts } from '../attempts/attempts.ts';
 import { withoutEdits } from './edited-changes.ts';
-import { changesBytesOf } from './packed-changes.ts';
+import { changesBytesOf } from './stored-changes.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';

@@ -9,7 +9,7 @@ import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../../domain/values/
 import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 import type { Random } from '../../../ports.ts';
 import { run, type Coroutine } from '../../../coroutine.ts';
-import { unpacked } from '../../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import {
   hashOfText,
@@ -21,7 +21,7 @@ import {
 } from '../../values/transfer.ts';
 import type { TransferOptions } from '../payloads/large-values.ts';
 import type { AgentReport } from './reports.ts';
-import { changesBytesOf } from './packed-changes.ts';
+import { changesBytesOf } from './stored-changes.ts';
 
 export interface ReportUploadsOptions extends TransferOptions {
   readonly random: Pick<Random, 'id'>;
@@ -166,7 +166,7 @@ function isAbove(text: unknown, bytesMax: number): text is Text {
   return 3 * text.length > bytesMax && Buffer.byteLength(text) > bytesMax;
 }
 
-/** A copy of packed changes in which uploads stand for the large values. */
+/** A copy of changes in their stored form, in which uploads stand for the large values. */
 function withUploads(changes: Changes, swap: Swap): Changes {
   const { values, children, starts, sends, successor } = changes;
   const withPayload = <Task extends { readonly payload?: unknown }>(task: Task): Task => {
@@ -193,7 +193,7 @@ function withUploads(changes: Changes, swap: Swap): Changes {
       const send = each.orStart === undefined ? each : { ...each, orStart: withPayload(each.orStart) };
       const id = swap(each, each.message);
       if (id === undefined) return send;
-      const message = unpacked(each.message);
+      const message = fromJsonText(each.message);
       return {
         ...send,
         message: 'null',

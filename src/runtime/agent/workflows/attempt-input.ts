@@ -8,7 +8,7 @@ import {
   type WorkflowPage,
 } from '../../../wire/messages/workflows.ts';
 import { withEdits } from '../reports/edited-changes.ts';
-import { copyBehind, unpackedMessage } from '../reports/packed-changes.ts';
+import { copyBehind, parsedMessage } from '../reports/stored-changes.ts';
 import { fetchPages, takePage, type PageFetcherOptions, type PageRequest } from './page-fetcher.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
@@ -51,7 +51,7 @@ export class AttemptInput {
     else takePage(this.#host, input, request);
   }
 
-  /** Call with packed changes that the ledger has. */
+  /** Call with changes that the ledger has, in their stored form. */
   stored({ values = [] }: Changes): void {
     for (const each of values) this.#records?.set(new SavedRecord(each, copyBehind(each)));
     if ((this.#records?.memoryBytes ?? 0) > this.#host.cache.bytesMax) this.#records = null;
@@ -81,7 +81,7 @@ export class AttemptInput {
 
   #take({ saved, messages, open }: WorkflowPage, records: SavedRecords): void {
     for (const each of saved) records.set(new SavedRecord(each));
-    for (const message of messages) this.messages.push(unpackedMessage(message));
+    for (const message of messages) this.messages.push(parsedMessage(message));
     for (const key of open) this.open.add(key);
   }
 

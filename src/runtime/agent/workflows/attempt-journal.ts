@@ -17,7 +17,7 @@ import { AttemptInput, type InputHost } from './attempt-input.ts';
 import { CommitQueue } from './commit-queue.ts';
 import type { WorkflowAttempt, Interruption, Listener, SavedValue, Supervisor } from './workflow-attempt.ts';
 import type { HeldResults } from './held-results.ts';
-import { checkedWake, packedChanges, unpackedMessage } from '../reports/packed-changes.ts';
+import { checkedWake, storedChanges, parsedMessage } from '../reports/stored-changes.ts';
 import { fetchPages } from './page-fetcher.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { forever, type JournalControl, type RunningAttempt } from '../attempts/running-attempt.ts';
@@ -144,7 +144,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
         running: this.#running,
         cursor: `${NEWS_CURSOR}${after}`,
         onPage: ({ messages }, now) => {
-          for (const message of messages) news.messages.push(unpackedMessage(message));
+          for (const message of messages) news.messages.push(parsedMessage(message));
           news.at = now ?? news.at;
         },
         // After a cancellation or a time limit, the handler still runs its `finally` blocks.
@@ -173,7 +173,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   async commit(changes: Changes, isBarrier = false): Promise<void> {
     const checkpoint = this.#host.output.checkpoint(this.#running);
     try {
-      await this.#commits.add(this.#packed(changes), checkpoint?.output, isBarrier);
+      await this.#commits.add(this.#stored(changes), checkpoint?.output, isBarrier);
     } catch (error) {
       checkpoint?.undo();
       throw error;
@@ -183,7 +183,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   suspend(changes: Changes, wake: Wake): Promise<never> {
     const { id, attempt } = this.#running;
     try {
-      this.#end({ kind: 'suspended', id, attempt, changes: this.#packed(changes), wake: checkedWake(wake) });
+      this.#end({ kind: 'suspended', id, attempt, changes: this.#stored(changes), wake: checkedWake(wake) });
     } catch (error) {
       return this.fail(error);
     }
@@ -282,15 +282,15 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     );
   }
 
-  #packed(changes: Changes): Changes {
+  #stored(changes: Changes): Changes {
     const largeBytesMax = this.reachableFormat >= VALUES_FORMAT ? this.#host.largeBytesMax : 0;
-    return packedChanges(changes, Math.max(SAVED_VALUE_BYTES_MAX, largeBytesMax));
+    return storedChanges(changes, Math.max(SAVED_VALUE_BYTES_MAX, largeBytesMax));
   }
 
   #withCompletion(report: AgentReport & { readonly kind: 'completed' }): AgentReport {
     if (this.#completion === null) return report;
     try {
-      return { ...report, changes: this.#packed(this.#completion) };
+      return { ...report, changes: this.#stored(this.#completion) };
     } catch (error) {
       return this.#host.failure(this.#running, error);
     }

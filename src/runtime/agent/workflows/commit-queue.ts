@@ -6,14 +6,14 @@
 import { ConclaveError, errorKinds, errorOf, type Problem } from '../../../domain/base/errors.ts';
 import type { ReportedOutput } from '../../../domain/output/record-output.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
-import { changesBytesOf } from '../reports/packed-changes.ts';
+import { changesBytesOf } from '../reports/stored-changes.ts';
 import { RetryLater } from '../attempts/retry-later.ts';
 import type { Shortage } from '../reports/shortage.ts';
 import type { HeldCommit, Unstored } from './held-results.ts';
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 
 interface Commit {
-  /** Already packed. */
+  /** Already in their stored form. */
   readonly changes: Changes;
   /** What it keeps of the attempt's output, including what earlier commits keep. */
   readonly output: ReportedOutput | undefined;

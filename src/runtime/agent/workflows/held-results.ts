@@ -8,7 +8,7 @@ import { bytesInMemory } from '../../../domain/base/sizes.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Log } from '../../messaging/log.ts';
-import { changesBytesOf } from '../reports/packed-changes.ts';
+import { changesBytesOf } from '../reports/stored-changes.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { ReportedOutput } from '../../../domain/output/record-output.ts';
@@ -19,7 +19,7 @@ const HELD_BYTES_MAX = 64 * 2 ** 20;
 const HOLDING_FORMAT = 4;
 
 export interface HeldCommit {
-  /** Already packed. */
+  /** Already in their stored form. */
   readonly changes: Changes;
   readonly output?: ReportedOutput | undefined;
 }

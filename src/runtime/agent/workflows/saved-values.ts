@@ -6,7 +6,7 @@ import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { isWorthCaching } from '../../../domain/workflows/cached-values.ts';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
-import { unpacked } from '../../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { copyOfPlain } from '../../../wire/encoding/plain.ts';
 import type { CachedValues, WorkflowPage } from '../../../wire/messages/workflows.ts';
 import type { SavedValue } from './workflow-attempt.ts';
@@ -20,7 +20,7 @@ export class SavedRecord {
   readonly kind: string | undefined;
   readonly journal: JournalEntry | undefined;
   readonly bytes: number;
-  /** The packed form. A step's is dropped once it is parsed, since nothing compares it with a later one. */
+  /** The stored form. A step's is dropped once it is parsed, since nothing compares it with a later one. */
   stored: unknown;
   #parsed: unknown;
 
@@ -39,7 +39,7 @@ export class SavedRecord {
   }
 
   copy(): unknown {
-    if (this.#parsed === undefined) this.#setParsed(unpacked(this.stored));
+    if (this.#parsed === undefined) this.#setParsed(fromJsonText(this.stored));
     return copyOfPlain(this.#parsed);
   }
 

@@ -1,6 +1,6 @@
 /**
  * The primitive under steps and statecharts: what an attempt was given, and how it saves and suspends. Values are plain here; the
- * runtime checks and packs them.
+ * runtime checks them and converts them to their stored form.
  */
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
 import type { Blame } from '../../../domain/base/events.ts';
@@ -13,7 +13,7 @@ export interface SavedValue {
   readonly value: unknown;
   readonly kind?: string | undefined;
   readonly journal?: JournalEntry | undefined;
-  /** The packed form, which a change to `value` does not affect. A step or wait may lack it. */
+  /** The stored form, which a change to `value` does not affect. A step or wait may lack it. */
   readonly stored: unknown;
 }
 

@@ -7,7 +7,7 @@ import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { knownDigests } from '../../../domain/statecharts/decide-statecharts.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
-import { encodedFor } from '../../../wire/encoding/packed.ts';
+import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import { isCachedAfter } from '../../../domain/workflows/cached-values.ts';

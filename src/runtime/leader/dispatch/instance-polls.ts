@@ -20,7 +20,7 @@ import type {
   SnapshotBatch,
   InstanceRecord,
 } from '../../../wire/messages/instances.ts';
-import { encodedFor, largeIn } from '../../../wire/encoding/packed.ts';
+import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import {

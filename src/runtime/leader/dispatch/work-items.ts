@@ -6,7 +6,7 @@ import { attemptKey, type FleetState, type Task } from '../../../domain/base/sta
 import type { VoteRequest, WorkMessage } from '../../../wire/messages/work.ts';
 import { featuresFor } from '../../../domain/formats/agent-features.ts';
 import { cancellationOf } from './assignments.ts';
-import { largeIn } from '../../../wire/encoding/packed.ts';
+import { largeIn } from '../../../wire/encoding/json-text.ts';
 
 /** What one agent has yet to acknowledge. */
 export interface Outbox {

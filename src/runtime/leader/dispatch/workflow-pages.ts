@@ -13,7 +13,7 @@ import {
 import { isMoved, storedBytes, valueBytes } from '../../../domain/base/value-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
-import { encodedFor, largeIn } from '../../../wire/encoding/packed.ts';
+import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 
 export interface PageOptions {
   readonly format: Format;

@@ -27,7 +27,7 @@ import { validatorFor, type MessageValidator } from '../../../wire/validation/va
 import { BallotSchema, type BallotMessage, type ProposeMessage } from '../../../wire/messages/votes.ts';
 import type { ChangeMessage } from '../../../wire/messages/fields.ts';
 import type { AdminMessage, LowerMessage } from '../../../wire/messages/admin.ts';
-import { packed } from '../../../wire/encoding/packed.ts';
+import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import {
   operationNames,
   requestValidator,
@@ -282,7 +282,7 @@ function change<T extends object | null>(
 function propose(leader: Leader, body: ProposeMessage, message: Incoming): void {
   const { payloadBytesMax } = leader.options.settings;
   // Some voters receive JSON, which can be six times as long as MessagePack.
-  const bytes = Math.max(message.data.length, Buffer.byteLength(packed(body.data)));
+  const bytes = Math.max(message.data.length, Buffer.byteLength(toJsonText(body.data)));
   if (bytes > payloadBytesMax) {
     leader.requestQueue.refuse(
       message,

@@ -24,7 +24,7 @@ import {
   type FetchReply,
 } from '../../../wire/messages/workflows.ts';
 import type { ReportMessage } from '../../../wire/messages/work.ts';
-import { storedFrom } from '../../../wire/encoding/packed.ts';
+import { storedFrom } from '../../../wire/encoding/json-text.ts';
 import { announcedMaxPayload } from '../../heartbeats/max-payload.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { newsOf, pageOf } from '../dispatch/workflow-pages.ts';

@@ -6,7 +6,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
 import type { RequestOf } from '../../../wire/operations.ts';
-import { unpacked } from '../../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { SendMessage } from '../../../wire/messages/send.ts';
 import { wrongAddress } from '../../reads/views/workflow-views.ts';
 import type { Leader } from '../leader.ts';
@@ -64,6 +64,6 @@ function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: Addre
   const to = 'id' in outgoing.to ? { id: firstIdOf(state, outgoing.to.id) } : outgoing.to;
   const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
   const { data } = outgoing;
-  const content = isUploaded(data) ? { hash: data.hash } : { message: unpacked(data) };
+  const content = isUploaded(data) ? { hash: data.hash } : { message: fromJsonText(data) };
   return { key, digest: digestOfValue({ to, ...content }), isIdempotency: true };
 }

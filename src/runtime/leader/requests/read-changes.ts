@@ -20,7 +20,7 @@ import { encode, formatOf } from '../../../wire/encoding/codec.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { TaskMessage } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
-import { packed, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
+import { toJsonText, storedFrom, fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { wrongDeciders } from './deciders.ts';
 import { bytesOfProposals, bytesOfTasks, bytesOfValue } from './request-bytes.ts';
 import { proposalRequest, readNestedTask } from './submission.ts';
@@ -134,7 +134,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
   if (typeof data === 'string' && sent.messageType !== undefined)
     throw invalidField(`${at}messageType`, 'requires messageUpload');
-  const value = typeof data === 'string' ? unpacked(data) : { type: sent.messageType };
+  const value = typeof data === 'string' ? fromJsonText(data) : { type: sent.messageType };
   const type = isRecord(value) && typeof value['type'] === 'string' ? value['type'] : null;
   if (isXStateType(type) && type !== (sent.isActorMessage === true ? ACTOR_MESSAGE : ROUTE_EVENT))
     throw invalidField(
@@ -222,7 +222,7 @@ function readTask(
 function readProposal(proposal: ProposeMessage, at: string, { settings }: Reading): ProposalRequest {
   const fields = wrongDeciders(proposal, at);
   if (fields.length > 0) throw invalidFields(fields);
-  checkSize("the vote's data", Buffer.byteLength(packed(proposal.data)), settings.payloadBytesMax);
+  checkSize("the vote's data", Buffer.byteLength(toJsonText(proposal.data)), settings.payloadBytesMax);
   return proposalRequest(proposal);
 }
 

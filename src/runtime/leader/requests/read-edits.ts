@@ -5,7 +5,7 @@ import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { unusableEdit, type ValueEdit, type ValueEdits } from '../../../domain/reports/edits.ts';
 import { edited } from '../../../lib/text-edit.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
-import { storedFrom } from '../../../wire/encoding/packed.ts';
+import { storedFrom } from '../../../wire/encoding/json-text.ts';
 import { hasLoneSurrogate } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 

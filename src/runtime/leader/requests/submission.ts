@@ -23,7 +23,7 @@ import {
   type SubmittedTask,
 } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
-import { storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
+import { storedFrom, fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { decidersOf, wrongDeciders } from './deciders.ts';
 import { identifyingOptions, storedOptionsIn } from '../../../domain/tasks/stored-options.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
@@ -95,7 +95,7 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
     'idempotencyKey' in list ? { ...list, toEach: undefined, tasks: tasks.map(comparable) } : list;
   const sent = (i: number): TaskMessage => {
     const task = list.tasks[i] as TaskMessage;
-    return task.payload === undefined ? task : { ...task, payload: unpacked(tasks[i]?.payload) };
+    return task.payload === undefined ? task : { ...task, payload: fromJsonText(tasks[i]?.payload) };
   };
   return {
     kind: 'ok',
@@ -190,7 +190,7 @@ function comparable({ digest: _, traceparent: __, approval, options, ...request 
   return {
     ...request,
     runAt: undefined,
-    payload: isUploaded(request.payload) ? undefined : unpacked(request.payload),
+    payload: isUploaded(request.payload) ? undefined : fromJsonText(request.payload),
     payloadHash: isUploaded(request.payload) ? request.payload.hash : undefined,
     approval: approval === null ? null : { ...approval, proposer: '' },
     options: options === undefined ? undefined : identifyingOptions(options),
@@ -225,7 +225,7 @@ function approvalRequest(task: TaskMessage, payload: unknown, proposer: string):
     task.approval ?? {};
   const shown = isUploaded(payload)
     ? { payload: null, payloadPreview: largePreview(payload) }
-    : { payload: unpacked(payload) };
+    : { payload: fromJsonText(payload) };
   const data = { type: task.type, target: task.target ?? null, ...shown };
   return proposalRequest({ ...task.approval, type, description, data, proposer });
 }

@@ -48,7 +48,7 @@ export class Candidates {
     this.#state = state;
     this.#settings = settings;
     const sinceOf = (task: Task): number => task.endedAt ?? currentAttempt(task)?.endedAt ?? task.submittedAt;
-    const tasks = state.tasks.unpacked();
+    const tasks = state.tasks.uncompressed();
     for (const task of tasks) this.#queued(task);
     for (const task of tasks.filter(mayIdle).sort((a, b) => sinceOf(a) - sinceOf(b)))
       this.look(task, sinceOf(task));

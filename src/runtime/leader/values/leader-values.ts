@@ -89,7 +89,7 @@ export class LeaderValues {
   /** Call after each commit. */
   committed(): void {
     this.#mover?.schedule();
-    if (this.#indexing === null && this.#leader.state.tasks.packedSize >= INDEXED_AT_ONCE) this.#index();
+    if (this.#indexing === null && this.#leader.state.tasks.compressedSize >= INDEXED_AT_ONCE) this.#index();
   }
 
   /** Handles a request that uses the index of tasks, once that is built. */

@@ -15,7 +15,7 @@ import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 const STUCK_SHARE = 0.85;
 /** Tasks in one event. */
 const IDS_MAX = 100;
-/** Tasks that one search for segments looks at. Each may have to be unpacked. */
+/** Tasks that one search for segments looks at. Each may have to be decompressed. */
 const SEARCHED_MAX = 2_000;
 
 export class LogTrimmer {
@@ -69,7 +69,7 @@ export class LogTrimmer {
 
   #takeTails(state: FleetState, excess: number): TaskId[] {
     this.#withTails ??= new Set(
-      state.tasks.unpacked().flatMap((task) => (logBytes(task) > 0 ? task.spec.id : [])),
+      state.tasks.uncompressed().flatMap((task) => (logBytes(task) > 0 ? task.spec.id : [])),
     );
     const ids: TaskId[] = [];
     let freed = 0;

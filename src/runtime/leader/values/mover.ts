@@ -15,7 +15,7 @@ import { segmentsOf, type Segment } from '../../../domain/values/segments.ts';
 import { streamShares } from '../../../domain/values/stream-room.ts';
 import type { StoredValue } from '../../../domain/workflows/workflow-state.ts';
 import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
-import { pack } from '../../../wire/encoding/msgpack.ts';
+import { encodeMsgpack } from '../../../wire/encoding/msgpack.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { SavedItem } from '../../values/cold-reader.ts';
 import { isReadable } from '../../values/segment-reader.ts';
@@ -135,8 +135,8 @@ export class Mover {
         if (losses === this.#losses) decideDepartures(context, written, eventBytes);
       });
     } finally {
-      const isCold = ({ id }: Leaver): boolean => state.tasks.isPacked(id);
-      for (const each of taken) if (!isCold(each) && planOf(each) !== null) candidates.giveBack(each);
+      const isCompressed = ({ id }: Leaver): boolean => state.tasks.isCompressed(id);
+      for (const each of taken) if (!isCompressed(each) && planOf(each) !== null) candidates.giveBack(each);
     }
   }
 
@@ -156,7 +156,7 @@ export class Mover {
     const plan = { ...wanted, values, logs };
     const segments: Segment[] = [];
     const add = (kind: Segment['kind'], items: readonly unknown[], first = 0): void => {
-      const parts = writer.add(plan.id, pack(items));
+      const parts = writer.add(plan.id, encodeMsgpack(items));
       segments.push({ kind, id: plan.nextId + segments.length, first, count: items.length, parts });
     };
     if (values.length > 0) add('saved', savedItemsOf(values, older));

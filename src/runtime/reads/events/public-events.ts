@@ -21,7 +21,7 @@ import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
 import type { EventKind } from '../../../wire/views/event-kinds.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { attemptOf, Recoveries } from './recoveries.ts';
-import { safelyEncodedFor } from '../../../wire/encoding/packed.ts';
+import { safelyEncodedFor } from '../../../wire/encoding/json-text.ts';
 import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
 import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
 

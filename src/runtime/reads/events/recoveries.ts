@@ -115,7 +115,7 @@ export function attemptOf(task: Task | undefined, attempt: number): Attempt | un
 
 function lossesIn(state: FleetState): Losses[] {
   const found = new Map<string, Losses>();
-  for (const task of state.tasks.unpacked()) {
+  for (const task of state.tasks.uncompressed()) {
     const last = task.status === 'pending' ? currentAttempt(task) : undefined;
     if (last?.end !== 'lost') continue;
     const member = state.members.get(last.agent);
@@ -143,7 +143,7 @@ function countSettled(state: FleetState, found: ReadonlyMap<string, Losses>): vo
   const dead = [...found.values()].filter(({ tasks }) => tasks !== null);
   if (dead.length === 0) return;
   const settled: { readonly losses: Losses; readonly at: number }[] = [];
-  for (const task of state.tasks.unpacked()) {
+  for (const task of state.tasks.uncompressed()) {
     task.attempts.forEach((attempt, i) => {
       const losses = attempt.end === 'lost' ? found.get(lifeOf(attempt)) : undefined;
       if (losses?.tasks === null || losses === undefined) return;

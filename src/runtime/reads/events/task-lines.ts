@@ -5,7 +5,7 @@ import { duration } from '../../../lib/duration.ts';
 import { errorText } from '../../../domain/base/error-text.ts';
 import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../../domain/base/events.ts';
 import type { Attempt } from '../../../domain/base/state.ts';
-import { unpacked } from '../../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import type { WakeCause } from '../../../domain/workflows/workflows-model.ts';
 import { addressText, dropText } from '../../../domain/messages/messages-model.ts';
@@ -206,7 +206,7 @@ function attemptWords(attempt: number): string | null {
 /** Null if the handler returned nothing. */
 function resultWords(result: unknown): string | null {
   if (isLargeValue(result)) return clipped(`${result.bytes} bytes: ${result.preview}`);
-  const value = unpacked(result);
+  const value = fromJsonText(result);
   return value === null || value === undefined ? null : clipped(JSON.stringify(value));
 }
 

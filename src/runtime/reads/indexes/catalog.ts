@@ -34,10 +34,10 @@ import { RunIndex, type Lane, type RunKey, type RunSort } from './run-index.ts';
 import { sortedPage, type SortedSlice } from '../paging/sorted-page.ts';
 import { isInState } from '../../../domain/workflows/runs.ts';
 import { groupOf } from '../../../domain/limits/scopes.ts';
-import { isResting } from '../../../domain/base/bytes.ts';
+import { isCompressible } from '../../../domain/base/bytes.ts';
 import { IdMap } from '../../../domain/base/id-map.ts';
-import { PackedTask, type Traits } from '../../../domain/base/task-store.ts';
-import { traitsOf } from '../../../domain/fleet/packed-tasks.ts';
+import { CompressedTask, type Traits } from '../../../domain/base/task-store.ts';
+import { traitsOf } from '../../../domain/fleet/compressed-tasks.ts';
 import { idOf, readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { itself } from '../paging/cursor.ts';
 import { ProposalList } from './proposal-list.ts';
@@ -62,12 +62,12 @@ export function ordinalIn(key: string): number | null {
 /** Retained tasks of one type, by status. */
 export type TypeCounts = Record<TaskStatus, number>;
 
-/** A task as the indexes have it. A packed task is its own row. */
+/** A task as the indexes have it. A compressed task is its own row. */
 interface Row {
   readonly id: TaskId;
   readonly ordinal: number;
   readonly shape: Traits;
-  /** Absent if it rests. */
+  /** Absent if it is compressible. */
   readonly task?: Task;
 }
 
@@ -90,19 +90,19 @@ export class Catalog {
   readonly #shapes = new Map<string, Traits>();
   readonly #byOrdinal = new BlockMap<TaskId>();
   readonly #times = new TimeRanges();
-  /** The packed tasks that `build` has yet to add, latest first. */
+  /** The compressed tasks that `build` has yet to add, latest first. */
   readonly #unindexed: StoredTask[];
   #failures: FailureIndex | null = null;
   #proposals: ProposalList;
 
   constructor(state: FleetState) {
     this.state = state;
-    for (const task of state.tasks.unpacked()) this.#add(task);
-    this.#unindexed = state.tasks.heads((each) => each instanceof PackedTask).reverse();
+    for (const task of state.tasks.uncompressed()) this.#add(task);
+    this.#unindexed = state.tasks.heads((each) => each instanceof CompressedTask).reverse();
     this.#proposals = new ProposalList(state.proposals.values());
   }
 
-  /** Adds up to this many packed tasks, and returns whether all are indexed, which every query needs. */
+  /** Adds up to this many compressed tasks, and returns whether all are indexed, which every query needs. */
   build(count = Infinity): boolean {
     for (const each of this.#unindexed.splice(Math.max(0, this.#unindexed.length - count)).reverse()) {
       const stored = this.#rows.has(idOf(each)) ? undefined : this.state.tasks.head(idOf(each));
@@ -203,15 +203,15 @@ export class Catalog {
     return ordinal === undefined ? undefined : this.taskAt(ordinal);
   }
 
-  /** All matching tasks, oldest first. The state must not change during iteration. `onPacked` may stand in for a packed one. */
-  *each(filter: CatalogFilter, onPacked?: () => void): Iterable<Task> {
+  /** All matching tasks, oldest first. The state must not change during iteration. `onCompressed` may stand in for a compressed one. */
+  *each(filter: CatalogFilter, onCompressed?: () => void): Iterable<Task> {
     const sets = this.#setsFor(filter) ?? [];
     const matches = matcherOf(filter, scanned);
     for (const ordinal of positionsIn(sets)) {
       const stored = this.#stored(ordinal);
       if (!mayMatch(stored, filter)) continue;
-      if (onPacked !== undefined && isSureMatch(stored, filter)) {
-        onPacked();
+      if (onCompressed !== undefined && isSureMatch(stored, filter)) {
+        onCompressed();
         continue;
       }
       const task = readable(stored);
@@ -229,7 +229,7 @@ export class Catalog {
   }
 
   #add(stored: StoredTask): void {
-    const row = stored instanceof PackedTask ? stored : this.#rowOf(stored);
+    const row = stored instanceof CompressedTask ? stored : this.#rowOf(stored);
     const { id, ordinal, shape } = row;
     const { type, status, agent } = shape;
     getOrMake(this.#types, type, noTasks)[status] += 1;
@@ -244,7 +244,7 @@ export class Catalog {
     if (agent !== null) this.#byAgent.add(agent, ordinal);
     for (const capability of shape.capabilities) this.#byCapability.add(capability, ordinal);
     this.runs.touch(ordinal, stored);
-    if (stored instanceof PackedTask) return;
+    if (stored instanceof CompressedTask) return;
     if (status === 'failed') this.#failures?.update(stored);
     this.#setPending(stored, status === 'pending');
   }
@@ -291,10 +291,10 @@ export class Catalog {
     this.#setPending(task, false);
   }
 
-  /** The row of a resting task shares its shape, and does not keep the task's object alive. */
+  /** The row of a compressible task shares its shape, and does not keep the task's object alive. */
   #rowOf(task: Task): Row {
     const [{ id }, { ordinal }, shape] = [task.spec, task, traitsOf(task)];
-    if (!isResting(task)) return { id, ordinal, shape, task };
+    if (!isCompressible(task)) return { id, ordinal, shape, task };
     if (this.#shapes.size >= SHAPES_MAX) this.#shapes.clear();
     return { id, ordinal, shape: getOrMake(this.#shapes, JSON.stringify(shape), () => shape) };
   }

@@ -3,8 +3,8 @@
  * sorted lists, without a scan. It references no task.
  */
 import { endStatuses } from '../../../domain/base/statuses.ts';
-import { PackedTask, type Traits } from '../../../domain/base/task-store.ts';
-import { traitsOf } from '../../../domain/fleet/packed-tasks.ts';
+import { CompressedTask, type Traits } from '../../../domain/base/task-store.ts';
+import { traitsOf } from '../../../domain/fleet/compressed-tasks.ts';
 import type { StoredTask } from '../../../domain/fleet/task-table.ts';
 import { FILTER_TEXT_MAX } from '../../../domain/tasks/filters.ts';
 import { isRun } from '../../../domain/base/ended-tasks.ts';
@@ -75,26 +75,31 @@ export class RunIndex {
   readonly #types = new Map<string, Map<string, Lane>>();
   /** Built by the first list that is sorted by name. */
   #names: SortedList<Named, Named> | null = null;
-  /** Neighbouring packed tasks mostly share their lane. */
+  /** Neighbouring compressed tasks mostly share their lane. */
   #last: { readonly traits: Traits; readonly lane: Lane } | null = null;
 
   /** `task` is undefined if it was dropped. */
   touch(ordinal: number, task: StoredTask | undefined): void {
-    const isPacked = task instanceof PackedTask;
-    if (task !== undefined && !(isPacked ? task.shape.isRun : isRun(task))) return;
+    const isCompressed = task instanceof CompressedTask;
+    if (task !== undefined && !(isCompressed ? task.shape.isRun : isRun(task))) return;
     const before = this.#runs.get(ordinal);
     if (task === undefined) {
       if (before !== undefined) this.#drop(before);
       return;
     }
-    const since = isPacked ? task.enteredAt : enteredAtOf(task);
-    const traits = isPacked ? task.shape : traitsOf(task);
+    const since = isCompressed ? task.enteredAt : enteredAtOf(task);
+    const traits = isCompressed ? task.shape : traitsOf(task);
     if (before?.since === since && isLaneOf(traits, before.lane)) return;
     if (before !== undefined) this.#leave(before);
     const isAsLast = this.#last?.traits === traits && this.#last.lane.runs.size > 0;
     const lane = isAsLast && this.#last !== null ? this.#last.lane : this.#laneOf(traits);
-    if (isPacked && !isAsLast) this.#last = { traits, lane };
-    const run = { ordinal, since, name: isPacked ? (task.name ?? undefined) : task.spec.options?.name, lane };
+    if (isCompressed && !isAsLast) this.#last = { traits, lane };
+    const run = {
+      ordinal,
+      since,
+      name: isCompressed ? (task.name ?? undefined) : task.spec.options?.name,
+      lane,
+    };
     this.#runs.set(ordinal, run);
     lane.runs.add(run);
     if (before === undefined && run.name !== undefined) this.#names?.add({ text: run.name, ordinal });

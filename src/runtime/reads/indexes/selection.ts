@@ -80,10 +80,10 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
 
 function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
   let count = 0;
-  // A packed task that is open can be cancelled, and unpacking a million would take seconds.
+  // A compressed task that is open can be cancelled, and decompressing a million would take seconds.
   const isAnyTime = (selection.before ?? Infinity) >= catalog.state.sequence;
-  const onPacked = isAnyTime ? (): void => void (count += 1) : undefined;
-  for (const _ of selected(catalog, selection, change, onPacked)) count += 1;
+  const onCompressed = isAnyTime ? (): void => void (count += 1) : undefined;
+  for (const _ of selected(catalog, selection, change, onCompressed)) count += 1;
   return count;
 }
 
@@ -109,10 +109,10 @@ function* selected(
   catalog: Catalog,
   selection: Selection,
   change: BulkChange,
-  onPacked?: () => void,
+  onCompressed?: () => void,
 ): Iterable<Task> {
   const { before = Infinity } = selection;
-  for (const task of candidates(catalog, selection, change, onPacked))
+  for (const task of candidates(catalog, selection, change, onCompressed))
     if (task.changed <= before && canBeChanged(catalog.state, task, change)) yield task;
 }
 
@@ -120,11 +120,11 @@ function* candidates(
   catalog: Catalog,
   { ids, before: _before, status, ...filter }: Selection,
   change: BulkChange,
-  onPacked?: () => void,
+  onCompressed?: () => void,
 ): Iterable<Task> {
   const statuses = status === undefined ? changeable[change] : [status];
   if (ids === undefined)
-    for (const each of statuses) yield* catalog.each({ ...filter, status: each }, onPacked);
+    for (const each of statuses) yield* catalog.each({ ...filter, status: each }, onCompressed);
   for (const task of new Set(ids?.map((id) => latestOf(catalog.state, id as TaskId)))) {
     if (task !== undefined && statuses.includes(task.status)) yield task;
   }

@@ -1,6 +1,6 @@
-/** Tests tasks against the filters that have no index, and unpacks as few of them as it can. */
+/** Tests tasks against the filters that have no index, and decompresses as few of them as it can. */
 import type { Task } from '../../../domain/base/state.ts';
-import { PackedTask } from '../../../domain/base/task-store.ts';
+import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { isMoved } from '../../../domain/base/value-bytes.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import {
@@ -19,8 +19,8 @@ export interface ScanSource {
   readonly withPayload: (task: Task) => Task;
 }
 
-/** Unpacking a task takes about as long as searching this many characters. */
-const UNPACKED_COST = 1_000;
+/** Decompressing a task takes about as long as searching this many characters. */
+const DECOMPRESSION_COST = 1_000;
 
 /** How a list tests a task, or null if it has none of these filters. */
 export function scanFor(
@@ -39,14 +39,14 @@ export function scanFor(
     costOf: (ordinal) => {
       const stored = storedAt(ordinal);
       if (!mayMatch(stored, filter)) return 0;
-      return (stored instanceof PackedTask ? UNPACKED_COST : 0) + (costOf?.(readable(stored)) ?? 0);
+      return (stored instanceof CompressedTask ? DECOMPRESSION_COST : 0) + (costOf?.(readable(stored)) ?? 0);
     },
   };
 }
 
-/** False if what is kept beside a packed task rules it out. */
+/** False if what is kept beside a compressed task rules it out. */
 export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
-  if (!(stored instanceof PackedTask)) return true;
+  if (!(stored instanceof CompressedTask)) return true;
   const { name = stored.name, state, since = -Infinity, until = Infinity } = filter;
   const at = stored.endedAt ?? stored.submittedAt;
   if (name !== stored.name || at < since || at > until || filter.error !== undefined) return false;
@@ -55,10 +55,10 @@ export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
   return state === undefined || isInState(stored.shape.states, state);
 }
 
-/** Whether this is a packed task for which `mayMatch` has tested every filter. */
+/** Whether this is a compressed task for which `mayMatch` has tested every filter. */
 export function isSureMatch(
   stored: StoredTask,
   { group, text, search, parent, schedule }: ResolvedChoice,
 ): boolean {
-  return stored instanceof PackedTask && (group ?? text ?? search ?? parent ?? schedule) === undefined;
+  return stored instanceof CompressedTask && (group ?? text ?? search ?? parent ?? schedule) === undefined;
 }

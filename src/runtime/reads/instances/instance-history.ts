@@ -5,7 +5,7 @@ import type { Task } from '../../../domain/base/state.ts';
 import { logRangeOf } from '../../../domain/values/logs.ts';
 import { partsOfItem } from '../../../domain/workflows/history.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
-import { packed, unpacked } from '../../../wire/encoding/packed.ts';
+import { toJsonText, fromJsonText } from '../../../wire/encoding/json-text.ts';
 import {
   HISTORY_PAGE_DEFAULT,
   type HistoryEntry,
@@ -65,12 +65,15 @@ function entryOf(number: number, item: string, input: () => unknown, length = In
   const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...given({ error }) };
   if (bytes !== undefined)
     return { ...entry, data: null, preview: { text: firstCharacters(data, length), bytes } };
-  const stored = kind === 'start' ? input() : isWrapped === true ? packed(unwrapped(unpacked(data))) : data;
+  const stored =
+    kind === 'start' ? input() : isWrapped === true ? toJsonText(unwrapped(fromJsonText(data))) : data;
   const preview = previewOf(stored, length);
-  return preview === null ? { ...entry, data: unpacked(stored) ?? null } : { ...entry, data: null, preview };
+  return preview === null
+    ? { ...entry, data: fromJsonText(stored) ?? null }
+    : { ...entry, data: null, preview };
 }
 
-/** The value in the message or result of an actor: see `ActorMessage` and `Packed` in src/machines. */
+/** The value in the message or result of an actor: see `ActorMessage` and `Serialized` in src/machines. */
 function unwrapped(data: unknown): unknown {
   const inner = isRecord(data) ? (data['event'] ?? data['snapshot'] ?? data) : null;
   return isRecord(inner) ? inner['value'] : null;

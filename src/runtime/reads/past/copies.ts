@@ -13,7 +13,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import { copyOfWorkflow } from '../../../domain/workflows/workflow-state.ts';
 import { tasksMovedBy } from '../../../domain/cold/cold-feature.ts';
-import { PackedTask } from '../../../domain/base/task-store.ts';
+import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { TaskTable } from '../../../domain/fleet/task-table.ts';
 
 /** The fields whose values `apply` replaces and never changes in place. Any other field without a copy does not compile. */
@@ -31,7 +31,7 @@ export function copyOf(state: FleetState): FleetState {
   const tasks = new TaskTable(
     state.tasks
       .heads()
-      .map((task) => (task instanceof PackedTask || isShared(task) ? task : copyOfTask(task))),
+      .map((task) => (task instanceof CompressedTask || isShared(task) ? task : copyOfTask(task))),
   );
   const copies: Omit<FleetState, ImmutableField> = {
     ...copyFeatureState(state),
@@ -62,7 +62,7 @@ export function applyShared(state: FleetState, entry: Entry, sequence: number): 
 /** The tasks that this event may change even though they have ended. */
 function revivedBy({ tasks }: FleetState, event: LedgerEvent): readonly TaskId[] {
   const { type } = event;
-  if (type === 'values.lost') return tasks.unpacked().map(({ spec }) => spec.id);
+  if (type === 'values.lost') return tasks.uncompressed().map(({ spec }) => spec.id);
   if (
     type === 'task.retried' ||
     type === 'task.lowered' ||

@@ -12,7 +12,7 @@ import {
 import { isCron, timeFor } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { failedInARow, skippedInARow, streakOf } from '../../../domain/schedules/streaks.ts';
-import { encodedFor } from '../../../wire/encoding/packed.ts';
+import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import {
   NEXT_TICKS,
   type SchedulesPage,

@@ -32,7 +32,7 @@ import type {
   TaskView,
 } from '../../../wire/views/views.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
-import { encodedFor, packed, safelyEncodedFor } from '../../../wire/encoding/packed.ts';
+import { encodedFor, toJsonText, safelyEncodedFor } from '../../../wire/encoding/json-text.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import type { TaskPace } from '../statistics/statistics.ts';
 import { firstAttemptOf, runMsOf, waitedMsOf } from '../../../domain/tasks/durations.ts';
@@ -143,8 +143,8 @@ export function taskPreview(task: Task, progress: ProgressView | null, length: n
   const payloadPreview = previewOf(task.spec.payload, length);
   const resultPreview = task.status === 'completed' ? previewOf(task.result, length) : null;
   if (payloadPreview === null && resultPreview === null) return taskView(task, progress);
-  const spec = payloadPreview === null ? task.spec : { ...task.spec, payload: packed(null) };
-  const result = resultPreview === null ? task.result : packed(null);
+  const spec = payloadPreview === null ? task.spec : { ...task.spec, payload: toJsonText(null) };
+  const result = resultPreview === null ? task.result : toJsonText(null);
   return {
     ...taskView({ ...task, spec, result }, progress),
     ...(payloadPreview && { payloadPreview }),
@@ -155,7 +155,7 @@ export function taskPreview(task: Task, progress: ProgressView | null, length: n
 /** Like `proposalView`, with a preview for data that is longer than `length`. */
 export function proposalPreview(proposal: Proposal, length: number): ProposalView {
   const view = proposalView(proposal);
-  const dataPreview = previewOf(packed(view.data), length);
+  const dataPreview = previewOf(toJsonText(view.data), length);
   return dataPreview === null ? view : { ...view, data: null, dataPreview };
 }
 

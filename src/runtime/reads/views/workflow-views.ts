@@ -18,7 +18,7 @@ import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState, type Proposal, type Task } from '../../../domain/base/state.ts';
 import { retryAdviceOf } from '../../../domain/tasks/decide-retry.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
-import { unpacked } from '../../../wire/encoding/packed.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../../wire/views/views.ts';
 import type {
   ChildView,
@@ -155,7 +155,7 @@ function shownValue(
 ): { readonly value: unknown; readonly preview?: PreviewView } {
   const preview =
     length === undefined && !isLargeValue(stored) ? null : previewOf(stored, length ?? PREVIEW_LENGTH);
-  return preview === null ? { value: unpacked(stored) ?? null } : { value: null, preview };
+  return preview === null ? { value: fromJsonText(stored) ?? null } : { value: null, preview };
 }
 
 function savedView(

@@ -2,11 +2,11 @@
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import { packed } from '../../../wire/encoding/packed.ts';
+import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import type { Value } from '../journal/operation.ts';
 
 export function bytesOf(value: unknown): number {
-  return Buffer.byteLength(packed(value));
+  return Buffer.byteLength(toJsonText(value));
 }
 
 /** Whether a value of this size must be stored by itself. */

@@ -17,14 +17,14 @@ import {
   type MailboxMessage,
   type Wake,
 } from '../../../wire/messages/workflows.ts';
-import { packed, packedToSend, unpacked } from '../../../wire/encoding/packed.ts';
+import { toJsonText, jsonTextToSend, fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
 import { VALUE_BYTES_MAX, VALUES_FORMAT } from '../../../domain/values/references.ts';
 import type { AgentReport } from './reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 
-type StoredForm = ReturnType<typeof packed>;
+type StoredForm = ReturnType<typeof toJsonText>;
 
 const changesValidator = validatorFor(ChangesSchema);
 const wakeValidator = validatorFor(WakeSchema);
@@ -51,10 +51,10 @@ export function completionOf(
 }
 
 /** The form in which a result is sent. Throws `INVALID` or `TOO_LARGE`. */
-function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof packedToSend> {
+function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof jsonTextToSend> {
   const field = 'result';
   const copy = plain(result ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
-  return limited(packedToSend(copy), field, bytesMax);
+  return limited(jsonTextToSend(copy), field, bytesMax);
 }
 
 /** `plain` counts at most one byte for each byte of the text. With slack, the error can name the exact size. */
@@ -72,14 +72,14 @@ function limited<Text extends string | Uint8Array>(stored: Text, field: string, 
 }
 
 /** Returns a copy. `bytesMax` limits each saved value. Throws `INVALID` or `TOO_LARGE`. */
-export function packedChanges({ values, ...others }: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
+export function storedChanges({ values, ...others }: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
   // Nearly every commit is one step's value, which needs neither the copy nor the schema.
-  const changes = Object.keys(others).length === 0 ? {} : packedOthers(others);
+  const changes = Object.keys(others).length === 0 ? {} : storedOthers(others);
   if (values === undefined || values.length === 0) return changes;
-  return Object.assign(changes, { values: values.map((each) => packedValue(each, bytesMax)) });
+  return Object.assign(changes, { values: values.map((each) => storedItem(each, bytesMax)) });
 }
 
-/** Estimates the size of packed changes in a report. */
+/** Estimates the size in a report of changes in their stored form. */
 export function changesBytesOf({ values = [], ...others }: Changes = {}): number {
   let bytes = Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
   for (const { name, value, journal, edit } of values)
@@ -96,7 +96,7 @@ export function checkedWake(wake: Wake): Wake {
   return admitted(wakeValidator.check(plain(wake, { field: 'wake' })));
 }
 
-function packedValue(
+function storedItem(
   each: NonNullable<Changes['values']>[number],
   bytesMax: number,
 ): NonNullable<Changes['values']>[number] {
@@ -106,32 +106,32 @@ function packedValue(
   plain(name, { field: 'name' });
   const field = `value ${name}`;
   const copy = plain(value ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
-  const stored = limited(packed(copy), field, bytesMax);
+  const stored = limited(toJsonText(copy), field, bytesMax);
   const result = { ...each, value: stored };
   if (stored.length >= COPY_KEPT_LENGTH_MIN) copies.set(result, copy);
   return result;
 }
 
-/** The private copy from which `packedChanges` made this value's text, if that is long. It saves parsing the text again. */
-export function copyBehind(packedItem: object): unknown {
-  return copies.get(packedItem);
+/** The private copy from which `storedChanges` made this value's text, if that is long. It saves parsing the text again. */
+export function copyBehind(item: object): unknown {
+  return copies.get(item);
 }
 
-function packedOthers(given: Changes): Changes {
+function storedOthers(given: Changes): Changes {
   const copy = plain(given, { depthMax: DEPTH_MAX, bytesMax: OTHERS_BYTES_MAX }) as Changes;
-  for (const { task } of [...(copy.children ?? []), ...(copy.starts ?? [])]) packTask(task);
+  for (const { task } of [...(copy.children ?? []), ...(copy.starts ?? [])]) storePayload(task);
   if (copy.successor !== undefined)
-    Object.assign(copy.successor, { payload: packed(copy.successor.payload ?? null) });
+    Object.assign(copy.successor, { payload: toJsonText(copy.successor.payload ?? null) });
   for (const { proposal } of copy.votes ?? []) roundVoteTimeout(proposal);
   for (const send of copy.sends ?? []) {
-    Object.assign(send, { message: packed(send.message) });
-    if (send.orStart !== undefined) packTask(send.orStart);
+    Object.assign(send, { message: toJsonText(send.message) });
+    if (send.orStart !== undefined) storePayload(send.orStart);
   }
   return admitted(changesValidator.check(copy));
 }
 
-function packTask(task: { payload?: unknown }): void {
-  if (task.payload !== undefined) task.payload = packed(task.payload);
+function storePayload(task: { payload?: unknown }): void {
+  if (task.payload !== undefined) task.payload = toJsonText(task.payload);
   roundTaskDurations(task);
 }
 
@@ -140,9 +140,9 @@ function admitted<T>(result: Admitted<T>): T {
   return result.value;
 }
 
-export function unpackedMessage(message: MailboxMessage): MailboxMessage {
-  if (message.kind === 'sent') return { ...message, data: unpacked(message.data) };
+export function parsedMessage(message: MailboxMessage): MailboxMessage {
+  if (message.kind === 'sent') return { ...message, data: fromJsonText(message.data) };
   return message.kind === 'child' && (message.status === 'completed' || message.result !== undefined)
-    ? { ...message, result: unpacked(message.result ?? null) }
+    ? { ...message, result: fromJsonText(message.result ?? null) }
     : message;
 }

@@ -1,6 +1,6 @@
 /** The stored form of payloads and results, including malformed values. */
 import { expect, test } from 'vitest';
-import { packed, encodedFor, storedFrom, unpacked } from '../../src/wire/encoding/packed.ts';
+import { toJsonText, encodedFor, storedFrom, fromJsonText } from '../../src/wire/encoding/json-text.ts';
 
 test.each([
   null,
@@ -16,20 +16,20 @@ test.each([
   [1, [{}]],
   { a: { b: [null, 'x'] } },
 ])('%j is stored and read', (value) => {
-  expect(unpacked(packed(value))).toStrictEqual(value);
+  expect(fromJsonText(toJsonText(value))).toStrictEqual(value);
   for (const format of ['json', 'msgpack', 'columns'] as const)
-    expect(unpacked(storedFrom(encodedFor(format, packed(value)), format))).toStrictEqual(value);
+    expect(fromJsonText(storedFrom(encodedFor(format, toJsonText(value)), format))).toStrictEqual(value);
 });
 
 test.each(['{', 'x', '"\\ud800"', '['.repeat(10_000)])(
   'an invalid value such as %j is shown as it is, without throwing',
   (stored) => {
-    expect(unpacked(stored)).toBe(stored);
+    expect(fromJsonText(stored)).toBe(stored);
   },
 );
 
 test('a missing value is null, and a non-string in an internal message is stored as its text', () => {
-  expect(packed(undefined)).toBe('null');
+  expect(toJsonText(undefined)).toBe('null');
   expect(storedFrom({ a: 1 }, 'columns')).toBe('{"a":1}');
 });
 

@@ -17,21 +17,21 @@ const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 const UNREAD_BYTES_MAX = 262_144;
 
 /** `value` must be plain data or undefined. */
-export function packed(value: unknown): string {
+export function toJsonText(value: unknown): string {
   return value === undefined || value === null ? 'null' : JSON.stringify(value);
 }
 
 /**
- * Like `packed`, for a value that only goes into a message in `columns`. Text with long strings is returned in UTF-8: in the memory
+ * Like `toJsonText`, for a value that only goes into a message in `columns`. Text with long strings is returned in UTF-8: in the memory
  * of `writer`, or by default as a copy.
  */
-export function packedToSend(value: unknown, writer?: JsonWriter): string | Uint8Array {
-  if (!hasLongString(value)) return packed(value);
+export function jsonTextToSend(value: unknown, writer?: JsonWriter): string | Uint8Array {
+  if (!hasLongString(value)) return toJsonText(value);
   return writer?.bytesOf(value) ?? Buffer.from(new JsonWriter().bytesOf(value));
 }
 
 /** Parses stored text. Invalid text is returned unchanged, so that no stored value can make a reader throw. */
-export function unpacked(stored: unknown): unknown {
+export function fromJsonText(stored: unknown): unknown {
   if (typeof stored !== 'string') return stored;
   if (stored === 'null') return null;
   try {
@@ -43,14 +43,14 @@ export function unpacked(stored: unknown): unknown {
 
 /** Converts a message's value to its stored form. Text that could grow too long is re-encoded, so limits see its real size. */
 export function storedFrom(received: unknown, format: Encoding): string {
-  if (format !== 'columns' || typeof received !== 'string') return packed(received);
+  if (format !== 'columns' || typeof received !== 'string') return toJsonText(received);
   if (!mayGrowTooLong(received)) return received;
   // Valid JSON grows only in its numbers.
-  const value = unpacked(received);
+  const value = fromJsonText(received);
   const isBounded =
     value !== received &&
     Buffer.byteLength(received) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
-  return isBounded ? received : packed(value);
+  return isBounded ? received : toJsonText(value);
 }
 
 function mayGrowTooLong(text: string): boolean {
@@ -68,7 +68,7 @@ function numbersIn(value: unknown): number {
 /** Converts a stored value to its form in a message of this format. A large or moved value becomes null, beside its preview. */
 export function encodedFor(format: Encoding, stored: unknown): unknown {
   if (isLargeValue(stored) || isMoved(stored)) return format === 'columns' ? 'null' : null;
-  return format === 'columns' ? stored : unpacked(stored);
+  return format === 'columns' ? stored : fromJsonText(stored);
 }
 
 /** What a message has beside the null that stands for a large value. Undefined for any other value. */

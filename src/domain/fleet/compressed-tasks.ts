@@ -1,9 +1,9 @@
-/** Packs a cold task as the difference between its snapshot row and that of a similar task. */
+/** Compresses a cold task as the difference between its snapshot row and that of a similar task. */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { differenceOf, fromDifference, type Known, type Sample } from '../../lib/json-difference.ts';
-import { isResting } from '../base/bytes.ts';
+import { isCompressible } from '../base/bytes.ts';
 import { FORMAT_LATEST } from '../base/format-numbers.ts';
-import { PackedTask, type TaskShape, type Traits } from '../base/task-store.ts';
+import { CompressedTask, type TaskShape, type Traits } from '../base/task-store.ts';
 import { currentAttempt, type Task } from '../base/state.ts';
 import { ownExpiryOf } from '../tasks/expiry.ts';
 import { taskIn, taskRow } from './snapshot-rows.ts';
@@ -13,7 +13,7 @@ import { keptUntil } from '../retention/decide-drops.ts';
 import { isRun } from '../base/ended-tasks.ts';
 import { enteredAtOf } from '../workflows/runs.ts';
 
-/** A larger task would cost too much to pack again after each read. */
+/** A larger task would cost too much to compress again after each read. */
 const DIFFERENCE_LENGTH_MAX = 32_768;
 const MODEL_STRING_MAX = 256;
 const MODEL_LIST_MAX = 40;
@@ -33,15 +33,16 @@ export function traitsOf(task: Task): Traits {
   };
 }
 
-export class TaskPacker {
+export class TaskCompressor {
   readonly #models = new Map<string, Sample>();
   readonly #shapes = new Map<string, TaskShape>();
 
   /** Null if the task must remain an object. */
-  pack(task: Task): PackedTask | null {
+  compress(task: Task): CompressedTask | null {
     const { spec, durable, endedAt, ordinal, submittedAt } = task;
     // The timers of these depend on more than the task.
-    if (!isResting(task) || (endedAt === null && (spec.tick ?? durable?.cleanup) !== undefined)) return null;
+    if (!isCompressible(task) || (endedAt === null && (spec.tick ?? durable?.cleanup) !== undefined))
+      return null;
     const [timer, timerAt] = timerOf(task);
     const [id, name, enteredAt] = [spec.id, spec.options?.name ?? null, enteredAtOf(task)];
     const known = knownOf({ id, name, submittedAt, enteredAt, timerAt });
@@ -49,7 +50,7 @@ export class TaskPacker {
     const shape = this.#shapeOf(task, timer, sample);
     const difference = differenceOf(sample, shape.model);
     if (difference.length > DIFFERENCE_LENGTH_MAX) return null;
-    return new PackedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
+    return new CompressedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
   }
 
   #shapeOf(task: Task, timer: TaskShape['timer'], sample: Sample): TaskShape {
@@ -83,10 +84,13 @@ function timerOf(task: Task): [TaskShape['timer'], number | null] {
 }
 
 /** A new object each time. */
-export function unpackTask(packed: PackedTask): Task {
-  return taskIn(fromDifference(packed.difference, knownOf(packed), packed.shape.model), FORMAT_LATEST);
+export function decompressTask(compressed: CompressedTask): Task {
+  return taskIn(
+    fromDifference(compressed.difference, knownOf(compressed), compressed.shape.model),
+    FORMAT_LATEST,
+  );
 }
 
-function knownOf(task: Pick<PackedTask, 'id' | 'name' | 'submittedAt' | 'enteredAt' | 'timerAt'>): Known {
+function knownOf(task: Pick<CompressedTask, 'id' | 'name' | 'submittedAt' | 'enteredAt' | 'timerAt'>): Known {
   return [task.submittedAt, task.enteredAt, task.timerAt, task.id, task.name];
 }
