@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { connectPromptly } from '../../src/nats/connection/transport.ts';
 import { withServer } from '../support/nats-server.ts';
 
-const server = withServer({ syncAlways: false });
+const server = withServer();
 
 test("our connections and the application's each keep their own transport when they reconnect", async () => {
   const options = { servers: server().url, reconnectTimeWait: 1 };

@@ -1,13 +1,16 @@
 /**
- * The command `conclave` as its users run it: the built program in a process of its own. Everything started here is
- * ended at the end of the test that started it.
+ * The command `conclave` as its users run it: the built program in another process. Long-running commands are ended at the end of
+ * the test that started them.
  */
 import { execa } from 'execa';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
+import { CommandHosts, type Ended } from './command-hosts.ts';
 import { freePort } from './free-port.ts';
+
+export type { Ended };
 
 /** `CONCLAVE_TEST_COMMAND` overrides the build of `make build`. */
 export const program =
@@ -36,11 +39,7 @@ const options = {
   killSignal: 'SIGKILL',
 } as const;
 
-export interface Ended {
-  readonly exitCode: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+const hosts = new CommandHosts(program, { ...process.env, ...env });
 
 /** A command's environment. Default: no variables, in the tests' folder. */
 export interface Dependencies {
@@ -50,11 +49,18 @@ export interface Dependencies {
   readonly program?: string;
 }
 
-/** Runs it to its end. */
+/** Runs it to its end. It gets a new process only if it has an input, another program, or a variable that Node reads at its start. */
 export async function conclave(
   words: readonly string[],
   given: Dependencies & { readonly input?: string | Uint8Array } = {},
 ): Promise<Ended> {
+  const isForNode = (name: string): boolean => /^(NODE_.*|TZ|LANG|LC_.*)$/.test(name);
+  if (!given.input && given.program === undefined && !Object.keys(given.env ?? {}).some(isForNode))
+    return hosts.run({
+      words,
+      env: { ...process.env, ...env, ...given.env },
+      cwd: given.cwd ?? process.cwd(),
+    });
   const child = execa(process.execPath, [given.program ?? program, ...words], {
     ...options,
     input: given.input ?? '',

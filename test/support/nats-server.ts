@@ -13,7 +13,8 @@ export const binary = process.env['CONCLAVE_NATS_SERVER'];
 export function withServer(options: PrivateServerOptions = {}): () => PrivateServer {
   let server: PrivateServer | undefined;
   beforeAll(async () => {
-    server = await startPrivateServer({ binary, ...options });
+    // Only a power cut tells the difference, and a busy disk can delay an fsync for longer than a leader waits for an append.
+    server = await startPrivateServer({ binary, syncAlways: false, ...options });
   });
   afterAll(async () => {
     await server?.stop();

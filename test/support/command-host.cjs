@@ -1,0 +1,55 @@
+/**
+ * A process that runs the built command again and again, because starting Node and loading the command's libraries costs ten
+ * times as much as a typical command does. `command-hosts.ts` is the other side.
+ *
+ * Its arguments are the path of the command and a separator. Each line on file descriptor 3 is one run, with its words, its
+ * variables and its folder. Where the command would exit, this process writes the separator to both outputs instead, followed by
+ * the exit code and a line end. If the command has left behind anything that the next one could notice, it does exit.
+ */
+const { createRequire } = require('node:module');
+const { Socket } = require('node:net');
+const { createInterface } = require('node:readline');
+const { setImmediate: nextTurn } = require('node:timers/promises');
+
+const [node, , program, separator] = process.argv;
+const exit = process.exit.bind(process);
+const outputs = [process.stdout, process.stderr];
+
+createInterface({ input: new Socket({ fd: 3 }) })
+  .on('line', (line) => run(JSON.parse(line)))
+  .on('close', () => exit(1));
+
+function run({ words, env, cwd }) {
+  for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
+  Object.assign(process.env, env);
+  process.chdir(cwd);
+  process.argv = [node, program, ...words];
+  const before = leftovers();
+  process.exit = (code) => void finish(code ?? process.exitCode ?? 0, before);
+  forget(require.cache[require.resolve(program)]);
+  // The `require` of this module would keep every copy of the command alive.
+  createRequire(__filename)(program);
+}
+
+async function finish(code, before) {
+  // The command adds these listeners each time that it is loaded.
+  for (const event of ['uncaughtException', 'unhandledRejection']) process.removeAllListeners(event);
+  for (const output of outputs) output.removeAllListeners('error');
+  // A socket that was just closed is listed until the end of this turn of the event loop.
+  await nextTurn();
+  if (leftovers() !== before) exit(code);
+  for (const output of outputs) output.write(`${separator}${code}\n`);
+}
+
+/** Sockets, timers, child processes, the listeners for signals and for the exit, and whether the standard input was read. */
+function leftovers() {
+  const listeners = ['exit', 'SIGINT', 'SIGTERM', 'SIGHUP'].map((event) => process.listenerCount(event));
+  return String([process.getActiveResourcesInfo().sort(), listeners, process.stdin.readableFlowing]);
+}
+
+/** Unloads a module and all that depend on it, so that the command's own code starts afresh. The libraries stay. */
+function forget(loaded) {
+  if (loaded === undefined || require.cache[loaded.id] !== loaded) return;
+  Reflect.deleteProperty(require.cache, loaded.id);
+  for (const other of Object.values(require.cache)) if (other.children.includes(loaded)) forget(other);
+}
