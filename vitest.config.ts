@@ -32,6 +32,7 @@ export default defineConfig({
     // Processes, not threads: tests start servers, send signals and read exit codes.
     pool: 'forks',
     execArgv,
+    setupFiles: ['test/support/seed-properties.ts'],
     // Node loads these directly: the runner would turn every use of an import into a call.
     server: { deps: { external: [new RegExp(`^${root}/(src|actors|test/simulation/support)/.*\\.ts$`)] } },
     // More than most machines have cores here: many tests wait for other processes, long ones most of the time.

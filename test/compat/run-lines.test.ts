@@ -33,7 +33,7 @@ test('a line gives a warning exactly if the parser of 0.2.0 splits it differentl
     const isSame = isDeepStrictEqual(today.value, parseCommandString(line));
     expect(lineWarning(line, today.value) === null).toBe(isSame);
   });
-  fc.assert(property, { seed: 1, numRuns: 2_000 });
+  fc.assert(property, { numRuns: 2_000 });
 });
 
 test.each([

@@ -7,9 +7,9 @@ import { cachesFor, padded } from '../support/caches.ts';
 import { sample } from '../support/sample.ts';
 import { outsideEvents } from './support/generator.ts';
 import { generateTree, type Census, type Leaves } from './support/tree-generator.ts';
+import { SEED } from '../support/seed.ts';
 
-const FIRST_SEED = Number(process.env['SEED'] ?? 1);
-const SEEDS = Array.from({ length: sample({ usual: 12, small: 4 }) }, (_, i) => FIRST_SEED + i);
+const SEEDS = Array.from({ length: sample({ usual: 12, small: 4 }) }, (_, i) => SEED + i);
 const ROUNDS = 16;
 /** Longer than a fail-over and the detection of a death. */
 const RECOVERY_MS = 30_000;
@@ -72,8 +72,7 @@ const seen = { kills: 0, timers: 0, promises: 0, callbacks: 0, grandchildren: 0 
 beforeAll(() => void vi.spyOn(console, 'warn').mockReturnValue());
 afterAll(() => {
   vi.restoreAllMocks();
-  if (FIRST_SEED === 1)
-    for (const [what, count] of Object.entries(seen)) expect(count, what).toBeGreaterThan(0);
+  if (SEED === 1) for (const [what, count] of Object.entries(seen)) expect(count, what).toBeGreaterThan(0);
 });
 
 test.each(SEEDS)('seed %i', async (seed) => {

@@ -2,11 +2,10 @@
 import { describe, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { topics } from './behaviours/all.ts';
-
-const seed = Number(process.env['SEED'] ?? 1);
+import { SEED } from '../support/seed.ts';
 
 describe.each(Object.entries(topics))('%s', (_, behaviours) => {
   test.each(Object.entries(behaviours))('%s', async (_name, behaviour) => {
-    await behaviour(defaultCharts, seed);
+    await behaviour(defaultCharts, SEED);
   });
 });

@@ -7,13 +7,12 @@ import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import type { TaskFilter } from '../../src/sdk/tasks/task.ts';
 import { Stage } from './behaviours/stage.ts';
-
-const seed = Number(process.env['SEED'] ?? 1);
+import { SEED } from '../support/seed.ts';
 
 let stage: Stage;
 
 beforeEach(async () => {
-  stage = new Stage(defaultCharts, seed);
+  stage = new Stage(defaultCharts, SEED);
   stage.join({ ada: { priority: 2, slots: 4, capabilities: ['x'] }, bob: { slots: 4 } });
   await stage.led('ada');
   await stage.stand({ ada: 'alive', bob: 'alive' });
@@ -163,7 +162,7 @@ test('a read replica shows an agent with heartbeats but a dead inbox as suspect,
 
 test('a standby that waits for a better candidate reports no leader', async () => {
   // An absent agent outranks all others and never campaigns.
-  stage = new Stage(defaultCharts, seed, {
+  stage = new Stage(defaultCharts, SEED, {
     rank: (candidates) => [
       ...Array.from({ length: 30 }, () => ({ id: 'nobody' as AgentId, score: 99 })),
       ...candidates,

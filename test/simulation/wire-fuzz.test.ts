@@ -1,6 +1,6 @@
 /**
  * Random and changed messages at every subject of a simulated fleet: nobody crashes, each refusal is counted and answered,
- * memory stays bounded, and afterwards the fleet works and its ledger is sound. FUZZ_MESSAGES of them, under FUZZ_SEED.
+ * memory stays bounded, and afterwards the fleet works and its ledger is sound. FUZZ_MESSAGES of them, under SEED.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -12,9 +12,9 @@ import { SeededRandom, SimulatedFleet, SimulatedWorld } from '../../src/simulati
 import { fuzzMessages, type FuzzMessage } from '../support/wire-fuzz.ts';
 import { InvariantChecker } from './support/invariant-checker.ts';
 import { sample } from '../support/sample.ts';
+import { SEED } from '../support/seed.ts';
 
 const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ usual: 10_000, small: 3_000 }));
-const SEED = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
 /**
  * The allowed heap growth after the first quarter of the messages. Accepted messages stay in the simulated ledger, at about 60
  * bytes per message overall. A long run would detect a leak of 200 bytes per message.
@@ -58,7 +58,7 @@ function hears(id: string, { kind, id: of }: FuzzMessage): boolean {
   return (kind === 'heartbeat' || kind === 'election') && electable.includes(id);
 }
 
-test(`${MESSAGES} malformed messages do no harm (FUZZ_SEED=${SEED})`, async () => {
+test(`${MESSAGES} malformed messages do no harm (SEED=${SEED})`, async () => {
   const world = new SimulatedWorld({ seed: SEED });
   const refused: Refused = { errors: [], totals: new Map() };
   const fleet = new SimulatedFleet(world, { settings, log: (id) => logOf(refused, id) });
@@ -102,7 +102,7 @@ test(`${MESSAGES} malformed messages do no harm (FUZZ_SEED=${SEED})`, async () =
 
   const grownBytes = heapUsed() - heapEarly;
   process.stderr.write(
-    `FUZZ_SEED=${SEED} grown by ${grownBytes} bytes ${JSON.stringify([...answers].sort())} ${JSON.stringify([...refused.totals])}\n`,
+    `SEED=${SEED} grown by ${grownBytes} bytes ${JSON.stringify([...answers].sort())} ${JSON.stringify([...refused.totals])}\n`,
   );
   expect(refused.errors).toEqual([]);
   expect([...fleet.ended]).toEqual([]);

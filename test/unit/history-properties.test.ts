@@ -97,7 +97,7 @@ describe('any history', () => {
   });
 
   it('can contain every event type, so these properties cover all of them', () => {
-    const sample = fc.sample(histories(80), { numRuns: 400, seed: 5 });
+    const sample = fc.sample(histories(80), { numRuns: 400 });
     const seen = new Set(sample.flatMap((steps) => live(steps).events()).map((event) => event.type));
     expect([...seen].sort()).toEqual(everyEvent);
   });

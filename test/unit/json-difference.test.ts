@@ -29,7 +29,7 @@ test('returns what a round trip through JSON returns, with any model', () => {
       const restored = fromDifference(differenceOf(own, model), own.known, model);
       expect(JSON.stringify(restored)).toBe(JSON.stringify(own.value));
     }),
-    { seed: 1, numRuns: 1_500 },
+    { numRuns: 1_500 },
   );
 });
 

@@ -35,7 +35,7 @@ test('a rate window never undercounts, and frees a start at most 1/64 of its per
       }
       return true;
     }),
-    { seed: 1, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 
@@ -155,7 +155,7 @@ test('placement with groups and limits matches the reference, and exceeds no lim
       const restored = restore(structuredClone(snapshotOf(fleet.state, { lastHash: '' }))).state;
       expect(canonical(restored)).toBe(canonical(fleet.state));
     }),
-    { seed: Number(process.env['SEED'] ?? 1), numRuns: Number(process.env['RUNS'] ?? 250) },
+    { numRuns: Number(process.env['RUNS'] ?? 250) },
   );
   expect(seen.assigned).toBeGreaterThan(1_500);
   expect(seen.held).toBeGreaterThan(100);

@@ -16,11 +16,11 @@ import { parseInteger, parseNumber } from '../../src/lib/parse/number.ts';
 import type { Parsed } from '../../src/lib/parse/parsed.ts';
 import { parseTimestamp } from '../../src/lib/parse/timestamp.ts';
 
-const seeded = { seed: 31, numRuns: 300 };
+const runs = { numRuns: 300 };
 const valueOf = <T>(parsed: Parsed<T>) => parsedOrThrow('field', parsed);
 
 function holds<T>(arbitrary: fc.Arbitrary<T>, check: (value: T) => void) {
-  fc.assert(fc.property(arbitrary, check), seeded);
+  fc.assert(fc.property(arbitrary, check), runs);
 }
 
 /** A regular expression is the expected message; anything else is the expected value. */
@@ -311,7 +311,7 @@ describe('command line', () => {
       of('a', ' ', "'", '\\\\', '\\"', '\\$', '\\`', '\\a', '|').map((text) => `"${text}"`),
     );
     const lines = fc
-      .sample(fc.array(fc.oneof(section, fc.constant(' '))), seeded)
+      .sample(fc.array(fc.oneof(section, fc.constant(' '))), runs)
       .map((parts) => `x ${parts.join('')}`);
     const script = lines.map((line) => `printf '<%s>' ${line}\necho`).join('\n');
     const ours = lines.map((line) =>

@@ -421,5 +421,5 @@ function rowsOf<Table extends Readonly<Record<string, number>>>(table: Table, sa
 
 function check(sample: (input: Input) => number, holds: (real: number) => void): void {
   const property = fc.property(inputs, (input) => holds(sample(input)));
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  fc.assert(property, { numRuns: 40 });
 }

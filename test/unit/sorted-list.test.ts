@@ -40,6 +40,6 @@ test('reads like a sorted array after any additions and removals, from any key i
         expect(list.size).toBe(live.size);
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });

@@ -145,7 +145,7 @@ describe('a comma in a password', () => {
       }
       expect(String(shown)).not.toMatch(/[Q9]/);
     };
-    fc.assert(fc.property(password, check), { seed: 31, numRuns: 1_000 });
+    fc.assert(fc.property(password, check), { numRuns: 1_000 });
     expect(() => name('fleet')('nats://ada:se cret@host')).toThrow('not "nats://***@host"');
   });
 });
@@ -198,7 +198,7 @@ describe('flags and files', () => {
       for (let at = 0; at < bytes.length; at += size) read += decoder.write(bytes.subarray(at, at + size));
       expect(read + decoder.write(new Uint8Array(0), true)).toBe(clean);
     };
-    fc.assert(fc.property(text, form, fc.integer({ min: 1, max: 9 }), check), { seed: 31 });
+    fc.assert(fc.property(text, form, fc.integer({ min: 1, max: 9 }), check));
   });
 
   test.each([

@@ -47,5 +47,5 @@ test('escaping removes all controls, is idempotent, and preserves the value of J
     expect(visibleLine(shown)).toBe(shown);
     expect(JSON.parse(visibleLine(JSON.stringify(text)))).toBe(text);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });

@@ -20,7 +20,7 @@ test('sums equal those of a list of all events, in whatever order they were adde
     for (const key of ['a', 'b', 'c'])
       expect(total(counter.buckets(from, key))).toBe(counted.filter((each) => each.key === key).length);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test('ignores keys beyond the limit until another has been idle for a whole window', () => {

@@ -158,7 +158,6 @@ test('every history keeps the invariants, replays, and leaves earlier copies unc
     },
   );
   fc.assert(property, {
-    seed: 1,
     plugins: [fc.unbiased()],
     numRuns: sample({ usual: 40, small: 15 }),
     endOnFailure: true,
