@@ -78,7 +78,8 @@ test('retries failed tasks by error code', async () => {
   failing.clear();
   expect(await fleet.retryMany({ code: 'E_OTHER' })).toMatchObject({ count: 0 });
   expect(await fleet.retryMany({ code: 'E_NO' })).toMatchObject({ count: 2 });
-  await expect.poll(async () => (await fleet.tasks({ status: 'completed' })).total).toBe(3);
+  await Promise.all(tasks.map(({ id }) => fleet.handle(id).outcome()));
+  expect((await fleet.tasks({ status: 'completed' })).total).toBe(3);
 });
 
 test('an empty or overly broad selection is refused, naming the field', async () => {

@@ -1,5 +1,5 @@
 /**
- * Every transition of every chart is needed: for each, the behaviours that take it run without it, quickest first, until one
+ * Every transition of every chart is needed: for each, the behaviours that take it run without it, shortest first, until one
  * fails.
  */
 import { beforeAll, expect, test } from 'vitest';
@@ -7,21 +7,24 @@ import { behaviours } from './behaviours/all.ts';
 import { chartEdges, chartsWithout, recordingCharts, type ChartEdge } from './support/edges.ts';
 
 const SEED = 1;
-/** Edge → behaviours that take it, quickest first. */
+/** Edge → behaviours that take it, shortest first. */
 const takers = new Map<ChartEdge, string[]>();
 
 beforeAll(async () => {
-  const played: { name: string; ms: number; taken: Set<ChartEdge> }[] = [];
+  const played: { name: string; transitions: number; taken: Set<ChartEdge> }[] = [];
   for (const [name, behaviour] of Object.entries(behaviours)) {
     const taken = new Set<ChartEdge>();
-    const startedAt = performance.now();
+    let transitions = 0;
     await behaviour(
-      recordingCharts((edge) => taken.add(edge)),
+      recordingCharts((edge) => {
+        taken.add(edge);
+        transitions += 1;
+      }),
       SEED,
     );
-    played.push({ name, ms: performance.now() - startedAt, taken });
+    played.push({ name, transitions, taken });
   }
-  played.sort((a, b) => a.ms - b.ms);
+  played.sort((a, b) => a.transitions - b.transitions);
   for (const edge of chartEdges) {
     takers.set(
       edge,

@@ -101,7 +101,7 @@ async function fullStage(tasks: Record<string, Handler>, options: StageOptions =
   return { ...staged, used, count, drain };
 }
 
-describe('a full fleet drains', { timeout: 240_000 }, () => {
+describe('a full fleet drains', () => {
   test.each([
     ['shortPauses', MINUTE, 30],
     ['longPauses', 3 * HOUR, 30],
@@ -179,7 +179,7 @@ describe('a full fleet drains', { timeout: 240_000 }, () => {
   });
 });
 
-describe('access to the reserve', { timeout: 120_000 }, () => {
+describe('access to the reserve', () => {
   test('passes to another task when its holder waits for a reply that never comes', async () => {
     const { fleet, pass, count, used } = await fullStage({
       review: async ({ payload }, { save, receive }) => {
@@ -205,7 +205,7 @@ describe('access to the reserve', { timeout: 120_000 }, () => {
   });
 });
 
-describe('a result that cannot be stored yet', { timeout: 120_000 }, () => {
+describe('a result that cannot be stored yet', () => {
   /** A fleet that waiting tasks have filled, and one task whose two results are held. */
   async function holding(options: StageOptions = {}) {
     const counter = stepCounter();

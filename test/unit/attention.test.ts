@@ -85,16 +85,17 @@ test('counts the open runs of each type by state', () => {
   ]);
 });
 
-test('the overview and sorted lists read as many tasks with 20,000 instances as with 11,000', () => {
+test('the overview and sorted lists read as many tasks with 2,000 instances as with 1,000', () => {
+  const { fleet, queries, instance } = stageOf();
+  let reads = 0;
   const readsWith = (size: number): number => {
-    const { fleet, queries, instance } = stageOf();
-    for (let i = 0; i < size; i += 1) instance(`order-${i}`, i < 3 ? 'paying' : 'idle');
-    fleet.wait(2 * HOUR_MS);
-    let reads = 0;
-    for (const task of fleet.state.tasks.values()) {
+    for (let i = fleet.state.tasks.size; i < size; i += 1) {
+      const task = fleet.task(instance(`order-${i}`, i < 3 ? 'paying' : 'idle'));
       const { spec } = task;
       Object.defineProperty(task, 'spec', { get: () => ((reads += 1), spec) });
     }
+    fleet.wait(2 * HOUR_MS);
+    reads = 0;
     expect(queries.overview().attention).toHaveLength(1);
     expect(queries.tasks({ name: 'order-17' }).tasks).toHaveLength(1);
     expect(queries.tasks({ sort: 'entered', state: 'paying' }).tasks).toHaveLength(3);
@@ -102,5 +103,6 @@ test('the overview and sorted lists read as many tasks with 20,000 instances as 
       expect(queries.tasks({ sort, order: 'newest' }).tasks).toHaveLength(50);
     return reads;
   };
-  expect(readsWith(20_000)).toBe(readsWith(11_000));
+  const few = readsWith(1_000);
+  expect(readsWith(2_000)).toBe(few);
 });

@@ -1,7 +1,5 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { RecentKeys } from '../../src/runtime/agent/attempts/recent-keys.ts';
-
-const AT_LEAST = 10_000;
 
 it('remembers at least the configured number of keys, and at most twice that', () => {
   const keys = new RecentKeys(3);
@@ -14,21 +12,14 @@ it('remembers at least the configured number of keys, and at most twice that', (
   }
 });
 
-it('adds a key as fast when full as when empty', () => {
-  slowdown();
-  const slowdowns = Array.from({ length: 9 }, slowdown);
-  // With one Set that loses its oldest key each time, it is 20 and more.
-  expect(Math.min(...slowdowns)).toBeLessThan(5);
+// Finding the oldest key of a set is slow after many deletions, because V8 walks over the places of the deleted keys.
+it('forgets keys without deleting them one by one or iterating over them', () => {
+  const keys = new RecentKeys(100);
+  const spies = (['delete', 'keys', 'values', 'entries', 'forEach', Symbol.iterator] as const).map((method) =>
+    vi.spyOn(Set.prototype, method),
+  );
+  for (let i = 0; i < 1_000; i += 1) keys.add(`key ${i}`);
+  const calls = spies.map(({ mock }) => mock.calls.length);
+  for (const spy of spies) spy.mockRestore();
+  expect(calls).toEqual(spies.map(() => 0));
 });
-
-/** How much longer it takes to add as many keys as are kept when it has been full for a while. */
-function slowdown(): number {
-  const keys = new RecentKeys(AT_LEAST);
-  const [whenEmpty = 0, , , whenFull = 0] = [0, 1, 2, 3].map((round) => {
-    const names = Array.from({ length: AT_LEAST }, (_, i) => `${round}/${i}`);
-    const began = performance.now();
-    for (const name of names) keys.add(name);
-    return performance.now() - began;
-  });
-  return whenFull / whenEmpty;
-}

@@ -1,5 +1,4 @@
 /** What is kept of a long text must not keep the whole text in memory. */
-import { randomBytes } from 'node:crypto';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
@@ -14,7 +13,6 @@ const collectGarbage = runInNewContext('gc') as () => void;
 
 function usedBytes(): number {
   collectGarbage();
-  collectGarbage();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
@@ -26,16 +24,34 @@ function logged(text: string): AttemptBuffer {
   return buffer;
 }
 
-test.each<[string, (text: string) => unknown]>([
-  ['its start', (text) => firstCharacters(text, 100)],
-  ['its marked start', (text) => truncated(text, 100)],
-  ['its end', (text) => lastBytes(text, 100)],
-  ['a progress note', cutNote],
-  ['an error', (message) => taskErrorOf({ message })],
-  ['a log line', logged],
-  ['a log line that the handler cut', (text) => logged(text.slice(0, 100))],
-])('%s', (_, keep) => {
+type Keep = (text: string) => unknown;
+
+const keepers: Readonly<Record<string, Keep>> = {
+  'its start': (text) => firstCharacters(text, 100),
+  'its marked start': (text) => truncated(text, 100),
+  'its end': (text) => lastBytes(text, 100),
+  'a progress note': cutNote,
+  'an error': (message) => taskErrorOf({ message }),
+  'a log line': logged,
+  'a log line that the handler cut': (text) => logged(text.slice(0, 100)),
+};
+
+/** Gives each function 20 texts of a million bytes. One function that retains them exceeds the bound. */
+function retainsTexts(...functions: Keep[]): boolean {
   const before = usedBytes();
-  const kept = Array.from({ length: 40 }, () => keep(randomBytes(500_000).toString('hex')));
-  expect(usedBytes() - before).toBeLessThan(kept.length * 400_000);
+  const kept = Array.from({ length: 20 }, () =>
+    functions.map((keep) => keep(Buffer.alloc(1_000_000, 'x').toString())),
+  );
+  return usedBytes() - before >= kept.length * 400_000;
+}
+
+test('no part that is kept of a long text retains the text', () => {
+  // A full collection is slow in a process that has run other tests, so the functions are measured singly only to name the culprit.
+  if (!retainsTexts(...Object.values(keepers))) return;
+  const culprits = Object.entries(keepers).filter(([, keep]) => retainsTexts(keep));
+  expect.fail(`the text is retained by: ${culprits.map(([name]) => name).join(', ')}`);
+});
+
+test('the measurement notices a slice, which does retain its text', () => {
+  expect(retainsTexts((text) => text.slice(0, 100))).toBe(true);
 });

@@ -20,12 +20,14 @@ const shown: Readonly<Record<string, readonly string[]>> = {
   Output: ['output', 'backlog', 'backlog.reply'],
 };
 
+const ajv = new Ajv2020({ strict: false, addUsedSchema: false, code: { optimize: false } });
+
 /** By the fleet's own check, and by another validator that reads what `conclave schema` prints. */
 function check(name: string, block: string | undefined): unknown {
   const example = JSON.parse(block ?? 'null') as unknown;
   const schema = messageSchemas.get(name);
   if (schema === undefined) throw new Error(`there is no message ${name}`);
-  const isValid = new Ajv2020({ strict: false }).compile(JSON.parse(JSON.stringify(schema)) as object);
+  const isValid = ajv.compile(JSON.parse(JSON.stringify(schema)) as object);
   expect([name, isValid(example), isValid.errors]).toEqual([name, true, null]);
   return validatorFor(schema).check(example);
 }
