@@ -2,7 +2,7 @@
  * A synthetic fleet on a real NATS server: this process writes its ledger, snapshots and heartbeats. Readers see a real fleet,
  * but it accepts no requests.
  */
-import { FORMAT_LATEST } from '../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../src/domain/base/format-table.ts';
 import type { AgentId } from '../src/domain/base/ids.ts';
 import { intervalFor } from '../src/domain/settings/pace.ts';
 import { settingsFrom } from '../src/domain/settings/settings.ts';

@@ -2,7 +2,7 @@
  * Measures a leader's in-memory cost to submit, place and complete a task, without I/O, in fleets of any size where every agent
  * can take the task.
  */
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { charts } from '../../actors/table.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
 import type { LedgerEvent, TaskSpec } from '../../src/domain/base/events.ts';

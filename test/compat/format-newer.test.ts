@@ -1,7 +1,7 @@
 /** A ledger that a later release has raised and purged: only its snapshots show that this process is too old. */
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { joinFleet, replayLedger, verifyLedger } from '../../src/index.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

@@ -1,6 +1,6 @@
 /** Negotiation of the ledger format, in the simulation. */
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { statusText } from '../../src/cli/commands/status.ts';
 import { requireFormat } from '../../src/domain/formats/format.ts';

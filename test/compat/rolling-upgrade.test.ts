@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave, startConclave, type Running } from '../support/command.ts';

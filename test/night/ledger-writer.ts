@@ -6,7 +6,7 @@
  * The script also supplies what only a running fleet could determine: how long attempts take, how they end, and when deaths are
  * detected.
  */
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { charts } from '../../actors/table.ts';
 import { abilityOf, canTake } from '../../src/domain/placement/ability.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';

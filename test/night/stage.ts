@@ -3,7 +3,7 @@
  * the agents' heartbeats and statechart replies. There is no real leader, so writes have no effect.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import { isPresent, usedSlots, type Member } from '../../src/domain/base/state.ts';
 import type { makeToken } from '../../src/http/access/tokens.ts';

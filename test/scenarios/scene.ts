@@ -2,7 +2,7 @@
  * Runs a scenario's commands on a simulated fleet, and records the resulting trace. The trace shows the scenario's names for
  * tasks and proposals instead of their ids.
  */
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import type { AgentId, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import type { Bus, Incoming } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

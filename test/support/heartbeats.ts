@@ -1,5 +1,5 @@
 /** Builds heartbeats for tests that imitate an agent. */
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 
 let number = 0;

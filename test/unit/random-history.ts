@@ -1,6 +1,6 @@
 /** Random fleet histories for fast-check: the steps, and how each is applied when it is applicable. */
 import fc from 'fast-check';
-import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import {
   decideDeath,
   decideDrain,

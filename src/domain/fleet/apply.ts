@@ -10,7 +10,7 @@ import { applyTask } from './apply-task.ts';
 import { keyBytes, taskBytes } from '../base/bytes.ts';
 import { removeEnded, requeueEnded } from '../base/ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { adoptKeys, expireKeys, remember } from '../keys/key-lifetimes.ts';
 import { applyFeatureEvent } from './features.ts';

@@ -2,7 +2,7 @@
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { differenceOf, fromDifference, type Known, type Sample } from '../../lib/json-difference.ts';
 import { isCompressible } from '../base/bytes.ts';
-import { FORMAT_LATEST } from '../base/format-numbers.ts';
+import { FORMAT_LATEST } from '../base/format-table.ts';
 import { CompressedTask, type TaskShape, type Traits } from '../base/task-store.ts';
 import { currentAttempt, type Task } from '../base/state.ts';
 import { ownExpiryOf } from '../tasks/expiry.ts';

@@ -1,6 +1,6 @@
 /** The state before the first entry. */
 import { initialFeatureState } from './models.ts';
-import { FORMAT_BASE } from '../base/format-numbers.ts';
+import { FORMAT_BASE } from '../base/format-table.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import { endStatuses, proposalOutcomes, proposalStatuses, taskStatuses, zeroFor } from '../base/statuses.ts';
 import type { FleetState } from '../base/state.ts';

@@ -11,7 +11,7 @@ import { type Records, taskBytes, bytesWithGate, keyBytes } from '../base/bytes.
 import { endedQueues, queueOf, type EndedQueue } from '../base/ended-tasks.ts';
 import type { Candidate, ElectionCause, HandoverReason } from '../base/events.ts';
 import { broken, Fields } from '../base/fields.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';

@@ -9,7 +9,7 @@ import { namesAndRest } from '../../lib/name-list.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { ConclaveError } from '../base/errors.ts';
 import { isPresent, type Member } from '../base/state.ts';
-import { FORMAT_LATEST } from '../base/format-numbers.ts';
+import { FORMAT_LATEST } from '../base/format-table.ts';
 
 /** The highest format that a process with this `formatMax` setting announces and writes. */
 export function supportedFormat({ formatMax }: { readonly formatMax: number }): number {

@@ -3,7 +3,7 @@
  * rationale, and docs/reference/limits.md is generated from it.
  */
 import { invalidFields, type FieldProblem } from '../base/errors.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
 import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from './retention.ts';
 import { VALUE_BYTES_MAX } from '../values/references.ts';

@@ -2,7 +2,7 @@
  * The work that a leader has assigned to an agent: attempts, their pending reports, and votes. A draining agent returns new
  * assignments without running them.
  */
-import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
+import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { reportFor, unrecordedVersion } from './attempts/versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { TaskId } from '../../domain/base/ids.ts';

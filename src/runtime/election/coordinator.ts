@@ -7,7 +7,7 @@ import type { Claim, coordinatorMachine } from '../../../actors/coordinator.ts';
 import type { electionMachine } from '../../../actors/election.ts';
 import type { memberMachine } from '../../../actors/member.ts';
 import type { Entry, HandoverReason, LedgerEvent } from '../../domain/base/events.ts';
-import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
+import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { supportedFormat } from '../../domain/formats/format.ts';
 import { settingsWithin } from '../../domain/capacity/ledger-size.ts';
 import type { BoundsOutcome, Subscription } from '../../ports.ts';

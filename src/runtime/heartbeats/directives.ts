@@ -3,7 +3,7 @@
  * members and their heartbeats and never stored in the ledger. They are repeated periodically, so an agent that misses them gets
  * the next ones, and their absence shows that there is no leader.
  */
-import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
+import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import type { AgentId, Incarnation } from '../../domain/base/ids.ts';
 import { intervalFor } from '../../domain/settings/pace.ts';
 import { looked, type PreemptionState } from '../../domain/leadership/preemption.ts';

@@ -2,7 +2,7 @@
 import { FREE_LISTENERS, FREE_PROMISES } from '../../domain/base/actor-tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
-import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
+import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
 import { PROBLEM_TEXT_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';

@@ -1,7 +1,7 @@
 /** A fleet that is upgraded agent by agent: an entry of a newer release comes before an agent that cannot read it. */
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { openLedgerGauge } from '../../../bench/ledger-size.ts';
 import { startHttpServer, verifyLedger } from '../../../src/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';

@@ -1,5 +1,5 @@
 /** Runs one seed: a random fleet works under injected faults, and then all work must end in a healed world. */
-import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-numbers.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { charts } from '../../../actors/table.ts';
 import { isEnded } from '../../../src/domain/base/state.ts';
 import {

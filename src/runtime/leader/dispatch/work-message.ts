@@ -1,7 +1,7 @@
 /** Composes one work message from an agent's outbox. */
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { agentFeatures, type FeaturesOf } from '../../../domain/formats/agent-features.ts';
-import { FORMAT_LATEST } from '../../../domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../../domain/base/format-table.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, partsOfKey, type FleetState, type Member } from '../../../domain/base/state.ts';
 import {

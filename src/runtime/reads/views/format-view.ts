@@ -1,6 +1,6 @@
 /** The fleet's ledger format in its status, with the agents that hold it back or cannot read it. */
 import { NAMES_MAX } from '../../../lib/name-list.ts';
-import { FORMAT_LATEST } from '../../../domain/base/format-numbers.ts';
+import { FORMAT_LATEST } from '../../../domain/base/format-table.ts';
 import { membersBelow } from '../../../domain/formats/format.ts';
 import type { Member } from '../../../domain/base/state.ts';
 import type { FormatView } from '../../../wire/views/views.ts';
