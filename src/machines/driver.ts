@@ -6,6 +6,7 @@ import type { DroppedEvent } from '../wire/messages/instances.ts';
 import type { AnyEventObject } from 'xstate';
 import { assert } from '../lib/assert.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
+import { formatFor } from '../domain/base/format-table.ts';
 import { given } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
@@ -53,8 +54,6 @@ export interface InstanceAttempt {
   readonly log: StepSite['log'];
 }
 
-/** The ledger format that stores child machines, rich values and the tasks of actors. */
-const TREE_FORMAT = 4;
 /** A request learns from them that its event was dropped. A batch ends at this many, so that each is stored. */
 const DROPS_KEPT = 10;
 const DROP_REASON_LENGTH_MAX = 200;
@@ -101,7 +100,7 @@ class Batch implements StepSite {
     this.taskId = attempt.task.id;
     this.name = attempt.task.name ?? null;
     this.parent = attempt.task.parent;
-    this.hasTreeFormat = attempt.durable.reachableFormat >= TREE_FORMAT;
+    this.hasTreeFormat = attempt.durable.reachableFormat >= formatFor.actorTrees;
     this.log = attempt.log;
     const { cancellation, at } = attempt.durable;
     this.#cancellation = cancellation !== null && cancellation.at <= at ? cancellation : null;

@@ -3,6 +3,7 @@ import { lostClassOf } from '../sdk/steps/errors/stored-error.ts';
 import { forEachAddress, withoutStarts } from './outside-data.ts';
 import type { AnyActor, AnyEventObject } from 'xstate';
 import { ConclaveError } from '../domain/base/errors.ts';
+import { formatFor } from '../domain/base/format-table.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
@@ -76,7 +77,7 @@ export class References implements Serializer, Deserializer {
     const [path, kind] = serialized.marks.find((mark) => mark[1] !== 'undefined' && mark[1] !== 'same') ?? [];
     if (path !== undefined && kind !== 'actor')
       this.#tree.site.log(
-        `${[field, ...path].join('.')} is stored as JSON until the fleet has ledger format 4`,
+        `${[field, ...path].join('.')} is stored as JSON until the fleet has ledger format ${formatFor.actorTrees}`,
       );
     return {
       value: asSent(value, field, VALUE_DEPTH_MAX, (each) => this.referenceIn(each, () => field)?.json),

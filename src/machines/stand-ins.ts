@@ -1,6 +1,7 @@
 /** The logic that stands for a task or vote in an instance. It turns what XState does with the actor into effects. */
 import type { AnyActorLogic, AnyEventObject, Snapshot } from 'xstate';
 import { given } from '../domain/base/fields.ts';
+import { formatFor } from '../domain/base/format-table.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { untyped, versionFieldsOf } from '../sdk/tasks/task-type.ts';
 import type { ActorPayload } from './actor-task.ts';
@@ -54,7 +55,9 @@ export function standIn(tree: Host, node: TreeNode, logic: AnyActorLogic): AnyAc
         return snapshot;
       }
       if (!tree.site.hasTreeFormat && tree.effects.some((each) => childOwed(each).includes(node.key)))
-        tree.site.log(`dropped the last message to ${node.actor.id}, which needs ledger format 4`);
+        tree.site.log(
+          `dropped the last message to ${node.actor.id}, which needs ledger format ${formatFor.actorTrees}`,
+        );
       tree.effects.push(cancelOf(tree, node.key));
       return shown({ ...snapshot, status: 'stopped', ...(node.kind === 'promise' && { input: undefined }) });
     },

@@ -1,5 +1,6 @@
 /** What a durable machine cannot do, and what to write instead. */
 import { ConclaveError } from '../domain/base/errors.ts';
+import { formatFor } from '../domain/base/format-table.ts';
 import { OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
 
 export const advice = {
@@ -24,7 +25,7 @@ export function unsupported(message: string): ConclaveError {
 export function needsFormat(features: string): ConclaveError {
   return new ConclaveError(
     'CONFLICT',
-    `${features} need ledger format 4: upgrade every electable agent, then retry the task`,
+    `${features} need ledger format ${formatFor.actorTrees}: upgrade every electable agent, then retry the task`,
   );
 }
 

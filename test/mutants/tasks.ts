@@ -33,7 +33,7 @@ export const tasks: readonly Mutant[] = [
     rule: 'tasks, tokens',
     breaks: 'two attempts under one leader have the same attemptToken',
     file: 'src/domain/fleet/apply-task.ts',
-    find: 'state.format >= 3 ? state.sequence : state.fencingToken',
+    find: 'state.format >= formatFor.attemptTokens ? state.sequence : state.fencingToken',
     replace: 'state.fencingToken',
     tests: of(
       'unit/interruptions',
@@ -55,7 +55,7 @@ export const tasks: readonly Mutant[] = [
     rule: 'tasks, retention',
     breaks: 'results evict failed tasks',
     file: 'src/domain/base/ended-tasks.ts',
-    find: "status === 'failed' && format >= 3",
+    find: "status === 'failed' && format >= formatFor.failedRetention",
     replace: 'false',
     tests: of('unit/failed-retention'),
   },

@@ -5,6 +5,7 @@
 import { present } from '../../lib/assert.ts';
 import { bytesWithGate } from './bytes.ts';
 import { isEnded, savedCountOf, type FleetState, type Task } from './state.ts';
+import { formatFor } from './format-table.ts';
 
 /** The fields of `FleetState` that hold them. */
 export const endedQueues = ['ended', 'failed', 'runs', 'failedRuns'] as const;
@@ -16,9 +17,9 @@ export function isRun({ spec, durable }: Task): boolean {
 }
 
 export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedQueue {
-  const isFailed = task.status === 'failed' && format >= 3;
-  if (isFailed) return format >= 4 && hasProgressOrName(task) ? 'failedRuns' : 'failed';
-  return format >= 4 && isRun(task) ? 'runs' : 'ended';
+  const isFailed = task.status === 'failed' && format >= formatFor.failedRetention;
+  if (isFailed) return format >= formatFor.runRetention && hasProgressOrName(task) ? 'failedRuns' : 'failed';
+  return format >= formatFor.runRetention && isRun(task) ? 'runs' : 'ended';
 }
 
 /** A failed plain task can still get a mailbox, and must not change its queue when it does. */

@@ -3,6 +3,7 @@
  * models, so a model cannot import them. Code that needs them belongs to the feature's behaviour (`feature.ts`).
  */
 import type { StatePart } from './state-parts.ts';
+import type { NamedFormat } from './format-table.ts';
 
 /** A short sentence about an event, for the timeline and the command. */
 export interface EventDescription {
@@ -24,12 +25,12 @@ export interface EventRow<Fields = never> {
   /** The item of its public event, from its fields without `type`. Default: those fields. */
   readonly publish?: (fields: Fields) => Record<string, unknown>;
   /** The lowest ledger format in which the event may be written. Default: that of its model, or else any. */
-  readonly format?: number;
+  readonly format?: NamedFormat;
 }
 
 export interface FeatureModel<Events, State> {
   /** The ledger format that introduced the feature. Below it, its events are not written and snapshots omit its state. */
-  readonly format: number;
+  readonly format: NamedFormat;
   readonly events: { readonly [T in keyof Events]: EventRow<Events[T]> };
   readonly state: { readonly [K in keyof Required<State>]: StatePart<State[K]> };
 }

@@ -1,5 +1,110 @@
-/** Ledger formats that this release writes. `format.ts` describes how a fleet moves between them. */
+/**
+ * The ledger formats, and what each adds. Code never names a format by its number: it asks for an addition, as in
+ * `state.format >= formatFor.schedules`. `src/domain/formats/format.ts` describes how a fleet moves from one format to the next.
+ */
 
+interface FormatRow {
+  readonly format: number;
+  /** The first release that writes it. Once that release is out, the row is closed: it gains nothing and loses nothing. */
+  readonly release: string;
+  /** Each addition by a name that no other has, with its description for `docs/internals/design.md`. */
+  readonly adds: Readonly<Record<string, string>>;
+}
+
+export const formatTable = [
+  {
+    format: 1,
+    release: '0.1.0',
+    adds: { votes: 'proposals and ballots', pauses: 'paused work' },
+  },
+  {
+    format: 2,
+    release: '0.2.0',
+    adds: { jsonValues: 'values stored as JSON text' },
+  },
+  {
+    format: 3,
+    release: '0.3.0',
+    adds: {
+      workflows: 'saved values, waits, messages and children',
+      statecharts: "the shapes of users' machines",
+      schedules: "schedules, and the server's clock",
+      limits: 'groups, their pauses, and limits on concurrency and rate',
+      incidents: 'the record of outages and deaths',
+      storedOptions: 'task options beyond the fixed fields of a task',
+      taskNames: 'named tasks, which may replace each other',
+      wideNames: 'more characters in names, and keys such as `constructor` in values',
+      attemptTokens: 'a token of its own for each attempt',
+      interruptions: 'bounds on how often a task loses its attempt',
+      lateResults: 'the result of an attempt that was taken for lost',
+      forcedCancellation: 'a cancellation that ends by force, or at the time limit',
+      hungRetries: 'the failure of a retry that timed-out handlers keep from running',
+      retryLater: 'attempts that use no retry, and timed pauses',
+      outputRecords: 'how much output each attempt wrote',
+      failedRetention: 'a separate retention for failed tasks',
+      youngResults: 'recent and awaited results, kept beyond the limits',
+      keyLifetimes: 'idempotency keys that live while their work is open',
+      keysWithoutDelay: "a key's digest that leaves out the delay",
+    },
+  },
+  {
+    format: 4,
+    release: '0.4.0',
+    adds: {
+      valueStream: 'large values, in a stream of their own',
+      coldTasks: 'idle tasks that move to the value stream',
+      taskLogs: "a task's logs, which hold its output and history",
+      storedOutput: 'stored output, and which tries of a step it omits',
+      history: 'the events that an instance has taken',
+      addedTaskFields: "an object of optional fields in a task's snapshot row",
+      longWorkflows: 'higher bounds on what a task saves',
+      journal: 'the order of steps, and their failures',
+      retriesPerStep: 'a count of failures that each new step resets',
+      valueEdits: 'a saved value sent as an edit of the previous one',
+      heldResults: 'results of steps that agents hold while the fleet is full',
+      ballotsInMessages: 'the ballots in the message that ends a vote',
+      starts: 'tasks that a workflow starts without being their parent',
+      successors: 'a task that continues as a new one',
+      cleanups: 'cleanup after a cancellation or expiry',
+      cancelledDescendants: 'the cancellation of what a failed task left running',
+      blame: 'the step or message that made an attempt fail',
+      repairs: 'a retry from a step, and of failed children in place',
+      actorTrees: "XState's own actors, and values that JSON lacks in a context",
+      messageBacklogs: 'messages that wait for their recipient, or are dropped',
+      messageKeys: "a message's key that lives while its recipient is open",
+      versions: 'the version of its type that a task needs',
+      runRetention: 'a separate retention for runs, and `keepMs`',
+      erasure: 'the deletion of an ended task',
+      enteredTimes: 'when a run reached its current state',
+      wideVoterNames: 'a vertical bar in the name of a voter',
+      wideScheduleNames: 'more characters in the name of a schedule',
+      cronSeconds: 'cron expressions with seconds',
+      keptSchedulePauses: 'a pause that outlives its schedule',
+      mergedSkips: 'one record for consecutive skipped ticks',
+      overlapOfAllRuns: 'ticks that any open task of their schedule skips',
+      retriedTicks: "a retry of a tick's task after its `lateMs`",
+    },
+  },
+] as const satisfies readonly FormatRow[];
+
+type Row = (typeof formatTable)[number];
+type AdditionsOf<Each> = Each extends { readonly adds: infer Adds } ? keyof Adds : never;
+
+/** The number of any format in the table. A `Record` with these keys makes the compiler ask about a new format. */
+export type FormatNumber = Row['format'];
+
+declare const isNamed: unique symbol;
+
+/** A format that was looked up in `formatFor`. Whatever requires a format takes this type, and so refuses a bare number. */
+export type NamedFormat = number & { readonly [isNamed]: true };
+
+/** The format that introduced each addition. */
+export const formatFor = Object.fromEntries(
+  formatTable.flatMap(({ format, adds }) => Object.keys(adds).map((name) => [name, format])),
+) as Readonly<Record<AdditionsOf<Row>, NamedFormat>>;
+
+/** Stands for a format that a process has not announced. It is below every format, so it has no addition. */
+export const FORMAT_UNKNOWN = 0;
 /** The format of a fleet that was never raised, and of an agent whose heartbeat names none. Format 1 is read, never written. */
 export const FORMAT_BASE = 2;
-export const FORMAT_LATEST = 4;
+export const FORMAT_LATEST = Math.max(...formatTable.map(({ format }) => format));

@@ -1,4 +1,5 @@
 /** The fixed limits of tasks that wait. docs/reference/limits.md lists them. */
+import { formatFor } from './format-table.ts';
 
 /** A larger saved value goes to the value stream. */
 export const SAVED_VALUE_BYTES_MAX = 262_144;
@@ -23,7 +24,7 @@ const format3Bounds: WorkflowBounds = { values: 1_000, bytes: 2_097_152 };
 
 /** What one task may save in this ledger format. */
 export function workflowBoundsIn(format: number): WorkflowBounds {
-  return format >= 4 ? bounds : format3Bounds;
+  return format >= formatFor.longWorkflows ? bounds : format3Bounds;
 }
 
 export function tooManyValuesText({ values }: WorkflowBounds): string {

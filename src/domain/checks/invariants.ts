@@ -5,6 +5,7 @@
 import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { endedQueues, queueOf } from '../base/ended-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { waitingAloneOn } from '../tasks/running-alone.ts';
 import type { LedgerEvent } from '../base/events.ts';
 import type { InvariantCheck, Touched } from '../base/feature.ts';
@@ -161,7 +162,7 @@ function checkMember(state: FleetState, member: Member, check: InvariantCheck): 
       ended === undefined ||
       ended.end === 'timedOut' ||
       ended.loss === 'excused' ||
-      (state.format >= 3 && (ended.end === 'lost' || ended.end === 'cancelled'));
+      (state.format >= formatFor.forcedCancellation && (ended.end === 'lost' || ended.end === 'cancelled'));
     check(mayLinger, `${what}: lingers in attempt ${attempt} of ${id}`);
   }
   const latest = [...member.held].at(-1) ?? null;

@@ -1,8 +1,9 @@
 /** The events by which parts of tasks move to the value stream and come back. The table of packs belongs to `values-model.ts`. */
 import { counted } from '../../lib/counted.ts';
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
-import { VALUES_FORMAT, type Reference } from '../values/references.ts';
+import type { Reference } from '../values/references.ts';
 import type { Segment } from '../values/segments.ts';
 import { internal } from '../values/values-model.ts';
 
@@ -46,7 +47,7 @@ export interface ColdEvents {
 }
 
 export const coldModel = defineModel<ColdEvents, object>()({
-  format: VALUES_FORMAT,
+  format: formatFor.coldTasks,
   events: {
     'segments.written': internal(
       ({ tasks }) => `parts of ${counted(tasks.length, 'task')} moved to the value stream`,

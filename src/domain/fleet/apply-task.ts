@@ -1,5 +1,6 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
 import { runningRoleOf } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
 import { isUnknownState } from '../versions/task-versions.ts';
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
@@ -189,7 +190,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       const error = { message: event.reason };
       endAttempt(state, task, { end: 'lost', error, lingers: false, loss: event.loss });
       if (countsAsFailure(attempt)) task.failures += 1;
-      if (state.format >= 3) task.interruptions += 1;
+      if (state.format >= formatFor.interruptions) task.interruptions += 1;
       state.counts.reassigned += 1;
       break;
     }
@@ -248,7 +249,7 @@ function noteCleanupError(task: Task, error: TaskError): void {
 
 function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): void {
   if (task.spec.options?.expiresMs !== undefined) task.retriedAt = state.at;
-  if (task.spec.tick !== undefined && state.format >= 4) task.retriedAt = state.at;
+  if (task.spec.tick !== undefined && state.format >= formatFor.retriedTicks) task.retriedAt = state.at;
   task.failures = 0;
   task.interruptions = 0;
   task.falseDeaths = 0;
@@ -261,7 +262,7 @@ function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): v
   task.endedAt = null;
   if (event.fresh === true && task.output !== undefined)
     task.output = task.output.map((record) => ({ ...record, isDiscarded: true }));
-  if (state.format < 4) return;
+  if (state.format < formatFor.repairs) return;
   if (event.fresh === true) noteFresh(task);
   if (event.fresh === true && task.storedOutput !== undefined)
     task.storedOutput = { ...task.storedOutput, discarded: task.attempt };
@@ -287,7 +288,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
     agent: member.id,
     incarnation: member.incarnation,
     fencingToken: state.fencingToken,
-    attemptToken: state.format >= 3 ? state.sequence : state.fencingToken,
+    attemptToken: state.format >= formatFor.attemptTokens ? state.sequence : state.fencingToken,
     assignedAt: state.at,
     startedAt: null,
     endedAt: null,

@@ -4,6 +4,7 @@ import { decideOwnDrop, decideProposalsDrop, decideTasksDrop } from '../retentio
 import { timerSources } from './features.ts';
 import { fail } from '../tasks/decide-attempts.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import { decideHungRetry } from '../placement/hung-retries.ts';
 import type { Timer } from './timers.ts';
 import { expireIfDue } from '../tasks/expiry.ts';
@@ -22,7 +23,8 @@ export function decideTimer(context: DecisionContext, timer: Timer): void {
     }
     case 'task.timeout': {
       const task = state.tasks.get(timer.id);
-      if (task?.status === 'cancelling' && state.format >= 3) endCancelled(context, task, { lingers: true });
+      if (task?.status === 'cancelling' && state.format >= formatFor.forcedCancellation)
+        endCancelled(context, task, { lingers: true });
       if (task?.status !== 'running' || task.attempt !== timer.attempt) break;
       const message = `ran longer than ${String(task.spec.runTimeoutMs)} ms`;
       fail(context, task, { end: 'timedOut', error: { message, code: 'TIMED_OUT' }, isFinal: false });

@@ -1,5 +1,6 @@
 /** What each ledger event is about, its public kind, and the format that introduced it. */
 import type { EventDescription, EventRow } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { featureEventRows } from './models.ts';
 import type { ProposalId } from '../base/ids.ts';
 import type { EventType, LedgerEvent, EventOf } from '../base/events.ts';
@@ -22,19 +23,19 @@ export const eventTable = {
   'task.approved': { about: 'task', kind: 'task.approved' },
   'task.due': { about: 'task', kind: 'task.due' },
   'task.assigned': { about: 'task', kind: 'task.assigned' },
-  'task.lowered': { about: 'task', kind: 'task.lowered', format: 4 },
+  'task.lowered': { about: 'task', kind: 'task.lowered', format: formatFor.versions },
   'task.started': { about: 'task', kind: 'task.started' },
   'task.attemptFailed': { about: 'task', kind: 'task.attemptFailed' },
   'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
   'task.attemptReturned': { about: 'task', kind: 'task.attemptReturned' },
-  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: 3 },
+  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: formatFor.lateResults },
   'task.cancelling': { about: 'task', kind: 'task.cancelling' },
   'task.retried': { about: 'task', kind: 'task.retried' },
   'task.completed': { about: 'task', kind: 'task.completed' },
   'task.failed': { about: 'task', kind: 'task.failed' },
   'task.cancelled': { about: 'task', kind: 'task.cancelled' },
   'attempt.released': { about: 'attempt', kind: null },
-  'attempt.wrote': { about: 'attempt', kind: null, format: 3 },
+  'attempt.wrote': { about: 'attempt', kind: null, format: formatFor.outputRecords },
   'tasks.dropped': { about: 'tasks', kind: null },
   ...featureEventRows,
 } as const satisfies Record<EventType, EventRow>;

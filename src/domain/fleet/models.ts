@@ -1,6 +1,7 @@
 /** The models of all features, and the event types, state fields, snapshot fields and copies that follow from them. */
 import { limitsModel } from '../limits/limits-model.ts';
 import type { Fields } from '../base/fields.ts';
+import type { NamedFormat } from '../base/format-table.ts';
 import { pausesModel } from '../pauses/pauses-model.ts';
 import { statechartsModel } from '../statecharts/statecharts-model.ts';
 import { votesModel } from '../votes/votes-model.ts';
@@ -52,7 +53,7 @@ export const featureEventRows = Object.fromEntries(
 
 interface Part extends StatePart<unknown> {
   readonly name: keyof FeatureState;
-  readonly format: number;
+  readonly format: NamedFormat;
 }
 
 const parts = Object.values(models).flatMap(({ state, format }) =>

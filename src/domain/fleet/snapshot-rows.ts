@@ -12,6 +12,7 @@ import {
   type Profile,
   type TaskError,
 } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
 import { broken, Fields } from '../base/fields.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
@@ -55,7 +56,7 @@ export function taskRow(task: Task, format: number): Row {
     task.changed,
     spec.traceparent ?? null,
   ];
-  if (format < 3) return row;
+  if (format < formatFor.interruptions) return row;
   // `push` would double the capacity of each row.
   const full: readonly unknown[] = row.concat(task.interruptions, task.falseDeaths);
   const { durable } = task;
@@ -91,10 +92,10 @@ function addedOf(task: Task): object | undefined {
 }
 
 export function taskIn(row: unknown, format: number): Task {
-  const length = TASK_FIELDS + (format >= 3 ? 2 : 0);
+  const length = TASK_FIELDS + (format >= formatFor.interruptions ? 2 : 0);
   // The stored options, `retriedAt`, tick, output records, parent and durable state come last, and only if the task has any.
-  const hasExtras = format >= 3 && Array.isArray(row) && row.length > length;
-  const hasAdded = hasExtras && format >= 4 && row.length > length + 6;
+  const hasExtras = format >= formatFor.storedOptions && Array.isArray(row) && row.length > length;
+  const hasAdded = hasExtras && format >= formatFor.addedTaskFields && row.length > length + 6;
   const fields = Fields.row(row, hasExtras ? length + 6 + Number(hasAdded) : length, 'a task');
   // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
   // class of its own, which doubles its memory.
@@ -130,7 +131,7 @@ export function taskIn(row: unknown, format: number): Task {
   };
   const traceparent = fields.textOrNull();
   if (traceparent !== null) task.spec.traceparent = traceparent;
-  if (format >= 3) {
+  if (format >= formatFor.interruptions) {
     task.interruptions = fields.count();
     task.falseDeaths = fields.count();
   }
@@ -168,13 +169,13 @@ const ATTEMPT_FIELDS = 10;
 function attemptRow(of: Attempt, format: number): Row {
   const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
   const row = [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
-  if (format >= 3) row.push(of.attemptToken);
+  if (format >= formatFor.attemptTokens) row.push(of.attemptToken);
   return of.blame === undefined ? row : [...row, of.blame];
 }
 
 function attemptIn(row: unknown, format: number): Attempt {
-  const length = ATTEMPT_FIELDS + (format >= 3 ? 1 : 0);
-  const hasBlame = format >= 4 && Array.isArray(row) && row.length > length;
+  const length = ATTEMPT_FIELDS + (format >= formatFor.attemptTokens ? 1 : 0);
+  const hasBlame = format >= formatFor.blame && Array.isArray(row) && row.length > length;
   const fields = Fields.row(row, length + Number(hasBlame), 'an attempt');
   const attempt = {
     attempt: fields.count(),
@@ -189,7 +190,7 @@ function attemptIn(row: unknown, format: number): Attempt {
     loss: fields.textOrNull() as Loss | null,
     error: fields.orNull(errorIn),
   };
-  attempt.attemptToken = format >= 3 ? fields.count() : attempt.fencingToken;
+  attempt.attemptToken = format >= formatFor.attemptTokens ? fields.count() : attempt.fencingToken;
   return hasBlame ? Object.assign(attempt, { blame: fields.entries((value) => value) }) : attempt;
 }
 

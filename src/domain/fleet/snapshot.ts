@@ -11,7 +11,7 @@ import { type Records, taskBytes, bytesWithGate, keyBytes } from '../base/bytes.
 import { endedQueues, queueOf, type EndedQueue } from '../base/ended-tasks.ts';
 import type { Candidate, ElectionCause, HandoverReason } from '../base/events.ts';
 import { broken, Fields } from '../base/fields.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';
+import { FORMAT_BASE, FORMAT_LATEST, formatFor } from '../base/format-table.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
@@ -90,8 +90,10 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
     requests: Array.from(state.requests, rememberedRow),
     keys: Array.from(state.keys, rememberedRow),
     ended: [...state.ended],
-    ...(state.format >= 3 ? { failed: [...state.failed] } : {}),
-    ...(state.format >= 4 ? { runs: [...state.runs], failedRuns: [...state.failedRuns] } : {}),
+    ...(state.format >= formatFor.failedRetention ? { failed: [...state.failed] } : {}),
+    ...(state.format >= formatFor.runRetention
+      ? { runs: [...state.runs], failedRuns: [...state.failedRuns] }
+      : {}),
     decided,
     counts: plainCounts(state.counts, format),
     ...features,
@@ -151,9 +153,9 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     keysByRecipient: new Map(),
     openRuns: new Map(),
     ended: new IdSet(field('ended').texts<TaskId>()),
-    failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
-    runs: new IdSet(format >= 4 ? field('runs').texts<TaskId>() : []),
-    failedRuns: new IdSet(format >= 4 ? field('failedRuns').texts<TaskId>() : []),
+    failed: new IdSet(format >= formatFor.failedRetention ? field('failed').texts<TaskId>() : []),
+    runs: new IdSet(format >= formatFor.runRetention ? field('runs').texts<TaskId>() : []),
+    failedRuns: new IdSet(format >= formatFor.runRetention ? field('failedRuns').texts<TaskId>() : []),
     ...restoreFeatureState(field, format),
     counts: countsIn(field('counts').any(), format),
   };
@@ -180,7 +182,7 @@ function plainCounts(counts: Counts, format: number): Readonly<Record<string, un
   const { suspended: _, ...released } = tasks;
   return {
     ...numbers,
-    tasks: format >= 3 ? { ...tasks } : released,
+    tasks: format >= formatFor.workflows ? { ...tasks } : released,
     tasksByType: [...tasksByType],
     proposals: { ...proposals },
     outcomes: { ...outcomes },
@@ -196,7 +198,8 @@ function countsIn(value: unknown, format: number): Counts {
     if (typeof like === 'number') return [name, field(name).count()];
     if (like instanceof Map) return [name, new Map(field(name).list(typeCountIn))];
     const part = Fields.named(field(name).any(), `the counts of ${name}`);
-    const countOf = (each: string): number => (format < 3 && each === 'suspended' ? 0 : part(each).count());
+    const countOf = (each: string): number =>
+      format < formatFor.workflows && each === 'suspended' ? 0 : part(each).count();
     return [name, Object.fromEntries(Object.keys(like as object).map((each) => [each, countOf(each)]))];
   });
   return Object.fromEntries(read) as Counts;

@@ -10,6 +10,7 @@ import {
 } from '../retention/decide-drops.ts';
 import { KeyedHeap } from '../../lib/heap.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { TimerSource } from '../base/feature.ts';
 import { timerSources } from './features.ts';
 import { HUNG_RETRY_WAIT_MS, waitsAfterTimeout } from '../placement/hung-retries.ts';
@@ -253,9 +254,10 @@ function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
     return roomWaitOf(task) === null ? { kind: 'task.due', at: task.dueAt, id } : null;
   if (runTimeoutMs === null) return null;
   const attempt = currentAttempt(task);
-  if (format >= 3 && waitsAfterTimeout(task))
+  if (format >= formatFor.hungRetries && waitsAfterTimeout(task))
     return { kind: 'task.hungRetry', at: (attempt?.endedAt ?? now) + HUNG_RETRY_WAIT_MS, id };
-  if (task.status !== 'running' && (format < 3 || task.status !== 'cancelling')) return null;
+  if (task.status !== 'running' && (format < formatFor.forcedCancellation || task.status !== 'cancelling'))
+    return null;
   const startedAt = attempt?.startedAt ?? attempt?.assignedAt ?? now;
   return { kind: 'task.timeout', at: startedAt + runTimeoutMs, id, attempt: task.attempt };
 }

@@ -2,14 +2,14 @@
  * The fleet's ledger format, and how it is raised during a rolling upgrade.
  *
  * The format is part of the replicated state. Until it is raised, the leader writes only entries and snapshots that every
- * release of the current format reads without loss. So anything that changes replay must check `state.format`, and a new event
- * names its `format` in `eventTable`. See docs/guides/upgrade.md.
+ * release of the current format reads without loss. So anything that changes replay is an addition in `formatTable`, and must
+ * compare `state.format` with `formatFor` of that addition. See docs/guides/upgrade.md.
  */
 import { namesAndRest } from '../../lib/name-list.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { ConclaveError } from '../base/errors.ts';
 import { isPresent, type Member } from '../base/state.ts';
-import { FORMAT_LATEST } from '../base/format-table.ts';
+import { FORMAT_LATEST, FORMAT_UNKNOWN, type NamedFormat } from '../base/format-table.ts';
 
 /** The highest format that a process with this `formatMax` setting announces and writes. */
 export function supportedFormat({ formatMax }: { readonly formatMax: number }): number {
@@ -32,7 +32,11 @@ export function obstacleTo(context: DecisionContext, format: number): string | n
   const { state, settings, announcedFormat = () => null } = context;
   if (supportedFormat(settings) < format) return `the leader's setting formatMax is ${settings.formatMax}`;
   // A member that has not been heard may be old.
-  const below = membersBelow(state.members.values(), format, (member) => announcedFormat(member) ?? 0);
+  const below = membersBelow(
+    state.members.values(),
+    format,
+    (member) => announcedFormat(member) ?? FORMAT_UNKNOWN,
+  );
   const ids = below.map(({ id }) => id).filter((id) => id !== state.leader?.id);
   if (ids.length === 0) return null;
   return `these electable agents run an older release or have a lower formatMax: ${namesAndRest(ids)}`;
@@ -49,7 +53,11 @@ export function reachableFormat(context: DecisionContext): number {
  * Call before deciding a request that needs `format`. Raises the fleet at once if every electable member allows it, and otherwise
  * returns `CONFLICT`. `feature` names what was requested.
  */
-export function requireFormat(context: DecisionContext, format: number, feature: string): Refusal | null {
+export function requireFormat(
+  context: DecisionContext,
+  format: NamedFormat,
+  feature: string,
+): Refusal | null {
   const current = context.state.format;
   if (current >= format) return null;
   const obstacle = obstacleTo(context, format);

@@ -2,11 +2,11 @@
 import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey, reservedKeys } from '../../lib/reserved-keys.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { Profile, ProposalSpec } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
 import { obstacleTo, requireFormat } from './format.ts';
 
-const FORMAT = 3;
 const RESERVED_KEY = 'a key named constructor, prototype or __proto__';
 
 type ProposalInput = Pick<ProposalSpec, 'type' | 'proposer' | 'people' | 'data'> & {
@@ -22,20 +22,20 @@ interface TaskInput {
 
 /** Each `require…` function raises the format if the request needs it, or returns the refusal. Call it as the last check. */
 export function requireFormatOfTasks(context: DecisionContext, tasks: readonly TaskInput[]): Refusal | null {
-  if (context.state.format >= FORMAT) return null;
+  if (context.state.format >= formatFor.wideNames) return null;
   for (const { type, payload, requiredCapabilities, approval } of tasks) {
     const wide =
       wideName([type, ...requiredCapabilities]) ??
       (hasReservedKey(payload) ? RESERVED_KEY : null) ??
       (approval === null ? null : wideInProposal(approval));
-    if (wide !== null) return requireFormat(context, FORMAT, wide);
+    if (wide !== null) return requireFormat(context, formatFor.wideNames, wide);
   }
   return null;
 }
 
 export function requireFormatOfProposal(context: DecisionContext, proposal: ProposalInput): Refusal | null {
-  const wide = context.state.format >= FORMAT ? null : wideInProposal(proposal);
-  return wide === null ? null : requireFormat(context, FORMAT, wide);
+  const wide = context.state.format >= formatFor.wideNames ? null : wideInProposal(proposal);
+  return wide === null ? null : requireFormat(context, formatFor.wideNames, wide);
 }
 
 /** A leader of release 0.3.0 refuses the ballot of a person with `|` in the name, such as `auth0|abc123`. */
@@ -43,15 +43,15 @@ export function requireFormatOfVoters(
   context: DecisionContext,
   proposals: readonly Pick<ProposalInput, 'voters' | 'people'>[],
 ): Refusal | null {
-  if (context.state.format >= 4) return null;
+  if (context.state.format >= formatFor.wideVoterNames) return null;
   const names = proposals.flatMap(({ voters, people }) => [...voters, ...(people?.names ?? [])]);
   const wide = names.find((name) => name.includes('|'));
-  return wide === undefined ? null : requireFormat(context, 4, `the name \`${wide}\``);
+  return wide === undefined ? null : requireFormat(context, formatFor.wideVoterNames, `the name \`${wide}\``);
 }
 
 export function requireFormatOfName(context: DecisionContext, name: string): Refusal | null {
   const wide = wideName([name]);
-  return wide === null ? null : requireFormat(context, FORMAT, wide);
+  return wide === null ? null : requireFormat(context, formatFor.wideNames, wide);
 }
 
 /**
@@ -63,7 +63,7 @@ export function requireFormatOfProfile(
   id: AgentId,
   profile: Profile,
 ): Refusal | null {
-  if (context.state.format >= FORMAT) return null;
+  if (context.state.format >= formatFor.wideNames) return null;
   const labels = Object.keys(profile.labels);
   const wide =
     wideName([...profile.handles.filter((type) => type !== '*'), ...profile.capabilities, ...labels]) ??
@@ -72,14 +72,18 @@ export function requireFormatOfProfile(
   // The joining process replaces whichever process announced a format under its id.
   const assuming = (unheard: number | null): DecisionContext => ({
     ...context,
-    announcedFormat: (member) => (member.id === id ? FORMAT : (context.announcedFormat?.(member) ?? unheard)),
+    announcedFormat: (member) =>
+      member.id === id ? formatFor.wideNames : (context.announcedFormat?.(member) ?? unheard),
   });
-  if (obstacleTo(assuming(null), FORMAT) !== null && obstacleTo(assuming(FORMAT), FORMAT) === null)
+  if (
+    obstacleTo(assuming(null), formatFor.wideNames) !== null &&
+    obstacleTo(assuming(formatFor.wideNames), formatFor.wideNames) === null
+  )
     return refused(
       'TIMEOUT',
-      `${wide} needs ledger format ${FORMAT}, and some electable agents have not been heard yet`,
+      `${wide} needs ledger format ${formatFor.wideNames}, and some electable agents have not been heard yet`,
     );
-  return requireFormat(assuming(null), FORMAT, wide);
+  return requireFormat(assuming(null), formatFor.wideNames, wide);
 }
 
 function wideInProposal({ type, proposer, voters, people, data }: ProposalInput): string | null {

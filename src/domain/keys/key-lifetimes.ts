@@ -6,6 +6,7 @@
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
  */
 import { keyBytes } from '../base/bytes.ts';
+import { formatFor } from '../base/format-table.ts';
 import { idsIn } from '../base/id-runs.ts';
 import { chainOf, type ProposalId, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Remembered } from '../base/state.ts';
@@ -20,7 +21,7 @@ type KeyState = Omit<FleetState, 'bytes'>;
 /** The key, unless it has expired by `at`. Expired keys are removed only by the next entry, and an idle fleet writes none. */
 export function liveKey(state: FleetState, key: string, at: number): Remembered | undefined {
   const known = state.keys.get(key);
-  if (known === undefined || state.format < 3) return known;
+  if (known === undefined || state.format < formatFor.keyLifetimes) return known;
   return known.expiresAt > at || isOpen(state, known) ? known : undefined;
 }
 
@@ -54,7 +55,9 @@ export function restartWindowsOf(state: FleetState, id: WorkId): void {
 /** Call when a task that was sent messages has ended without a successor. */
 export function restartMessageWindowsOf(state: FleetState, id: TaskId): void {
   const keys =
-    state.format < 4 || state.keysByRecipient.size === 0 ? undefined : state.keysByRecipient.get(chainOf(id));
+    state.format < formatFor.messageKeys || state.keysByRecipient.size === 0
+      ? undefined
+      : state.keysByRecipient.get(chainOf(id));
   // Sorted, so that a restored state renews them in the same order as a replayed one.
   for (const key of [...(keys ?? [])].sort()) restartWindow(state, key);
 }
@@ -120,7 +123,7 @@ function restartWindow({ keys, at }: FleetState, key: string): void {
 function isOpen(state: FleetState, remembered: Remembered): boolean {
   if (remembered.windowMs === undefined) return false;
   if (remembered.proposal !== null) return state.proposals.get(remembered.proposal)?.status === 'open';
-  const receipt = state.format >= 4 ? receiptOf(remembered) : undefined;
+  const receipt = state.format >= formatFor.messageKeys ? receiptOf(remembered) : undefined;
   if (receipt !== undefined) {
     const task = latestOf(state, receipt.id);
     // A recipient may live for ever, and must not fill `requestKeysMax`.
@@ -160,7 +163,7 @@ export function remember(
   what: Partial<Pick<Remembered, 'tasks' | 'proposal' | 'receipts'>>,
 ): void {
   const remembered: Remembered = { digest, expiresAt, tasks: [], proposal: null, ...what };
-  if (isIdempotency === true && state.format >= 3) {
+  if (isIdempotency === true && state.format >= formatFor.keyLifetimes) {
     addKey(state, key, remembered);
     return;
   }

@@ -8,6 +8,7 @@ import {
   type Refusal,
   type Verdict,
 } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { LimitRule } from './limits-model.ts';
 import { scopeProblem } from './scope-names.ts';
 
@@ -40,7 +41,7 @@ export function decideLimit(context: DecisionContext, name: string, spec: LimitS
     const remedy = 'remove one, or use one limit for a whole kind of groups, such as tenant:*';
     return refusedLastingly(`the fleet has ${LIMITS_MAX} limits; ${remedy}`);
   }
-  const refusal = requireFormat(context, 3, 'a limit');
+  const refusal = requireFormat(context, formatFor.limits, 'a limit');
   if (refusal !== null) return refusal;
   context.emit({ type: 'limit.set', id: name, ...rule, ...context.asked });
   return accepted(null);

@@ -1,6 +1,7 @@
 /** The events and state of limits. */
 import { exactDuration } from '../../lib/parse/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { broken, Fields } from '../base/fields.ts';
@@ -93,7 +94,7 @@ const droppedHandlerRow = rowOf<DroppedHandler>('the handler of a dropped task',
 });
 
 export const limitsModel = defineModel<LimitEvents, LimitState>()({
-  format: 3,
+  format: formatFor.limits,
   events: {
     'limit.set': {
       about: 'limit',

@@ -3,6 +3,7 @@
  * the state then keeps the task's scopes (format 3).
  */
 import type { AgentId } from '../base/ids.ts';
+import { formatFor } from '../base/format-table.ts';
 import { attemptKey, partsOfKey, type FleetState, type Member, type Task } from '../base/state.ts';
 import { groupOf, type Scoped } from './scopes.ts';
 
@@ -19,7 +20,8 @@ export function lingeringTasksOf({ tasks, droppedHandlers }: FleetState, { linge
 
 /** Call when the task is dropped. */
 export function keepScopesOf(state: FleetState, task: Task): void {
-  if (task.attempt === 0 || (task.attempt === 1 && task.status === 'completed') || state.format < 3) return;
+  if (task.attempt === 0 || (task.attempt === 1 && task.status === 'completed')) return;
+  if (state.format < formatFor.limits) return;
   const { id, type, requiredCapabilities } = task.spec;
   const group = groupOf(task.spec);
   const keep = (key: string): void => {

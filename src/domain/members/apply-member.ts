@@ -1,6 +1,7 @@
 /** How ledger events change members. */
 import { assert, assertNever, present } from '../../lib/assert.ts';
 import type { EventOf, EventType } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
 import { REFUNDS_MAX } from '../tasks/interruptions.ts';
 import { countsAsFailure } from '../tasks/running-alone.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type MemberStatus } from '../base/state.ts';
@@ -68,7 +69,8 @@ function excuse(state: FleetState, key: string): void {
   const task = state.tasks.get(id);
   const attempt = task?.attempts.find((each) => each.attempt === number);
   if (task === undefined || attempt === undefined) return;
-  if (state.format >= 3 && attempt.loss !== null && attempt.loss !== 'excused') task.falseDeaths += 1;
+  if (state.format >= formatFor.interruptions && attempt.loss !== null && attempt.loss !== 'excused')
+    task.falseDeaths += 1;
   if (task.falseDeaths > REFUNDS_MAX) return;
   if (countsAsFailure(attempt) && !isEnded(task)) task.failures -= 1;
   if (attempt.loss !== null) attempt.loss = 'excused';

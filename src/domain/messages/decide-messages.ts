@@ -4,6 +4,7 @@
  */
 import { present } from '../../lib/assert.ts';
 import { BACKLOG_BYTES_MAX, BACKLOG_MAX } from '../base/workflow-bounds.ts';
+import { formatFor } from '../base/format-table.ts';
 import {
   deliveriesOf,
   emitMessage,
@@ -22,7 +23,6 @@ import { FIRST_VERSION } from '../versions/versions.ts';
 import {
   addressText,
   delayedBytes,
-  MESSAGES_FORMAT,
   type DelayCause,
   type DelayedMessage,
   type DropCause,
@@ -43,7 +43,9 @@ export interface Sending {
 
 /** Why the sender itself must wait, or null. It is always `LIMIT_REACHED`, which uses no retry. */
 export function reasonToWait(context: DecisionContext, sending: Sending): Refusal | null {
-  const hasBacklogs = context.state.format >= MESSAGES_FORMAT || reachableFormat(context) >= MESSAGES_FORMAT;
+  const hasBacklogs =
+    context.state.format >= formatFor.messageBacklogs ||
+    reachableFormat(context) >= formatFor.messageBacklogs;
   const reason = hasBacklogs ? fullBacklogOf(context.state, sending) : obstacleInFormat3(context, sending);
   return reason === null ? null : refused('LIMIT_REACHED', reason);
 }
@@ -121,7 +123,7 @@ export function releaseFirst(context: DecisionContext, key: string): void {
 }
 
 function canDelay(context: DecisionContext): boolean {
-  return requireFormat(context, MESSAGES_FORMAT, 'a message that cannot be delivered') === null;
+  return requireFormat(context, formatFor.messageBacklogs, 'a message that cannot be delivered') === null;
 }
 
 function messageOf(state: FleetState, sender: Task, outgoing: AddressedMessage, at: number): DelayedMessage {

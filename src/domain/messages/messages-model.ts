@@ -1,13 +1,12 @@
 /** The events and state of messages between instances that could not be stored in a mailbox when they were sent. */
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { Start } from '../workflows/workflows-model.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Address } from '../base/request-fields.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-
-export const MESSAGES_FORMAT = 4;
 
 /** `ended`: the recipient has ended, and cannot be retried. `unheld`: no task held the name in time. */
 export type DropCause = (typeof dropCauses)[number];
@@ -72,7 +71,7 @@ export function delayedBytes(message: DelayedMessage): number {
 }
 
 export const messagesModel = defineModel<MessagesEvents, MessagesState>()({
-  format: MESSAGES_FORMAT,
+  format: formatFor.messageBacklogs,
   events: {
     'task.messageDelayed': { about: 'task', kind: 'task.messageDelayed' },
     'message.released': { about: 'message', kind: null },

@@ -2,6 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import { lastBytes } from '../../lib/cut-text.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
@@ -35,7 +36,7 @@ interface OutputReport {
 /** Call for a report that was recorded, so that both are in one entry. A repeated report emits nothing. */
 export function recordOutput(context: DecisionContext, report: OutputReport): void {
   const { id, attempt, kind, output } = report;
-  if (output === undefined || context.state.format < 3) return;
+  if (output === undefined || context.state.format < formatFor.outputRecords) return;
   const task = context.state.tasks.get(id);
   const reported = task?.attempts.find((each) => each.attempt === attempt);
   if (task === undefined || reported === undefined) return;
@@ -45,7 +46,7 @@ export function recordOutput(context: DecisionContext, report: OutputReport): vo
   const known = keptOf(record?.kept ?? 0, record?.unsaved);
   const now = keptOf(
     output.pieces,
-    context.state.format >= 4 && kind !== 'completed' ? output.unsaved : undefined,
+    context.state.format >= formatFor.storedOutput && kind !== 'completed' ? output.unsaved : undefined,
   );
   const event = { type: 'attempt.wrote', id, attempt, agent: reported.agent } as const;
   if (kind === 'saved') {

@@ -1,5 +1,6 @@
 /** The events and state of pauses. */
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type RowCodec } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { Asked } from '../base/request-fields.ts';
@@ -47,7 +48,7 @@ const pauseRow: RowCodec<Pause> = {
 };
 
 export const pausesModel = defineModel<PauseEvents, PauseState>()({
-  format: 1,
+  format: formatFor.pauses,
   events: {
     'work.paused': { about: 'work', kind: 'work.paused', says: 'was paused' },
     'work.resumed': { about: 'work', kind: 'work.resumed', says: 'was resumed' },

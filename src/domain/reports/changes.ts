@@ -1,5 +1,6 @@
 /** The changes that an attempt reports, and the checks that they must pass before any of them is applied. */
 import { isXStateType, type ActorRole } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat, reachableFormat } from '../formats/format.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
@@ -150,24 +151,34 @@ function valuesOf({ values, children, starts = [], sends, successor }: TaskChang
   return all;
 }
 
+/** Fields that need a later format than workflows do. The first that a report has decides, so those of the newest format go first. */
+const laterFields = [
+  { field: 'starts', format: formatFor.starts },
+  { field: 'successor', format: formatFor.successors },
+  { field: 'cleanupMs', format: formatFor.cleanups },
+  { field: 'stop', format: formatFor.actorTrees },
+] as const;
+
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
   const { values, shown, children, votes, sends } = changes;
-  const field = (['starts', 'successor', 'cleanupMs', 'stop'] as const).find(
-    (each) => changes[each] !== undefined,
-  );
-  if (field !== undefined) return requireFormat(context, 4, `a report with ${field}`);
+  const later = laterFields.find(({ field }) => changes[field] !== undefined);
+  if (later !== undefined) return requireFormat(context, later.format, `a report with ${later.field}`);
   if ([...children, ...votes].some(({ cancellable }) => cancellable === false))
-    return requireFormat(context, 4, 'a child or vote that is not cancellable');
+    return requireFormat(context, formatFor.cleanups, 'a child or vote that is not cancellable');
   if (children.some(({ actor }) => actor !== undefined) || sends.some(({ type }) => isXStateType(type)))
-    return requireFormat(context, 4, "a statechart's actor or route");
+    return requireFormat(context, formatFor.actorTrees, "a statechart's actor or route");
   const tasks = children.map(({ task }) => task);
   const refusal =
     refusalOfVersions(context, [...tasks.map(({ options }) => options), ...versionFieldsOf(sends)]) ??
-    requireFormatOfOptions(context, [...tasks, ...sends.flatMap(({ start }) => start ?? [])], 3);
+    requireFormatOfOptions(
+      context,
+      [...tasks, ...sends.flatMap(({ start }) => start ?? [])],
+      formatFor.workflows,
+    );
   if (refusal !== null) return refusal;
   return shown !== undefined || values.some(({ journal }) => journal !== undefined)
-    ? requireFormat(context, 4, 'a workflow that records the order of its steps')
-    : requireFormat(context, 3, 'a task that saves or waits');
+    ? requireFormat(context, formatFor.journal, 'a workflow that records the order of its steps')
+    : requireFormat(context, formatFor.workflows, 'a task that saves or waits');
 }
 
 /** The part of the changes that goes with a result. No limit refuses a result, so values that do not fit are left out. */
@@ -225,14 +236,20 @@ function refusalOfValues(
       `the task's saved values and unread results would have ${bytes} bytes; the limit is ${bounds.bytes}; ${LARGE_VALUE_HINT}`,
     );
   };
-  if (context.state.valueStream === null && bytes > IN_MEMORY_BYTES_MAX && context.state.format >= 4)
+  if (
+    context.state.valueStream === null &&
+    bytes > IN_MEMORY_BYTES_MAX &&
+    context.state.format >= formatFor.longWorkflows
+  )
     return refused(
       'TOO_LARGE',
       `the task's saved values and unread results would have ${bytes} bytes; the limit is ${IN_MEMORY_BYTES_MAX} while the fleet has no value stream; \`conclave doctor\` says why it has none`,
       [{ field: VALUE_UPLOAD_FIELD, message: 'would create the stream' }],
     );
   if (refusalIn(context.state.format) === null) return null;
-  return refusalIn(reachableFormat(context)) ?? requireFormat(context, 4, 'a long workflow');
+  return (
+    refusalIn(reachableFormat(context)) ?? requireFormat(context, formatFor.longWorkflows, 'a long workflow')
+  );
 }
 
 function refusalOfChildren(

@@ -2,6 +2,7 @@
 import { inheritedVersion } from '../versions/decide-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { EventOf } from '../base/events.ts';
 import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
@@ -80,7 +81,7 @@ export function emitChanges(
 /** Nothing is refused for a history, so a fleet that cannot store it leaves it out. */
 function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChanges): TaskChanges['moves'] {
   if (moves === undefined || spec.options?.keepHistory === false) return undefined;
-  return requireFormat(context, 4, 'a history') === null ? moves : undefined;
+  return requireFormat(context, formatFor.history, 'a history') === null ? moves : undefined;
 }
 
 function storeSaved(context: DecisionContext, saved: NamedValue): NamedValue {

@@ -3,6 +3,7 @@ import { leaveToOtherCode } from '../placement/other-code.ts';
 import { takeBackForVersion } from '../versions/decide-versions.ts';
 import { assertNever, present } from '../../lib/assert.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { Blame, TaskError } from '../base/events.ts';
 import { type AgentId, type TaskId, successorId } from '../base/ids.ts';
 import { requireFormat } from '../formats/format.ts';
@@ -98,7 +99,7 @@ function record(
         retryLater === undefined || isFinal ? { error } : defer(context, task, retryLater, error);
       const isLast = isFinal || task.durable?.cleanup !== undefined;
       if (failure === null) return null;
-      const isKept = blame !== undefined && requireFormat(context, 4, 'blame') === null;
+      const isKept = blame !== undefined && requireFormat(context, formatFor.blame, 'blame') === null;
       fail(context, task, { end: 'failed', isFinal: isLast, ...failure, ...(isKept && { blame }) });
       return null;
     }
@@ -134,7 +135,11 @@ function save(
 /** A branch of a suspended attempt has reached a step. Later attempts may have begun and suspended since, and missed it too. */
 function noteLateBranch(context: DecisionContext, task: Task, { id, step }: ReportOf<'late'>): ReportAnswer {
   if (isEnded(task) || task.durable === undefined) return 'recorded';
-  const refusal = requireFormat(context, 4, `step ${step}, which follows other I/O beside a wait,`);
+  const refusal = requireFormat(
+    context,
+    formatFor.journal,
+    `step ${step}, which follows other I/O beside a wait,`,
+  );
   if (refusal === null) context.emit({ type: 'task.saved', id, attempt: task.attempt, late: step });
   return refusal ?? 'recorded';
 }

@@ -1,6 +1,7 @@
 /** Saved values that are reported and logged as edits of the text that they replace. The state always has the whole text. */
 import type { TextEdit } from '../../lib/text-edit.ts';
 import { refused, type Refusal } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { LoggedValue, NamedValue } from '../workflows/workflows-model.ts';
 
@@ -20,7 +21,8 @@ export const unusableEdit = refused(
 /** The value may have changed, or moved to the value stream, since the report was read. */
 export function refusalOfEdits(state: FleetState, task: Task, edits: ValueEdits | undefined): Refusal | null {
   for (const [name, { before }] of edits ?? [])
-    if (state.format < 4 || task.durable?.saved.get(name)?.value !== before) return unusableEdit;
+    if (state.format < formatFor.valueEdits || task.durable?.saved.get(name)?.value !== before)
+      return unusableEdit;
   return null;
 }
 

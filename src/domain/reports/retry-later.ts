@@ -2,6 +2,7 @@
 import { truncated } from '../../lib/cut-text.ts';
 import { requireFormat } from '../formats/format.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { ownPauseNames, pauseUntil } from '../pauses/timed-pauses.ts';
@@ -38,7 +39,7 @@ export function defer(
     return { error: { ...error, message, code: 'INVALID' } };
   }
   const delayMs = Math.max(0, Math.round(afterMs));
-  const refusal = requireFormat(context, 3, 'RetryLater');
+  const refusal = requireFormat(context, formatFor.retryLater, 'RetryLater');
   if (refusal !== null) {
     const message = `${truncated(error.message, MESSAGE_LENGTH_MAX)}; this used a retry: ${refusal.problem.message}`;
     return { error: { ...error, message }, delayMs };
@@ -63,6 +64,6 @@ export function defer(
 
 /** What the task waits for instead of a time, if the fleet had no room for its changes. */
 function roomWaitFor(context: DecisionContext, task: Task, isHeld: boolean): RoomWait | undefined {
-  if (isHeld && requireFormat(context, 4, 'a held result') === null) return 'held';
+  if (isHeld && requireFormat(context, formatFor.heldResults, 'a held result') === null) return 'held';
   return context.roomQueue?.refusedFor(task.spec.id);
 }

@@ -8,13 +8,13 @@
  */
 import { present } from '../../lib/assert.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { Feature } from '../base/feature.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { DROP_BATCH_MAX } from '../settings/retention.ts';
 import { dropTasks } from './decide-drops.ts';
-import { ERASURE_FORMAT } from './erasure-model.ts';
 
 const ROUND_MS = 21_600_000;
 
@@ -27,7 +27,7 @@ export function decideDelete(context: DecisionContext, latest: Task): Refusal | 
       'CONFLICT',
       `task ${id} is ${latest.status}: only an ended task can be deleted, so cancel it first`,
     );
-  const refusal = requireFormat(context, ERASURE_FORMAT, 'deleting a task');
+  const refusal = requireFormat(context, formatFor.erasure, 'deleting a task');
   if (refusal !== null) return refusal;
   const ids: TaskId[] = [];
   for (let task: Task | undefined = latest; task !== undefined;) {

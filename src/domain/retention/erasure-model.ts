@@ -1,9 +1,8 @@
 /** What the ledger knows of deleted tasks, whose bytes must leave the ledger, its snapshots and the value stream. */
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import type { Asked } from '../base/request-fields.ts';
-
-export const ERASURE_FORMAT = 4;
 
 /** Replaced, never changed in place. Times are ledger time. */
 export interface Erasure {
@@ -43,7 +42,7 @@ const erasureRow = rowOf<Erasure>('the erasure', {
 });
 
 export const erasureModel = defineModel<ErasureEvents, ErasureState>()({
-  format: ERASURE_FORMAT,
+  format: formatFor.erasure,
   events: {
     'erasure.requested': {
       about: 'erasure',

@@ -1,6 +1,7 @@
 /** How ledger events change schedules. */
 import { present } from '../../lib/assert.ts';
 import type { Feature } from '../base/feature.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { indexRun } from './open-runs.ts';
@@ -43,7 +44,7 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
     const { schedules, pauses, format } = state;
     releaseValue(state, schedules.get(id)?.task.payload, scheduleHolder(id));
     schedules.delete(id);
-    if (format < 4) pauses.delete(SCHEDULE_PREFIX + id);
+    if (format < formatFor.keptSchedulePauses) pauses.delete(SCHEDULE_PREFIX + id);
   },
   'schedule.ticked': (state, { id, tickAt, task, nextAt }) => {
     change(state, id, ({ ticks }) => ({ nextAt, decidedUntil: tickAt, ticks: ticks + 1 }));
@@ -125,7 +126,7 @@ function skipsWith(
   added: SkippedTicks,
 ): SkippedTicks[] {
   const last = skips.at(-1);
-  if (format < 4 || last?.cause !== added.cause || last.lastAt !== decidedUntil)
+  if (format < formatFor.mergedSkips || last?.cause !== added.cause || last.lastAt !== decidedUntil)
     return [...skips.slice(1 - RECENT_MAX), added];
   return [...skips.slice(0, -1), { ...last, count: last.count + added.count, lastAt: added.lastAt }];
 }

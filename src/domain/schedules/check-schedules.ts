@@ -1,5 +1,6 @@
 /** The invariants of schedules, and the checks of a recorded ledger. Together they show that each tick has exactly one task or skip. */
 import type { Feature, InvariantCheck } from '../base/feature.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import { isEnded, type FleetState } from '../base/state.ts';
 import { isPaused, wouldOverlap } from './decide-ticks.ts';
@@ -67,7 +68,8 @@ function tickProblem(state: FleetState, event: EventOf<'schedule.ticked'>, { eve
   if (isPaused(state, schedule)) return `${what} ran during a pause`;
   if (isBlocked(schedule)) return `${what} overlaps task ${String(schedule.openTask)}`;
   // Below format 4 the leader may have been of release 0.3.0, which looked only at the last task.
-  if (state.format >= 4 && wouldOverlap(state, schedule)) return `${what} overlaps an earlier task`;
+  if (state.format >= formatFor.overlapOfAllRuns && wouldOverlap(state, schedule))
+    return `${what} overlaps an earlier task`;
   const tasks = events.flatMap((each) => {
     const tick = each.type === 'task.submitted' ? each.task.tick : undefined;
     const isOwn =

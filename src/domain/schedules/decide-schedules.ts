@@ -13,6 +13,7 @@ import {
   type Refusal,
   type Verdict,
 } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import { invalid } from '../base/errors.ts';
 import type { TaskId } from '../base/ids.ts';
 import { refusalOfTask, requireFormatOfOptions } from '../tasks/decide-tasks.ts';
@@ -64,7 +65,7 @@ export function decideSchedule(
     unreadClock(context, timings) ??
     requireFormatOfVoters(context, approval === null ? [] : [approval]) ??
     refusalOfVersions(context, [definition.task.options]) ??
-    requireFormatOfOptions(context, [definition.task], 3) ??
+    requireFormatOfOptions(context, [definition.task], formatFor.schedules) ??
     requireFormatOf(context, name, timing);
   if (refusal !== null) return refusal;
   if (timings.some(isCron)) decideClock(context);
@@ -86,7 +87,8 @@ export function decideSchedule(
 function remove(context: DecisionContext, name: string): void {
   const pause = context.state.pauses.get(SCHEDULE_PREFIX + name);
   const losesPause =
-    pause !== undefined && requireFormat(context, 4, 'a pause without its schedule') !== null;
+    pause !== undefined &&
+    requireFormat(context, formatFor.keptSchedulePauses, 'a pause without its schedule') !== null;
   context.emit({ type: 'schedule.removed', id: name, ...context.asked });
   if (!losesPause) return;
   const { name: id, since: _, ...asked } = pause;
@@ -95,10 +97,11 @@ function remove(context: DecisionContext, name: string): void {
 
 /** A leader of release 0.3.0 can neither evaluate seconds nor accept a request with a wider name. */
 function requireFormatOf(context: DecisionContext, name: string, timing: Timing): Refusal | null {
-  if (!isIdName(name)) return requireFormat(context, 4, `the schedule name \`${name}\``);
+  if (!isIdName(name))
+    return requireFormat(context, formatFor.wideScheduleNames, `the schedule name \`${name}\``);
   if (isCron(timing) && hasSeconds(timing.cron))
-    return requireFormat(context, 4, 'a cron expression with seconds other than 0');
-  return requireFormat(context, 3, 'a schedule');
+    return requireFormat(context, formatFor.cronSeconds, 'a cron expression with seconds other than 0');
+  return requireFormat(context, formatFor.schedules, 'a schedule');
 }
 
 /** Submits the schedule's task now, even if it is paused or its last task is open. No tick moves. */

@@ -2,6 +2,7 @@
 import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -109,7 +110,7 @@ export const skipReasons: Readonly<Record<SkipCause, string>> = {
 };
 
 export const schedulesModel = defineModel<ScheduleEvents, ScheduleState>()({
-  format: 3,
+  format: formatFor.schedules,
   events: {
     'schedule.set': {
       about: 'schedule',

@@ -71,7 +71,7 @@ const defaults = {
   ledgerKeptMs: 86_400_000,
   refuseRemovedMs: 86_400_000,
   leaveGraceMs: 10_000,
-  formatMax: FORMAT_LATEST as number,
+  formatMax: FORMAT_LATEST,
   formatDelayMs: 60_000,
 };
 export const defaultSettings: Settings = defaults;

@@ -1,5 +1,6 @@
 /** Cancels a task that has not ended. */
 import type { DecisionContext } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { Asked } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { takeBack } from './decide-attempts.ts';
@@ -26,7 +27,7 @@ export function cancelOpen(
   }
   // A task that is waiting to run alone has not been sent to its agent, so there is no handler to abort.
   if (emptiedFor(context.state, task) !== null) takeBack(context, task);
-  if (force && isActive(task) && requireFormat(context, 3, 'force') === null) {
+  if (force && isActive(task) && requireFormat(context, formatFor.forcedCancellation, 'force') === null) {
     endAtOnce(context, task, { ...asked, lingers: true });
     return 'cancelled';
   }

@@ -1,5 +1,6 @@
 /** How an attempt starts, and how it ends without a result: failed, lost or taken back. */
 import { runningRoleOf } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { Blame, Loss, TaskError, TaskSpec } from '../base/events.ts';
@@ -90,7 +91,7 @@ export function lose(
   }
   const error = { message: `${reason}${verdict}${stallHintOf(task)}` };
   const failed = { end: 'lost', error, lingers: false } as const;
-  endFailed(context, task, context.state.format >= 3 ? { ...failed, loss } : failed);
+  endFailed(context, task, context.state.format >= formatFor.interruptions ? { ...failed, loss } : failed);
 }
 
 /** The suffix for the final error if this loss fails the task, or null if the task continues. */
@@ -118,7 +119,7 @@ function unstartedLosses({ attempts }: Task): number {
 
 /** Takes the current attempt back from an agent that stays. It costs no retry, but counts as an interruption. */
 export function interrupt(context: DecisionContext, task: Task, reason: string): void {
-  if (context.state.format < 3 || task.status === 'cancelling') {
+  if (context.state.format < formatFor.interruptions || task.status === 'cancelling') {
     takeBack(context, task);
     return;
   }

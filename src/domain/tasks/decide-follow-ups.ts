@@ -1,6 +1,7 @@
 /** Decides what earlier events have left to do: cancelling orphans and waking tasks. The state lists both, so a new leader continues. */
 import { beginCleanup } from './cleanup.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
@@ -39,7 +40,8 @@ const orphaned = { reason: 'its parent no longer waits for it' };
 
 /** Whether the task is an actor that, as in XState, must still start or take its messages. A cleanup gives it the time. */
 function hasLastWork({ format }: FleetState, { spec, durable, status }: Task): boolean {
-  if (format < 4 || durable?.cleanup !== undefined || status === 'cancelling') return false;
+  if (format < formatFor.actorTrees || durable?.cleanup !== undefined || status === 'cancelling')
+    return false;
   if (runningRoleOf(spec) !== undefined) return true;
   const isMachine = spec.parent?.actor === 'machine' || durable?.saved.get('machine')?.kind === 'machine';
   return isMachine && (durable?.sent ?? 0) > 0;

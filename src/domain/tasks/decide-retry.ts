@@ -7,6 +7,7 @@ import { forgottenBy, isForgottenKey, stepNamesOf } from '../workflows/forgettin
 import { lacksItsName } from '../workflows/names.ts';
 import { requireFormat } from '../formats/format.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import { invalid } from '../base/errors.ts';
 import type { Blame, Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -46,9 +47,10 @@ export function decideRetry(
   const refusal = refusalOfRetry(state, task, request);
   if (refusal !== null) return refusal;
   // If the format cannot be raised, the bound stays, and the task expires again with an error that says why.
-  if (failedBeforeStart(state, task)) requireFormat(context, 4, 'retrying a tick past its lateMs');
+  if (failedBeforeStart(state, task))
+    requireFormat(context, formatFor.retriedTicks, 'retrying a tick past its lateMs');
   if (fresh || from !== undefined || task.durable !== undefined || task.spec.parent !== undefined) {
-    const obstacle = requireFormat(context, 4, 'a retry from a step');
+    const obstacle = requireFormat(context, formatFor.repairs, 'a retry from a step');
     if (obstacle !== null) return from === undefined ? retryInOlderFormat(context, task, request) : obstacle;
   }
   const discards: Discards = {

@@ -1,7 +1,8 @@
 /** Decisions about messages to tasks, from clients and from other tasks. */
 import { isXStateType, ROUTE_EVENT } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
-import { askedVersion, FIRST_VERSION, VERSIONS_FORMAT, type VersionFields } from '../versions/versions.ts';
+import { askedVersion, FIRST_VERSION, type VersionFields } from '../versions/versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import {
@@ -84,14 +85,14 @@ export function decideSend(
     requireFormatOfOptions(
       context,
       messages.flatMap(({ start }) => start ?? []),
-      3,
+      formatFor.workflows,
     ) ??
     (messages.some(({ type }) => isXStateType(type))
-      ? requireFormat(context, 4, ROUTE_EVENT)
-      : requireFormat(context, 3, 'a message to a task'));
+      ? requireFormat(context, formatFor.actorTrees, ROUTE_EVENT)
+      : requireFormat(context, formatFor.workflows, 'a message to a task'));
   if (refusal !== null) return refusal;
   // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
-  if (request.isIdempotency === true) requireFormat(context, 4, 'the key of a message');
+  if (request.isIdempotency === true) requireFormat(context, formatFor.messageKeys, 'the key of a message');
   const sender = given({ by: context.asked?.by });
   const receipts = messages.flatMap((outgoing) => store(context, outgoing, sender) ?? []);
   context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: [], receipts });
@@ -233,7 +234,7 @@ export function emitMessage(
 
 /** The version of its type that the recipient needs to read the message. */
 export function neededVersionOf(state: FleetState, outgoing: AddressedMessage, sender?: Task): number {
-  if (state.format < VERSIONS_FORMAT) return FIRST_VERSION;
+  if (state.format < formatFor.versions) return FIRST_VERSION;
   const type = 'id' in outgoing.to ? latestOf(state, outgoing.to.id)?.spec.type : outgoing.to.type;
   return Math.max(askedVersion(outgoing), inheritedVersion(sender, type ?? ''));
 }

@@ -8,6 +8,7 @@ import {
   type Refusal,
   type Verdict,
 } from '../base/decision.ts';
+import { FORMAT_UNKNOWN, type NamedFormat } from '../base/format-table.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { idsIn, runsOf } from '../base/id-runs.ts';
@@ -90,9 +91,9 @@ export function submitTick(context: DecisionContext, task: TaskRequest, tick: Ti
 export function requireFormatOfOptions(
   context: DecisionContext,
   tasks: readonly Pick<TaskRequest, 'options'>[],
-  required = 0,
+  required?: NamedFormat,
 ): Refusal | null {
-  const needed = formatNeededBy(tasks, Math.max(required, context.state.format));
+  const needed = formatNeededBy(tasks, Math.max(required ?? FORMAT_UNKNOWN, context.state.format));
   return needed === null ? null : requireFormat(context, needed.format, `the task option ${needed.name}`);
 }
 

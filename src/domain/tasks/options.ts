@@ -6,6 +6,7 @@ import { VERSION_MAX } from '../versions/versions.ts';
 import type { ValueKindOf } from './option-kinds.ts';
 import { AMOUNT_MAX, GROUP_LENGTH_MAX, GROUP_PATTERN, RESERVED_KIND_PATTERN } from '../limits/scope-names.ts';
 import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
+import { formatFor, type NamedFormat } from '../base/format-table.ts';
 
 export interface TaskOptionValues {
   /** From 1 to 10. Tasks with 10 run first. Default 5. */
@@ -132,7 +133,7 @@ export const taskOptions = {
     value: { kind: 'duration' },
     label: 'Expires after',
     help: 'the task fails with EXPIRED if no agent has it this long after its submission',
-    format: 3,
+    format: formatFor.storedOptions,
   },
   backoff: {
     value: {
@@ -154,13 +155,13 @@ export const taskOptions = {
     },
     label: 'Backoff',
     help: 'the waits between retries',
-    format: 3,
+    format: formatFor.storedOptions,
   },
   agent: {
     value: { kind: 'name' },
     label: 'For agent',
     help: 'id of the only agent that may run the task; the task waits while that agent is away',
-    format: 3,
+    format: formatFor.storedOptions,
     viewName: 'forAgent',
   },
   idempotencyKey: {
@@ -174,39 +175,39 @@ export const taskOptions = {
     value: { kind: 'text', max: GROUP_LENGTH_MAX, pattern: GROUP_PATTERN, except: RESERVED_KIND_PATTERN },
     label: 'Group',
     help: 'KIND:NAME, such as tenant:acme; groups take turns, and can be limited and paused',
-    format: 3,
+    format: formatFor.limits,
   },
   cost: {
     value: { kind: 'integer', min: 1, max: AMOUNT_MAX },
     label: 'Cost',
     help: 'what each attempt uses of a rate limit (default: 1)',
-    format: 3,
+    format: formatFor.limits,
   },
   name: {
     value: { kind: 'text', min: 1, max: NAME_LENGTH_MAX },
     label: 'Name',
     help: 'at most one open task of a type has this name; a second submit returns it',
-    format: 3,
+    format: formatFor.taskNames,
   },
   replaces: {
     value: { kind: 'flag' },
     label: 'Replaces',
     help: 'cancel the task that has the name if it has not begun, and otherwise wait for its end',
     hiddenFrom: ['mcp', 'console'],
-    format: 3,
+    format: formatFor.taskNames,
   },
   maxDelayMs: {
     value: { kind: 'duration' },
     label: 'Longest delay',
     help: 'tasks that keep replacing each other are delayed by at most this long in all',
     hiddenFrom: ['mcp', 'console'],
-    format: 3,
+    format: formatFor.taskNames,
   },
   minVersion: {
     value: { kind: 'integer', min: 1, max: VERSION_MAX },
     label: 'Version of submitter',
     help: 'an agent that announces a lower version of the type does not get the task (default: 1)',
-    format: 4,
+    format: formatFor.versions,
     mayDiffer: true,
   },
   machineVersion: {
@@ -214,7 +215,7 @@ export const taskOptions = {
     label: 'Machine version',
     help: 'like minVersion, but a fleet below ledger format 4 drops it instead of refusing the task',
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: 4,
+    format: formatFor.versions,
     isAdvisory: true,
   },
   keepMs: {
@@ -222,21 +223,21 @@ export const taskOptions = {
     label: 'Kept for',
     help: "drop the task this long after its end, if that is sooner than the fleet's retention would",
     hiddenFrom: ['mcp'],
-    format: 4,
+    format: formatFor.runRetention,
   },
   keepHistory: {
     value: { kind: 'flag', opposite: 'store no history' },
     label: 'Keeps history',
     help: 'store the events that an instance takes (default: yes)',
     hiddenFrom: ['mcp', 'console'],
-    format: 4,
+    format: formatFor.history,
   },
   keepOutput: {
     value: { kind: 'flag', opposite: 'store no output or logs' },
     label: 'Keeps output',
     help: 'store output and logs (default: only those of workflows, instances and named tasks)',
     hiddenFrom: ['mcp', 'console'],
-    format: 4,
+    format: formatFor.storedOutput,
   },
   traceparent: {
     value: { kind: 'text', pattern: TRACEPARENT_PATTERN },
@@ -249,7 +250,7 @@ export const taskOptions = {
     label: 'Trace state',
     help: 'the W3C `tracestate` of the task; over HTTP, the default is the header of that name',
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: 3,
+    format: formatFor.storedOptions,
     isAdvisory: true,
   },
 } as const satisfies {
@@ -291,7 +292,7 @@ export interface OptionRow<Value> {
 
 export interface Storage {
   /** The lowest ledger format that can store the option. A fleet that cannot reach it refuses the task with `CONFLICT`. */
-  readonly format: number;
+  readonly format: NamedFormat;
   /** The option does not change what the task does, so a lower format drops it, and a repeat under the same key may differ in it. */
   readonly isAdvisory?: true;
   /** A repeat under the same key may differ in it, although a lower format refuses it. */

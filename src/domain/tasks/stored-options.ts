@@ -3,6 +3,7 @@
  * A task that has none has no such object, so it pays neither bytes nor time for them.
  */
 import { taskOptions, type OptionValue, type Storage, type StoredOptionName } from './options.ts';
+import type { NamedFormat } from '../base/format-table.ts';
 
 /** Never empty. */
 export type StoredOptions = { readonly [Name in StoredOptionName]?: OptionValue<Name> };
@@ -57,7 +58,7 @@ export function storableOptions(options: StoredOptions, format: number): StoredO
 export function formatNeededBy(
   tasks: readonly { readonly options?: StoredOptions }[],
   current: number,
-): { readonly name: StoredOptionName; readonly format: number } | null {
+): { readonly name: StoredOptionName; readonly format: NamedFormat } | null {
   let needed = null;
   for (const { options } of tasks) {
     if (options === undefined) continue;

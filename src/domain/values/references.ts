@@ -8,7 +8,6 @@ import { storedBytes } from '../base/value-bytes.ts';
 
 /** The largest value, whatever the settings. */
 export const VALUE_BYTES_MAX = 33_554_432;
-export const VALUES_FORMAT = 4;
 /** Characters of a large value's JSON text that the state keeps. */
 export const PREVIEW_LENGTH = 256;
 

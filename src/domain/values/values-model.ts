@@ -1,9 +1,10 @@
 /** What the ledger knows of the value stream: its identity, where each live value lies, and what may be purged. */
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { counter, recordMap } from '../base/state-parts.ts';
 import type { Asked } from '../base/request-fields.ts';
-import { VALUES_FORMAT, type Reference } from './references.ts';
+import type { Reference } from './references.ts';
 
 /** A value that is held. Equal values are stored once. */
 export interface HeldValue {
@@ -109,7 +110,7 @@ export function internal<Fields>(text: (fields: Fields) => string, tone: 'plain'
 }
 
 export const valuesModel = defineModel<ValueEvents, ValueState>()({
-  format: VALUES_FORMAT,
+  format: formatFor.valueStream,
   events: {
     'values.opened': internal(() => 'the value stream was opened'),
     'value.stored': internal(({ bytes }) => `a value of ${bytes} bytes was stored`),

@@ -1,14 +1,15 @@
 /** Decisions about the versions that tasks need. */
 import { requireFormat } from '../formats/format.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { AgentId } from '../base/ids.ts';
 import type { Task } from '../base/state.ts';
 import { ranVersion } from './task-versions.ts';
-import { askedVersion, FIRST_VERSION, versionIn, VERSIONS_FORMAT, type VersionFields } from './versions.ts';
+import { askedVersion, FIRST_VERSION, versionIn, type VersionFields } from './versions.ts';
 
 /** Raises the format if it can. */
 function canStoreVersions(context: DecisionContext): boolean {
-  return requireFormat(context, VERSIONS_FORMAT, 'a version') === null;
+  return requireFormat(context, formatFor.versions, 'a version') === null;
 }
 
 /**
@@ -19,10 +20,10 @@ export function refusalOfVersions(
   context: DecisionContext,
   asked: Iterable<VersionFields | undefined>,
 ): Refusal | null {
-  if (context.state.format >= VERSIONS_FORMAT) return null;
+  if (context.state.format >= formatFor.versions) return null;
   for (const fields of asked) {
     if (fields?.minVersion !== undefined)
-      return requireFormat(context, VERSIONS_FORMAT, 'the version of a task type (minVersion)');
+      return requireFormat(context, formatFor.versions, 'the version of a task type (minVersion)');
     if (askedVersion(fields) > FIRST_VERSION && canStoreVersions(context)) return null;
   }
   return null;

@@ -4,8 +4,6 @@ import type { AgentId, Incarnation } from '../base/ids.ts';
 /** The version of a type that names none. */
 export const FIRST_VERSION = 1;
 export const VERSION_MAX = Number.MAX_SAFE_INTEGER;
-/** The ledger format that stores versions. */
-export const VERSIONS_FORMAT = 4;
 
 export interface TypeVersion {
   readonly type: string;

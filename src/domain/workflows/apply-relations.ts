@@ -4,6 +4,7 @@
  * What needs an event of its own is left in `waking` and `orphans` for `decide-follow-ups.ts`.
  */
 import { ACTOR_ERROR, runningRoleOf } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
 import { assert, present } from '../../lib/assert.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
@@ -109,7 +110,7 @@ export function relateDecided(state: FleetState, { id, outcome }: EventOf<'propo
   state.orphans.delete(id);
   tellOwner(state, owner.task, owner.key, id, (durable) => {
     const end = { kind: 'vote', id, status: outcome } as const;
-    if (state.format < 4) return end;
+    if (state.format < formatFor.ballotsInMessages) return end;
     const proposal = present(state.proposals.get(id), 'proposal ', id);
     return {
       ...end,

@@ -3,6 +3,7 @@ import { present } from '../../lib/assert.ts';
 import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
 import type { Discards, EventOf, TaskError } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { changeWorkflow, CHILD_FAILED, giveUp } from './apply-workflow.ts';
@@ -59,7 +60,7 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
     giveUp(state, durable, child);
     // What a failed child left running would run beside its replacement.
     const ended = state.tasks.get(child.id as TaskId);
-    if (ended?.status === 'failed' && state.format >= 4) abandonDescendants(state, ended);
+    if (ended?.status === 'failed' && state.format >= formatFor.repairs) abandonDescendants(state, ended);
   }
   for (const message of mailbox.values())
     if (message.kind === 'started' && isForgotten(message.key)) removeMessage(durable, message);
@@ -95,7 +96,12 @@ export function renewEnds(state: FleetState, task: Task): void {
 
 /** Reopens a child that has been retried. If it has ended again, the owner gets the new end. */
 function renewEnd(state: FleetState, owner: Task, child: Child): void {
-  if (child.status !== 'failed' || state.format < 4 || (isEnded(owner) && owner.status !== 'failed')) return;
+  if (
+    child.status !== 'failed' ||
+    state.format < formatFor.repairs ||
+    (isEnded(owner) && owner.status !== 'failed')
+  )
+    return;
   const end = owner.durable?.mailbox.get(child.message ?? 0);
   if (end?.kind !== 'child' || !isOutdated(state, end)) return;
   const retried = present(latestOf(state, end.id), 'task ', end.id);

@@ -1,6 +1,7 @@
 /** How events change a task's saved values, mailbox and children. */
 import { assert, present } from '../../lib/assert.ts';
 import type { EventOf } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
@@ -48,7 +49,11 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (event.moves !== undefined) noteVisits(durable, event.moves);
     for (const value of values) {
       // A new step is progress, so steps do not share one count of retries.
-      if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')
+      if (
+        state.format >= formatFor.retriesPerStep &&
+        value.kind === 'step' &&
+        durable.saved.get(value.name)?.kind !== 'step'
+      )
         task.failures = 0;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
       setValue(durable, Object.assign({ at: state.at }, wholeValue(durable, value)));
@@ -73,7 +78,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     durable.commit = event.commit ?? durable.commit;
     durable.note = event.note ?? durable.note;
     const { states = durable.states } = event;
-    if (state.format >= 4 && !areSameStates(states, durable.states)) durable.enteredAt = state.at;
+    if (state.format >= formatFor.enteredTimes && !areSameStates(states, durable.states))
+      durable.enteredAt = state.at;
     durable.states = states;
   });
 }
@@ -95,7 +101,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
   const { id, number, messageType: type, data, start, version } = event;
   const task = present(state.tasks.get(id), 'task ', id);
-  const isKeptForRetry = task.status === 'failed' && state.format >= 4;
+  const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
   const message = {
     kind: 'sent',
@@ -127,7 +133,7 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   const durable = (task.durable ??= emptyWorkflow());
   durable.wake = wake;
   durable.note = note ?? null;
-  if (state.format >= 4 && durable.states.length === 0) durable.enteredAt = state.at;
+  if (state.format >= formatFor.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
   const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;
   if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);

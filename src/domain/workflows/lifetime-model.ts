@@ -1,5 +1,6 @@
 /** The events and state of tasks that continue in a successor, clean up after a cancellation, or cancel what they left running. */
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
@@ -39,7 +40,7 @@ export interface LifetimeState {
 }
 
 export const lifetimeModel = defineModel<LifetimeEvents, LifetimeState>()({
-  format: 4,
+  format: formatFor.cleanups,
   events: {
     'task.cleanupStarted': { about: 'task', kind: 'task.cleanupStarted' },
     'task.descendantsCancelled': { about: 'task', kind: 'task.descendantsCancelled' },

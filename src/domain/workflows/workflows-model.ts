@@ -3,6 +3,7 @@
  * `Task.durable` (`workflow-state.ts`).
  */
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
@@ -190,7 +191,7 @@ export const nameRow = rowOf<NameRecord>('a name', {
 });
 
 export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
-  format: 3,
+  format: formatFor.workflows,
   events: {
     'task.saved': { about: 'task', kind: 'task.saved' },
     'task.suspended': { about: 'task', kind: 'task.suspended' },

@@ -2,7 +2,7 @@
  * The work that a leader has assigned to an agent: attempts, their pending reports, and votes. A draining agent returns new
  * assignments without running them.
  */
-import { FORMAT_BASE } from '../../domain/base/format-table.ts';
+import { FORMAT_BASE, FORMAT_UNKNOWN } from '../../domain/base/format-table.ts';
 import { reportFor, unrecordedVersion } from './attempts/versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
@@ -119,7 +119,8 @@ export class AssignedWork {
   }
 
   take(message: WorkMessage): void {
-    const { isUnknown, at, assign, abort, cleanup, vote, format = 0, reachableFormat = format } = message;
+    const { isUnknown, at, assign, abort, cleanup, vote } = message;
+    const { format = FORMAT_UNKNOWN, reachableFormat = format } = message;
     if (isUnknown) this.#options.onUnknown();
     if (assign.length > 0) this.#reachableFormat = message.reachableFormat ?? message.format ?? FORMAT_BASE;
     if (this.#options.isDraining()) for (const assignment of assign) this.#turnAway(assignment);

@@ -4,12 +4,12 @@
  * stored or dropped once and in order.
  */
 import { enqueueActions, createMachine, sendTo } from 'xstate';
-import { MESSAGES_FORMAT } from '../../../src/domain/messages/messages-model.ts';
 import { defineMachine, named } from '../../../src/machines/index.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
+import { formatFor } from '../../../src/domain/base/format-table.ts';
 
 const ROUNDS = 3;
 const PER_ROUND = 2;
@@ -81,7 +81,7 @@ export function keepMessaging(client: Fleet, work: WorkloadOptions): Workload {
 
   const listen = async (mark: string, draw: SeededRandom): Promise<void> => {
     await pause(draw.below(4_000));
-    const crashes = checker.state.format >= MESSAGES_FORMAT && draw.next() < 0.4;
+    const crashes = checker.state.format >= formatFor.messageBacklogs && draw.next() < 0.4;
     const task = await client.submit({
       type: 'listener',
       name: mark,
@@ -141,7 +141,11 @@ function watchMessages({ fleet, checker }: WorkloadOptions): () => number {
     for (const event of decodeEntry(data)?.events ?? []) {
       if (event.type === 'format.raised') ({ format } = event);
       else if (event.type === 'task.submitted' && event.task.type === 'talker')
-        talkers.set(event.task.id, { next: 0, mayHaveGaps: format < MESSAGES_FORMAT, isDone: false });
+        talkers.set(event.task.id, {
+          next: 0,
+          mayHaveGaps: format < formatFor.messageBacklogs,
+          isDone: false,
+        });
       else if (event.type === 'task.messaged') passed(event.from, event.messageType);
       else if (event.type === 'task.messageDropped') passed(event.id, event.messageType);
       else if (event.type === 'task.completed') Object.assign(talkers.get(event.id) ?? {}, { isDone: true });

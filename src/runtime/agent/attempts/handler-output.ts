@@ -3,9 +3,7 @@ import type { AgentOutput, Writer } from '../../output/agent-output.ts';
 import { encodeLog, encodeValue, withStep } from '../../output/encode-piece.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { AgentReport } from '../reports/reports.ts';
-
-/** The first ledger format that stores output. */
-const STORING_FORMAT = 4;
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 
 type Output = Pick<AgentOutput, 'write' | 'addToLogTail'>;
 
@@ -35,7 +33,7 @@ export function storeOutput(
   if (running === undefined) return;
   const { id, attempt, assignment, durable, formats } = running;
   if (!(assignment.keepOutput ?? (durable !== null || assignment.name !== undefined))) return;
-  if ((formats.reachableFormat ?? 0) < STORING_FORMAT) return;
+  if ((formats.reachableFormat ?? FORMAT_UNKNOWN) < formatFor.storedOutput) return;
   for (let chunk = output.takeChunk(running); chunk !== null; chunk = output.takeChunk(running))
     report({ kind: 'wrote', id, attempt, ...chunk });
 }

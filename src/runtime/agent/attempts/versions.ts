@@ -2,13 +2,13 @@
 import {
   FIRST_VERSION,
   versionIn,
-  VERSIONS_FORMAT,
   type TypeVersions,
   type VersionFields,
 } from '../../../domain/versions/versions.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
 import type { AgentReport } from '../reports/reports.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 
 /** Thrown by a handler that finds a state which a higher version has stored. */
 export class NeedsVersion extends Error {
@@ -43,14 +43,14 @@ export function unrecordedVersion(
   assignment: Assignment,
   format: number,
 ): number | undefined {
-  if (assignment.version !== undefined || format < VERSIONS_FORMAT) return undefined;
+  if (assignment.version !== undefined || format < formatFor.versions) return undefined;
   const version = versionIn(versions, assignment.type);
   return version > FIRST_VERSION ? version : undefined;
 }
 
 /** The report as a fleet in this format can take it. Its leader may be of a release that rejects the fields. */
 export function reportFor(format: number, report: AgentReport): AgentReport {
-  if (format >= VERSIONS_FORMAT) return report;
+  if (format >= formatFor.versions) return report;
   if ('changes' in report) return { ...report, changes: withoutMachineVersions(report.changes) };
   if (report.kind !== 'returned' || report.needsVersion === undefined) return report;
   const { needsVersion, ...rest } = report;

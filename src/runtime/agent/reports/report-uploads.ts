@@ -3,10 +3,10 @@
  * for as long as the leader wants the report.
  */
 import { problem, type Problem } from '../../../domain/base/errors.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { SMALL_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../../domain/values/decide-values.ts';
-import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 import type { Random } from '../../../ports.ts';
 import { run, type Coroutine } from '../../../coroutine.ts';
 import { fromJsonText } from '../../../wire/encoding/json-text.ts';
@@ -74,7 +74,7 @@ export class ReportUploads {
     const { inlineBytesMax, reachableFormat } = this.#options;
     const mayBeLarge =
       'changes' in report || (report.kind === 'completed' && isAbove(report.result, inlineBytesMax));
-    return mayBeLarge && reachableFormat() >= VALUES_FORMAT ? this.#plan(report, this.#sizes) : null;
+    return mayBeLarge && reachableFormat() >= formatFor.valueStream ? this.#plan(report, this.#sizes) : null;
   }
 
   /** The report with its values in place of their uploads. */
@@ -93,7 +93,8 @@ export class ReportUploads {
     // Values that each fit into an entry may not fit together.
     const { inlineBytesMax, reachableFormat } = this.#options;
     const isCrowded = 'changes' in report && changesBytesOf(report.changes) > inlineBytesMax;
-    if (!(isCrowded || field === VALUE_UPLOAD_FIELD) || reachableFormat() < VALUES_FORMAT) return null;
+    if (!(isCrowded || field === VALUE_UPLOAD_FIELD) || reachableFormat() < formatFor.valueStream)
+      return null;
     const small = isCrowded ? SMALL_VALUE_BYTES_MAX : 0;
     const plan = this.#plan(original, { result: small, saved: small, other: small });
     return plan && { ...plan, refusal };

@@ -1,5 +1,6 @@
 /** Checks an attempt's changes and converts their values to the stored form, so that bad input fails where it was given. */
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import {
   NAME_LENGTH_MAX,
   SAVED_VALUE_BYTES_MAX,
@@ -20,7 +21,7 @@ import {
 import { toJsonText, jsonTextToSend, fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
-import { VALUE_BYTES_MAX, VALUES_FORMAT } from '../../../domain/values/references.ts';
+import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import type { AgentReport } from './reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 
@@ -42,7 +43,7 @@ export function completionOf(
   result: unknown,
   limits: { readonly resultBytesMax: number; readonly largeBytesMax: number },
 ): AgentReport {
-  const mayUpload = (formats.reachableFormat ?? 0) >= VALUES_FORMAT;
+  const mayUpload = (formats.reachableFormat ?? FORMAT_UNKNOWN) >= formatFor.valueStream;
   const sent = resultToSend(result, mayUpload ? limits.largeBytesMax : limits.resultBytesMax);
   const report = { kind: 'completed', id, attempt, result: sent } as const;
   return mayUpload && assignment.parent !== undefined && sent.length > SMALL_VALUE_BYTES_MAX

@@ -14,6 +14,7 @@ import type { AgentReport } from '../reports/reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import { AttemptValue, SavedRecord, SavedRecords, type SavedCache } from './saved-values.ts';
 import type { SavedValue } from './workflow-attempt.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 
 export interface InputHost extends PageFetcherOptions {
   readonly cache: SavedCache;
@@ -66,12 +67,12 @@ export class AttemptInput {
   leave(report: AgentReport): AgentReport {
     const { id, attempt, assignment, formats } = this.#running;
     const { attemptToken } = assignment;
-    const { format = 0 } = formats;
+    const { format = FORMAT_UNKNOWN } = formats;
     const isSuspended = report.kind === 'suspended';
     const goesOn = isSuspended || (report.kind === 'failed' && !report.isFinal);
     const records = this.#records;
-    if (!goesOn || records === null || attemptToken === undefined || format === 0) return report;
-    const sent = format >= 4 ? withEdits(report, records) : report;
+    if (!goesOn || records === null || attemptToken === undefined || format === FORMAT_UNKNOWN) return report;
+    const sent = format >= formatFor.valueEdits ? withEdits(report, records) : report;
     if (isSuspended) this.stored(report.changes ?? {});
     this.#host.cache.keep(id, { attempt, attemptToken, isSuspended, records });
     // The journal may live on with a handler that never settles, and the next attempt changes the records.

@@ -2,6 +2,7 @@
 import { setListener } from '../attempts/actor-attempts.ts';
 import { FIRST_VERSION, versionIn, type TypeVersions } from '../../../domain/versions/versions.ts';
 import { ConclaveError, type Problem } from '../../../domain/base/errors.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import type { Blame } from '../../../domain/base/events.ts';
 import type { Clock, Random } from '../../../ports.ts';
 import type {
@@ -24,7 +25,6 @@ import { forever, type JournalControl, type RunningAttempt } from '../attempts/r
 import type { Shortage } from '../reports/shortage.ts';
 import { storeOutput } from '../attempts/handler-output.ts';
 import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
-import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -101,7 +101,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.charts = assignment.charts ?? [];
     this.shown = assignment.durable?.shown ?? 0;
     this.late = assignment.durable?.late ?? null;
-    this.format = running.formats.format ?? 0;
+    this.format = running.formats.format ?? FORMAT_UNKNOWN;
     this.reachableFormat = running.formats.reachableFormat ?? this.format;
     this.cancellation = assignment.durable?.cancellation ?? null;
     this.changesBytesMax = host.changesBytesMax;
@@ -161,7 +161,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
 
   reportLate(step: string): void {
     const { id, attempt } = this.#running;
-    if (this.format > 0) this.#host.report({ kind: 'late', id, attempt, step });
+    if (this.format !== FORMAT_UNKNOWN) this.#host.report({ kind: 'late', id, attempt, step });
   }
 
   now(): number {
@@ -203,7 +203,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
 
   blame(blame: Blame): void {
     // An empty blame tells the leader that none of the messages is at fault.
-    if (this.format > 0 && Object.keys(blame).length + this.messages.length > 0) this.#blame = blame;
+    if (this.format !== FORMAT_UNKNOWN && Object.keys(blame).length + this.messages.length > 0)
+      this.#blame = blame;
   }
 
   get shouldHandBack(): boolean {
@@ -283,7 +284,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   }
 
   #stored(changes: Changes): Changes {
-    const largeBytesMax = this.reachableFormat >= VALUES_FORMAT ? this.#host.largeBytesMax : 0;
+    const largeBytesMax = this.reachableFormat >= formatFor.valueStream ? this.#host.largeBytesMax : 0;
     return storedChanges(changes, Math.max(SAVED_VALUE_BYTES_MAX, largeBytesMax));
   }
 

@@ -3,6 +3,7 @@
  * for them; they are committed in order, and a `returned` report then lets the task continue.
  */
 import { errorKinds, type Problem } from '../../../domain/base/errors.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMemory } from '../../../domain/base/sizes.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -15,8 +16,6 @@ import type { ReportedOutput } from '../../../domain/output/record-output.ts';
 
 /** Beyond this, the results that have been held longest are forgotten, and their steps run again. */
 const HELD_BYTES_MAX = 64 * 2 ** 20;
-/** The first ledger format whose leaders ask for held results. */
-const HOLDING_FORMAT = 4;
 
 export interface HeldCommit {
   /** Already in their stored form. */
@@ -58,7 +57,7 @@ export class HeldResults {
 
   /** Holds the commits if the report defers the task for lack of room. Returns the report to send. */
   keep(report: AgentReport, { commits, number }: Unstored): AgentReport {
-    if (commits.length === 0 || this.#options.format() < HOLDING_FORMAT || report.kind !== 'failed')
+    if (commits.length === 0 || this.#options.format() < formatFor.heldResults || report.kind !== 'failed')
       return report;
     const { id, attempt, error, retryLater } = report;
     if (retryLater === undefined || error.code !== 'LIMIT_REACHED') return report;

@@ -63,7 +63,7 @@ export interface WorkflowAttempt {
   fetchMessages(
     after: number,
   ): Promise<{ readonly messages: readonly MailboxMessage[]; readonly at: number }>;
-  /** The fleet's ledger format, or 0 if its leader runs release 0.3.0 or an earlier one. */
+  /** The fleet's ledger format, or `FORMAT_UNKNOWN` if its leader runs release 0.3.0 or an earlier one. */
   readonly format: number;
   /** The format to which a commit could raise the fleet. */
   readonly reachableFormat: number;

@@ -1,6 +1,7 @@
 /** Makes history and output give way before the fleet's memory or its value stream refuses other work. */
 import { sumOf } from '../../../lib/sum.ts';
 import { logBytes } from '../../../domain/base/bytes.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -9,7 +10,6 @@ import { isEnded, type FleetState, type Task } from '../../../domain/base/state.
 import { usedBytesOf } from '../../../domain/capacity/capacity.ts';
 import { logKinds } from '../../../domain/values/logs.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
-import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 
 /** The share of `keptBytesMax` up to which tails may fill the fleet while they cannot move. It is below that of a degraded fleet. */
 const STUCK_SHARE = 0.85;
@@ -39,7 +39,7 @@ export class LogTrimmer {
   trimTails(context: DecisionContext, canMove: boolean): void {
     const { state, settings } = context;
     const bytesMax = (canMove ? 1 : STUCK_SHARE) * settings.keptBytesMax;
-    while (usedBytesOf(state) >= bytesMax && state.format >= VALUES_FORMAT) {
+    while (usedBytesOf(state) >= bytesMax && state.format >= formatFor.taskLogs) {
       const ids = this.#takeTails(state, usedBytesOf(state) - bytesMax);
       if (ids.length === 0) return;
       shorten(context, { ids, part: 'tail' });

@@ -1,5 +1,6 @@
 /** Moves parts of tasks to the value stream, in batches: it writes them first, and then records those that are still current. */
 import type { LedgerEvent } from '../../../domain/base/events.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { isMoved, storedBytes } from '../../../domain/base/value-bytes.ts';
 import type { Piece } from '../../../domain/cold/core.ts';
@@ -10,7 +11,6 @@ import {
   type Plan,
   type WrittenPlan,
 } from '../../../domain/cold/departures.ts';
-import { VALUES_FORMAT } from '../../../domain/values/references.ts';
 import { segmentsOf, type Segment } from '../../../domain/values/segments.ts';
 import { streamShares } from '../../../domain/values/stream-room.ts';
 import type { StoredValue } from '../../../domain/workflows/workflow-state.ts';
@@ -67,7 +67,7 @@ export class Mover {
     if (this.#phase === 'busy' || this.#phase === 'paused' || phase === 'over') return;
     if (this.#candidates.isUrgent) this.#after('busy', 0);
     // Age alone is no reason to raise the format.
-    else if (this.#phase === 'free' && state.format >= VALUES_FORMAT) {
+    else if (this.#phase === 'free' && state.format >= formatFor.coldTasks) {
       const { nextAt } = this.#candidates;
       if (nextAt !== null) this.#after('lingering', Math.max(0, nextAt - options.ledgerNow()) + LINGER_MS);
     }

@@ -4,12 +4,13 @@
  */
 import { obstacleTo, requireFormat } from '../../../domain/formats/format.ts';
 import { commandText, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { streamOf } from '../../../domain/values/apply-values.ts';
-import { VALUES_FORMAT, type Reference } from '../../../domain/values/references.ts';
+import type { Reference } from '../../../domain/values/references.ts';
 import { mismatchOf, streamShares, type StreamFacts } from '../../../domain/values/stream-room.ts';
 import type {
   LedgerConnection,
@@ -282,7 +283,7 @@ export class StreamKeeper {
         return refusal;
       }
       yield* this.commit((context) => {
-        if (requireFormat(context, VALUES_FORMAT, 'a large value') === null)
+        if (requireFormat(context, formatFor.valueStream, 'a large value') === null)
           context.emit({ type: 'values.opened', stream: created.id });
       });
     }
@@ -362,6 +363,7 @@ function notOffered(why: string): Problem {
 }
 
 function formatObstacle(context: DecisionContext): string | null {
-  const obstacle = context.state.format < VALUES_FORMAT ? obstacleTo(context, VALUES_FORMAT) : null;
-  return obstacle === null ? null : `that needs ledger format ${VALUES_FORMAT}, and ${obstacle}`;
+  const obstacle =
+    context.state.format < formatFor.valueStream ? obstacleTo(context, formatFor.valueStream) : null;
+  return obstacle === null ? null : `that needs ledger format ${formatFor.valueStream}, and ${obstacle}`;
 }

@@ -1,5 +1,6 @@
 /** Raises the fleet's ledger format once every electable member has announced a higher one for `formatDelayMs`. */
 import type { DecisionContext } from '../../../domain/base/decision.ts';
+import { FORMAT_UNKNOWN } from '../../../domain/base/format-table.ts';
 import { reachableFormat, supportedFormat } from '../../../domain/formats/format.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { LeaderOptions } from '../options.ts';
@@ -15,7 +16,7 @@ export class FormatWatch {
   readonly #leader: RaisingLeader;
   readonly #timer: Timeout;
   /** The highest format that all members allow, and the monotonic time since which they have. Resets with each leader. */
-  #agreed = { format: 0, since: 0 };
+  #agreed = { format: FORMAT_UNKNOWN, since: 0 };
 
   constructor(leader: RaisingLeader) {
     this.#leader = leader;

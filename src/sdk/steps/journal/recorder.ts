@@ -5,13 +5,12 @@
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
 import { failureName, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { WorkflowAttempt, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History } from './history.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
-
-const FORMAT = 4;
 
 /** An end's place in the task's history. */
 export interface Place {
@@ -44,23 +43,25 @@ export class Recorder {
     this.#outbox = outbox;
     this.#lastOrder = history.lastOrder;
     // Only a journal entry raises the format, and keeps the task from agents that do not know its generation.
-    this.#rowOrder = format >= FORMAT && attempt.generation === 0 && !history.hasEntries ? 0 : null;
+    this.#rowOrder =
+      format >= formatFor.journal && attempt.generation === 0 && !history.hasEntries ? 0 : null;
     // The first save raises a new fleet anyway. One in format 3 may be in a rolling upgrade, and is raised only on demand.
-    this.isOrdered = format >= FORMAT || (format < 3 && reachableFormat >= FORMAT);
+    this.isOrdered =
+      format >= formatFor.journal || (format < formatFor.workflows && reachableFormat >= formatFor.journal);
   }
 
   /** Orders the records from now on, if the fleet allows it. */
   prefer(): boolean {
-    return (this.isOrdered ||= this.#attempt.reachableFormat >= FORMAT);
+    return (this.isOrdered ||= this.#attempt.reachableFormat >= formatFor.journal);
   }
 
   /** Like `prefer`. If the leader may refuse, it is asked before the next effect. Returns the error if it cannot even be asked. */
   require(what: string): Error | null {
     if (this.prefer()) return null;
-    if (this.#attempt.format === 0)
+    if (this.#attempt.format === FORMAT_UNKNOWN)
       return new ConclaveError(
         'CONFLICT',
-        `${what} needs ledger format ${FORMAT}, and the leader runs an older release: upgrade every electable agent`,
+        `${what} needs ledger format ${formatFor.journal}, and the leader runs an older release: upgrade every electable agent`,
       );
     this.isOrdered = true;
     this.required = what;
