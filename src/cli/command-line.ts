@@ -52,19 +52,27 @@ const headings = ['Run:', 'Tasks:', 'Votes:', 'Fleet:', 'Diagnose:', 'Set up:'] 
 type Listing = readonly [(typeof headings)[number], AddCommand, ...AddCommand[]];
 type AddCommand = (program: Command) => void;
 
-const operationCommands: Surface<Listing> = {
+/** The help lists the commands of a heading in this order. */
+const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } = {
   submit: ['Tasks:', addSubmit],
   tasks: ['Tasks:', addTasks],
-  task: ['Tasks:', addTask, addOutput],
+  task: ['Tasks:', addTask],
+  storedOutput: ['Tasks:', addOutput],
   failures: ['Tasks:', addFailures],
   types: ['Tasks:', addTypes],
   explain: ['Tasks:', addExplain],
-  cancel: ['Tasks:', addCancel, addDelete],
+  cancel: ['Tasks:', addCancel],
+  cancelMany: { omitted: '`cancel` takes a filter' },
+  delete: ['Tasks:', addDelete],
   retry: ['Tasks:', addRetry],
+  retryMany: { omitted: '`retry` takes a filter' },
   outcomes: { omitted: '`submit --wait` uses it' },
   send: ['Tasks:', addSend],
-  workflow: ['Tasks:', addSnapshot],
-  schedule: ['Tasks:', addSchedule, addUnschedule],
+  workflow: { omitted: '`task` shows the steps and messages' },
+  instancePoll: ['Tasks:', addSnapshot],
+  instanceHistory: { omitted: '`history` shows it for an instance' },
+  schedule: ['Tasks:', addSchedule],
+  unschedule: ['Tasks:', addUnschedule],
   schedules: ['Tasks:', addSchedules],
   runSchedule: ['Tasks:', addRunSchedule],
   statecharts: ['Tasks:', addStatecharts],
@@ -76,14 +84,18 @@ const operationCommands: Surface<Listing> = {
   agents: ['Fleet:', addAgents],
   agent: { omitted: '`agents` lists every agent, and `agent` runs one' },
   limit: ['Fleet:', addLimit],
+  removeLimit: { omitted: '`limit --remove` sends it' },
   limits: ['Fleet:', addLimits],
   barrier: { omitted: 'only replicas need it' },
   trigger: ['Fleet:', addElect],
+  adminCommands: ['Fleet:', addAdminCommands],
+  lowerVersion: ['Fleet:', addLowerVersion],
+  acceptLoss: ['Fleet:', addAcceptLoss],
 };
 
 const otherCommands: readonly Listing[] = [
   ['Run:', addUp, addOpen, addAgent, addServe, addMcp, addToken],
-  ['Fleet:', addAdminCommands, addLowerVersion, addAcceptLoss, addEvents, addHistory, addFleets],
+  ['Fleet:', addEvents, addHistory, addFleets],
   ['Diagnose:', addDoctor, addTryAgent, addReplay, addVerify, addDecode, addSchema, addGraph],
   ['Set up:', addConfig, addCompletion],
 ];

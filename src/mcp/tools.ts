@@ -13,6 +13,7 @@ const forOperators = { omitted: 'only operators may do this' };
 
 /** A row returns null if the grants do not allow its tool. */
 const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
+  storedOutput: () => readOutput,
   status: () => fleetStatus,
   agents: () => listAgents,
   agent: { omitted: 'list_agents finds an agent by its id' },
@@ -28,24 +29,32 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   propose: ({ propose }) => (propose ? proposeTool : null),
   vote: ({ voter }) => (voter === null ? null : voteTool(voter)),
   cancel: ({ cancel }) => (cancel ? cancelTool : null),
+  cancelMany: forOperators,
+  delete: forOperators,
   send: ({ send }) => (send.length === 0 ? null : sendTool(send)),
   workflow: { omitted: 'explain_task outlines it, and read_value reads a step' },
+  instancePoll: { omitted: 'explain_task shows the state of an instance' },
+  instanceHistory: { omitted: 'explain_task shows the state of an instance' },
   barrier: { omitted: 'only replicas need it' },
   schedule: forOperators,
+  unschedule: forOperators,
   schedules: { omitted: 'find_tasks finds the tasks of a schedule' },
   runSchedule: forOperators,
   statecharts: { omitted: 'find_tasks finds the instances in a state' },
   retry: forOperators,
+  retryMany: forOperators,
   trigger: forOperators,
   limit: forOperators,
+  removeLimit: forOperators,
   limits: { omitted: 'explain_task names the limit that holds a task' },
   pause: forOperators,
   drain: forOperators,
   resume: forOperators,
   remove: forOperators,
+  lowerVersion: forOperators,
+  acceptLoss: forOperators,
 };
 
 export function grantedTools(grants: Grants): readonly Tool[] {
-  // Output comes from agents, so it is not an operation of the leader.
-  return [readOutput, ...offered(tools).flatMap((toolFor) => toolFor(grants) ?? [])];
+  return offered(tools).flatMap((toolFor) => toolFor(grants) ?? []);
 }

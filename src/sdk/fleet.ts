@@ -83,7 +83,17 @@ type WithoutMethod =
   /** Only replicas need it. */
   | 'barrier'
   /** Offered as `elect`. */
-  | 'trigger';
+  | 'trigger'
+  /** Offered as `limit` and `schedule` with null. */
+  | 'removeLimit'
+  | 'unschedule'
+  /** The handle of a machine's instance uses them. */
+  | 'instancePoll'
+  | 'instanceHistory'
+  /** A task handle's `output` uses it. */
+  | 'storedOutput'
+  /** It cannot be undone, so only the command offers it. */
+  | 'acceptLoss';
 
 /**
  * Fails to compile if any other operation lacks a method.

@@ -9,7 +9,7 @@ import { InboxReplySchema, InboxSchema, ReportSchema } from './messages/work.ts'
 import { FetchReplySchema, FetchSchema } from './messages/workflows.ts';
 import { JoinSchema } from './messages/members.ts';
 import { Type, type TSchema } from './validation/schema.ts';
-import { operationNames, operations, type OperationName, type OperationSpec } from './operations.ts';
+import { apiSubjects, schemasOn } from './operations.ts';
 import { BacklogReplySchema, BacklogSchema, OutputSchema } from './messages/output.ts';
 
 /** By message name. The reply to `x` is `x.reply`. */
@@ -36,13 +36,22 @@ export const messageSchemas: ReadonlyMap<string, TSchema> = new Map<string, TSch
   ['inspect.step', StepSchema],
   ['charts.reply', ChartsSchema],
   ['error', ProblemSchema],
-  ...operationNames.flatMap((operation): [string, TSchema][] => [
-    [operation, requestSchema(operation)],
-    [`${operation}.reply`, operations[operation].answers],
-  ]),
+  ...apiSubjects.flatMap((subject): [string, TSchema][] => {
+    const { asks, answers } = schemasOn(subject);
+    return [
+      [subject, anyOf(asks)],
+      [`${subject}.reply`, anyOf(answers)],
+    ];
+  }),
 ]);
 
-function requestSchema(operation: OperationName): TSchema {
-  const { asks, bulkRequest, forms = {} }: OperationSpec = operations[operation];
-  return bulkRequest === undefined ? asks : Type.Union([asks, bulkRequest, ...Object.values(forms)]);
+/** A union of unions is printed as one list. */
+function anyOf(schemas: readonly TSchema[]): TSchema {
+  const [first, second] = schemas;
+  if (first !== undefined && second === undefined) return first;
+  return Type.Union(schemas.flatMap((each) => (isUnion(each) ? each.anyOf : [each])));
+}
+
+function isUnion(schema: TSchema): schema is TSchema & { readonly anyOf: TSchema[] } {
+  return 'anyOf' in schema;
 }

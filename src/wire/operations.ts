@@ -2,12 +2,17 @@
  * The operations that clients can request from the leader, one row each. Subjects, endpoints and the types of requests and replies
  * derive from the row. The leader, the SDK, HTTP, the command and MCP fail to compile until each implements the operation or states
  * why it does not. Admin commands are in `src/wire/admin-commands.ts`.
+ *
+ * Most operations have a subject of their own, `api.<name>`. The others are sent to the subject of a related operation, so that
+ * existing NATS permissions cover them, and one field of the request tells them apart.
  */
+import { isRecord } from '../domain/base/fields.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import { adminCommandNames, type AdminCommandName } from './admin-commands.ts';
 import {
   validatorFor,
   replyValidatorFor,
+  validatorChosenBy,
   validatorForEither,
   type MessageValidator,
 } from './validation/validator.ts';
@@ -61,15 +66,15 @@ import { AcceptLossSchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
 
-export interface OperationSpec {
+interface Messages {
   readonly asks: TSchema;
-  /** The schema of the bulk form of the request, which has no `id`. */
-  readonly bulkRequest?: TSchema;
-  /** A field that only the bulk form has, if a single request may lack `id` too. */
-  readonly bulkField?: string;
-  /** Further forms of the request, each by a field that only it has. */
-  readonly forms?: Readonly<Record<string, TSchema>>;
   readonly answers: TSchema;
+}
+
+/** An operation with a subject of its own. Its flags also hold for the operations that share the subject. */
+interface OwnSubjectSpec extends Messages {
+  /** The form of the request that carries several items, and the field that only this form has. */
+  readonly batch?: { readonly field: string; readonly asks: TSchema };
   /** The operation changes nothing. */
   readonly isRead?: true;
   /** The reply can be as large as a NATS message, so clients wait longer before each retry. */
@@ -78,6 +83,16 @@ export interface OperationSpec {
   readonly isNew?: true;
   /** The handler decodes and validates the request itself. */
   readonly isValidatedByHandler?: true;
+}
+
+/** An operation that is sent to the subject of another. */
+interface SharedSubjectSpec extends Messages {
+  /** A request on `subject` is for this operation if its `field` is present, is absent, or has the value `true`. */
+  readonly via: {
+    readonly subject: ApiSubject;
+    readonly field: string;
+    readonly is: 'present' | 'absent' | true;
+  };
 }
 
 const IdSchema = Type.Object({ id: Id });
@@ -91,9 +106,11 @@ const BulkAnswerSchema = Type.Object({
 });
 export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 
+const LimitAnswerSchema = Type.Object({ name: Type.String() });
+
 const order = { asks: AdminSchema, answers: Type.Object({ id: AdminSchema.properties.id }) };
 
-export const operations = {
+const withOwnSubject = {
   submit: {
     asks: Type.Union([SubmittedTaskSchema, SubmitManySchema]),
     answers: Type.Union([Type.Object({ ids: Type.Array(Id) }), IdSchema]),
@@ -112,20 +129,14 @@ export const operations = {
   explain: { asks: ByIdSchema, answers: ExplanationViewSchema, isRead: true },
   cancel: {
     asks: CancelSchema,
-    bulkRequest: BulkSchema,
-    answers: Type.Union([
-      Type.Object({ id: Id, status: Type.Union([Type.Literal('cancelled'), Type.Literal('cancelling')]) }),
-      Type.Object({ id: Id, isDeleted: Type.Literal(true) }),
-      BulkAnswerSchema,
-    ]),
+    answers: Type.Object({
+      id: Id,
+      status: Type.Union([Type.Literal('cancelled'), Type.Literal('cancelling')]),
+    }),
   },
   retry: {
     asks: RetrySchema,
-    bulkRequest: BulkSchema,
-    answers: Type.Union([
-      Type.Object({ id: Id, warnings: Type.Optional(Type.Array(Type.String())) }),
-      BulkAnswerSchema,
-    ]),
+    answers: Type.Object({ id: Id, warnings: Type.Optional(Type.Array(Type.String())) }),
   },
   outcomes: {
     asks: OutcomesSchema,
@@ -139,8 +150,7 @@ export const operations = {
   },
   send: {
     asks: SendOneSchema,
-    bulkRequest: SendManySchema,
-    bulkField: 'messages',
+    batch: { field: 'messages', asks: SendManySchema },
     answers: Type.Union([
       Type.Object({ ...ReceiptSchema.properties, delivery: Type.Optional(MessageDeliverySchema) }),
       Type.Object({ receipts: Type.Array(ReceiptSchema) }),
@@ -149,16 +159,7 @@ export const operations = {
   },
   workflow: {
     asks: WorkflowSchema,
-    bulkRequest: InstancePollSchema,
-    bulkField: 'waitMs',
-    forms: { history: InstanceHistoryQuerySchema, outputAfter: StoredOutputQuerySchema },
-    answers: Type.Union([
-      WorkflowViewSchema,
-      SnapshotBatchSchema,
-      MessageDeliverySchema,
-      InstanceHistorySchema,
-      StoredOutputPageSchema,
-    ]),
+    answers: WorkflowViewSchema,
     isRead: true,
     hasLargeReply: true,
     isNew: true,
@@ -177,7 +178,7 @@ export const operations = {
     }),
     isRead: true,
   },
-  limit: { asks: LimitSchema, answers: Type.Object({ name: Type.String() }), isNew: true },
+  limit: { asks: LimitSchema, answers: LimitAnswerSchema, isNew: true },
   limits: { asks: NothingSchema, answers: LimitsViewSchema, isRead: true, hasLargeReply: true, isNew: true },
   schedule: { asks: SetScheduleSchema, answers: ScheduleAnswerSchema, isNew: true },
   schedules: {
@@ -201,44 +202,134 @@ export const operations = {
     AdminCommandName,
     typeof order
   >),
-  resume: {
-    ...order,
-    bulkRequest: LowerSchema,
-    bulkField: 'version',
-    answers: Type.Union([order.answers, LoweredSchema]),
+} as const satisfies Record<string, OwnSubjectSpec>;
+
+/** If a request fits several rows of its subject, the last one applies. */
+const withSharedSubject = {
+  delete: {
+    via: { subject: 'cancel', field: 'delete', is: true },
+    asks: CancelSchema,
+    answers: Type.Object({ id: Id, isDeleted: Type.Literal(true) }),
   },
-  remove: {
-    ...order,
-    bulkRequest: AcceptLossSchema,
-    bulkField: 'lostValues',
-    answers: Type.Union([order.answers, Type.Object({ lost: Count })]),
+  cancelMany: {
+    via: { subject: 'cancel', field: 'id', is: 'absent' },
+    asks: BulkSchema,
+    answers: BulkAnswerSchema,
   },
-} as const satisfies Record<string, OperationSpec>;
+  retryMany: {
+    via: { subject: 'retry', field: 'id', is: 'absent' },
+    asks: BulkSchema,
+    answers: BulkAnswerSchema,
+  },
+  instancePoll: {
+    via: { subject: 'workflow', field: 'waitMs', is: 'present' },
+    asks: InstancePollSchema,
+    answers: Type.Union([SnapshotBatchSchema, MessageDeliverySchema]),
+  },
+  instanceHistory: {
+    via: { subject: 'workflow', field: 'history', is: 'present' },
+    asks: InstanceHistoryQuerySchema,
+    answers: InstanceHistorySchema,
+  },
+  storedOutput: {
+    via: { subject: 'workflow', field: 'outputAfter', is: 'present' },
+    asks: StoredOutputQuerySchema,
+    answers: StoredOutputPageSchema,
+  },
+  removeLimit: {
+    via: { subject: 'limit', field: 'remove', is: true },
+    asks: LimitSchema,
+    answers: LimitAnswerSchema,
+  },
+  unschedule: {
+    via: { subject: 'schedule', field: 'remove', is: true },
+    asks: SetScheduleSchema,
+    answers: ScheduleAnswerSchema,
+  },
+  lowerVersion: {
+    via: { subject: 'resume', field: 'version', is: 'present' },
+    asks: LowerSchema,
+    answers: LoweredSchema,
+  },
+  acceptLoss: {
+    via: { subject: 'remove', field: 'lostValues', is: 'present' },
+    asks: AcceptLossSchema,
+    answers: Type.Object({ lost: Count }),
+  },
+} as const satisfies Record<string, SharedSubjectSpec>;
+
+const operations = { ...withOwnSubject, ...withSharedSubject };
 
 export type OperationName = keyof typeof operations;
-export const operationNames = Object.keys(operations) as OperationName[];
+
+/** The last token of a subject for clients. It is also the name of the operation that owns the subject. */
+export type ApiSubject = keyof typeof withOwnSubject;
+export const apiSubjects = Object.keys(withOwnSubject) as ApiSubject[];
+
+type SharingName = keyof typeof withSharedSubject;
+const sharingNames = Object.keys(withSharedSubject) as SharingName[];
+
+function sharesSubject(operation: OperationName): operation is SharingName {
+  return operation in withSharedSubject;
+}
+
+export function subjectOf(operation: OperationName): ApiSubject {
+  return sharesSubject(operation) ? withSharedSubject[operation].via.subject : operation;
+}
+
+/** The operation that a decoded request on this subject asks for. The request need not be valid. */
+export function operationOf(subject: ApiSubject, request: unknown): OperationName {
+  return sharingNames.findLast((name) => fits(withSharedSubject[name].via, subject, request)) ?? subject;
+}
+
+function fits(via: SharedSubjectSpec['via'], subject: ApiSubject, request: unknown): boolean {
+  if (via.subject !== subject) return false;
+  const fields = isRecord(request) ? request : {};
+  if (via.is === true) return fields[via.field] === true;
+  return via.field in fields ? via.is === 'present' : via.is === 'absent';
+}
+
+function ownerOf(operation: OperationName): OwnSubjectSpec {
+  return withOwnSubject[subjectOf(operation)];
+}
 
 export function isRead(operation: OperationName): boolean {
-  return (operations[operation] as OperationSpec).isRead === true;
+  return ownerOf(operation).isRead === true;
 }
 
 export function isNew(operation: OperationName): boolean {
-  return (operations[operation] as OperationSpec).isNew === true;
+  return ownerOf(operation).isNew === true;
 }
 
 export function hasLargeReply(operation: OperationName): boolean {
-  return (operations[operation] as OperationSpec).hasLargeReply === true;
+  return ownerOf(operation).hasLargeReply === true;
+}
+
+/** The distinct schemas of the requests on a subject, and of the replies to them. */
+export function schemasOn(subject: ApiSubject): Record<keyof Messages, TSchema[]> {
+  const owner = ownerOf(subject);
+  const sharing = Object.values(withSharedSubject).filter(({ via }) => via.subject === subject);
+  const batch = owner.batch === undefined ? [] : [owner.batch.asks];
+  return {
+    asks: [...new Set([owner.asks, ...batch, ...sharing.map(({ asks }) => asks)])],
+    answers: [...new Set([owner.answers, ...sharing.map(({ answers }) => answers)])],
+  };
 }
 
 type Rows = typeof operations;
 /** A request as the leader's handler receives it. */
 export type RequestOf<V extends OperationName> =
-  | Static<Rows[V]['asks']>
-  | (Rows[V] extends { readonly bulkRequest: infer Many extends TSchema } ? Static<Many> : never)
-  | (Rows[V] extends { readonly forms: Record<string, infer Form extends TSchema> }
-      ? StaticOfEach<Form>
+  | (Static<Rows[V]['asks']> & OwnFlag<Rows[V]>)
+  | (Rows[V] extends { readonly batch: { readonly asks: infer Many extends TSchema } }
+      ? Static<Many>
       : never);
-type StaticOfEach<S> = S extends TSchema ? Static<S> : never;
+
+/** An operation that is marked by a flag has the schema of its subject's owner, in which the flag is optional. Its type requires the flag. */
+type OwnFlag<Row> = Row extends {
+  readonly via: { readonly field: infer Field extends string; readonly is: true };
+}
+  ? Record<Field, true>
+  : unknown;
 
 /** A request as a client passes it. A ballot with `person` instead of `voter` is sent on that person's own subject. */
 export type RequestBody<V extends OperationName> = V extends 'vote'
@@ -252,34 +343,28 @@ export type Sendable<T> = T extends readonly (infer Item)[]
     ? { readonly [Key in keyof T]: Sendable<T[Key]> | (undefined extends T[Key] ? undefined : never) }
     : T;
 
-/** The replies to the other forms of `workflow` are left out: each has one sender, which casts. */
-export type AnswerTo<V extends OperationName> = Shown<
-  V extends 'workflow' ? typeof WorkflowViewSchema : Rows[V]['answers']
->;
+export type AnswerTo<V extends OperationName> = Shown<Rows[V]['answers']>;
 
-/** The request validator, or null if the handler validates. */
-export function requestValidator(operation: OperationName): MessageValidator<unknown> | null {
-  const spec: OperationSpec = operations[operation];
-  if (spec.isValidatedByHandler === true) return null;
-  return Object.entries(spec.forms ?? {}).reduce(
-    (others, [field, form]) => validatorForEither(field, validatorFor(form), others),
-    mainValidator(spec),
-  );
+const requestValidators = new Map<OperationName, MessageValidator<unknown>>();
+const replyValidators = new Map<OperationName, MessageValidator<unknown>>();
+
+/** The validator of all requests on a subject, or null if the handler validates. */
+export function requestValidator(subject: ApiSubject): MessageValidator<unknown> | null {
+  if (ownerOf(subject).isValidatedByHandler === true) return null;
+  return validatorChosenBy((request) => {
+    const operation = operationOf(subject, request);
+    return getOrMake(requestValidators, operation, () => validatorOfRow(operations[operation]));
+  });
 }
 
-function mainValidator({ asks, bulkRequest, bulkField }: OperationSpec): MessageValidator<unknown> {
-  if (bulkRequest === undefined) return validatorFor(asks);
-  const [single, bulk] = [validatorFor(asks), validatorFor(bulkRequest)];
-  return bulkField === undefined
-    ? validatorForEither('id', single, bulk)
-    : validatorForEither(bulkField, bulk, single);
+function validatorOfRow({ asks, batch }: Pick<OwnSubjectSpec, 'asks' | 'batch'>): MessageValidator<unknown> {
+  const single = validatorFor(asks);
+  return batch === undefined ? single : validatorForEither(batch.field, validatorFor(batch.asks), single);
 }
-
-const validators = new Map<OperationName, MessageValidator<unknown>>();
 
 /** The validator for an operation's reply, created on first use. */
 export function replyValidator(operation: OperationName): MessageValidator<unknown> {
-  return getOrMake(validators, operation, () => replyValidatorFor(open(operations[operation].answers)));
+  return getOrMake(replyValidators, operation, () => replyValidatorFor(open(operations[operation].answers)));
 }
 
 /** Relaxes a schema for forward compatibility: allows additional fields, and any string in place of an enum. */

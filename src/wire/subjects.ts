@@ -5,7 +5,7 @@
 import { invalidField } from '../domain/base/errors.ts';
 import { type AgentId } from '../domain/base/ids.ts';
 import type { Incoming } from '../ports.ts';
-import type { OperationName } from './operations.ts';
+import type { ApiSubject } from './operations.ts';
 import { isPersonName, isIdName, nameProblem } from '../lib/parse/name.ts';
 import { personIn, personToken } from '../lib/person-token.ts';
 
@@ -59,7 +59,7 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
     /** Matches every person's ballot subject. */
     people: `${people}*`,
     inbox: (id: AgentId) => `_conclave.${fleet}.inbox.${id}`,
-    api: (operation: OperationName) => `${root}.api.${operation}`,
+    api: (subject: ApiSubject) => `${root}.api.${subject}`,
     event: (kind: string) => `${root}.event.${kind}`,
     /** Where an agent publishes the output of a task. */
     output: (task: string, agent: AgentId | '*') => `${root}.output.${task}.${agent}`,

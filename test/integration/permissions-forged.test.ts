@@ -11,7 +11,7 @@ import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '.
 import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-context.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
-import { operationNames, type OperationName } from '../../src/wire/operations.ts';
+import { apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -110,7 +110,7 @@ async function answerTo(
   return decode(answer.data) as Record<string, unknown>;
 }
 
-const isForClients = (operation: OperationName): boolean =>
+const isForClients = (operation: ApiSubject): boolean =>
   ![...adminCommandNames, 'trigger'].includes(operation);
 
 test('a forged reply subject gets no reply, for any role and permitted request', async () => {
@@ -130,7 +130,7 @@ test('a forged reply subject gets no reply, for any role and permitted request',
   const { sequence, term } = await client.status();
   const attempts: readonly (readonly [string, readonly string[]])[] = [
     ['cas', ['join', 'report', 'ballot'].map((operation) => `conclave.${fleet}.agent.${operation}.cas`)],
-    ['mal', operationNames.filter(isForClients).map((operation) => `conclave.${fleet}.api.${operation}`)],
+    ['mal', apiSubjects.filter(isForClients).map((operation) => `conclave.${fleet}.api.${operation}`)],
   ];
   for (const [name, subjects] of attempts) {
     const nc = await connectAs(name);

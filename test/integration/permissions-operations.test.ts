@@ -8,7 +8,7 @@ import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { openClient } from '../../src/sdk/client.ts';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';
-import { isNew, isRead, operationNames, type OperationName } from '../../src/wire/operations.ts';
+import { isNew, isRead, apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
 import {
   permissionsFolder,
   startPermittedServer,
@@ -25,9 +25,9 @@ function joinAda(server: PermittedServer, options: Partial<JoinOptions> = {}): P
 }
 
 describe('the shipped roles', () => {
-  const forOperators: readonly OperationName[] = [...adminCommandNames, 'trigger', 'limit'];
+  const forOperators: readonly ApiSubject[] = [...adminCommandNames, 'trigger', 'limit'];
   /** A role's user has the name of the role. A viewer cannot receive replies at all. */
-  const roles: Record<Exclude<Role, 'viewer'>, [inbox: string, allows: (name: OperationName) => boolean]> = {
+  const roles: Record<Exclude<Role, 'viewer'>, [inbox: string, allows: (name: ApiSubject) => boolean]> = {
     operator: ['client', () => true],
     'http-server': ['http', () => true],
     client: ['client', (name) => !forOperators.includes(name)],
@@ -58,13 +58,13 @@ describe('the shipped roles', () => {
       );
       onTestFinished(() => client.close());
       // The leader refuses the unknown field, which shows that the request arrived, and changes nothing.
-      const codeOf = (name: OperationName): Promise<string> =>
+      const codeOf = (name: ApiSubject): Promise<string> =>
         client.caller.call(name, { unknownField: true }).then(
           () => 'accepted',
           (error: unknown) => problemOf(error).code,
         );
-      const codes = await Promise.all(operationNames.map(async (name) => [name, await codeOf(name)]));
-      expect(codes).toEqual(operationNames.map((name) => [name, allows(name) ? 'INVALID' : 'FORBIDDEN']));
+      const codes = await Promise.all(apiSubjects.map(async (name) => [name, await codeOf(name)]));
+      expect(codes).toEqual(apiSubjects.map((name) => [name, allows(name) ? 'INVALID' : 'FORBIDDEN']));
     },
   );
 });
@@ -73,7 +73,7 @@ test('a leader under the permission files of 0.2.0 works, and warns once', async
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });
-  const added = operationNames.filter(isNew).map((name) => `api.${name}`);
+  const added = apiSubjects.filter(isNew).map((name) => `api.${name}`);
   const role = join(folder, 'electable-agent.conf');
   const isAdded = (line: string): boolean =>
     /\.(output|backlog)\./.test(line) || added.some((each) => line.endsWith(`.${each}"`));

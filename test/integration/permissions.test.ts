@@ -13,7 +13,7 @@ import { adminCommandNames } from '../../src/wire/admin-commands.ts';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf, type AgentOperation } from '../../src/wire/subjects.ts';
-import { operationNames } from '../../src/wire/operations.ts';
+import { apiSubjects } from '../../src/wire/operations.ts';
 import { root } from '../support/docs.ts';
 import {
   permissionsFolder,
@@ -62,7 +62,7 @@ const agentSubjects = (id: string): string[] => [
 ];
 const leading = (id: string): string[] =>
   (['orders', 'election'] as const).map((operation) => subjects.agent(operation, id as AgentId));
-const asking = operationNames.map((operation) => subjects.api(operation));
+const asking = apiSubjects.map((operation) => subjects.api(operation));
 const ordering = ([...adminCommandNames, 'trigger'] as const).map((operation) => subjects.api(operation));
 const telling = [subjects.event('leader.elected'), subjects.event('task.completed')];
 const inboxes = [subjects.inbox(ada), `_conclave.${fleet}.inbox.cas`];

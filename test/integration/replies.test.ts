@@ -2,7 +2,7 @@
 import { connect, headers as natsHeaders, StringCodec, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
-import { operationNames } from '../../src/wire/operations.ts';
+import { apiSubjects } from '../../src/wire/operations.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -24,7 +24,7 @@ afterAll(async () => {
 });
 
 const asked = [
-  ...operationNames.map((operation) => `conclave.default.api.${operation}`),
+  ...apiSubjects.map((operation) => `conclave.default.api.${operation}`),
   'conclave.default.agent.join.eve',
   'conclave.default.agent.report.eve',
   'conclave.default.agent.ballot.eve',

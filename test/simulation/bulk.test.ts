@@ -61,6 +61,16 @@ test('selection by id skips ended and unknown tasks', async () => {
   expect(await fleet.cancelMany({ ids })).toMatchObject({ count: 2 });
 });
 
+test('a selection with an `id` is refused, and cancels nothing', async () => {
+  const fleet = await start();
+  const task = await fleet.submit({ type: 'odd' });
+  await expect(fleet.cancelMany({ id: task.id })).rejects.toMatchObject({
+    code: 'INVALID',
+    fields: [{ field: 'id' }],
+  });
+  expect(await statusOf(fleet, task)).toBe('pending');
+});
+
 test('a running task is told to stop once', async () => {
   const fleet = await start();
   const task = await fleet.submit({ type: 'stay' });

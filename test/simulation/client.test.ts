@@ -7,7 +7,7 @@ import { Fleet } from '../../src/sdk/fleet.ts';
 import type { FleetOptions } from '../../src/sdk/fleet/session.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import type { OperationName } from '../../src/wire/operations.ts';
+import type { ApiSubject } from '../../src/wire/operations.ts';
 import { soundAnswers } from '../support/reply-samples.ts';
 
 const subjects = subjectsOf('red');
@@ -17,7 +17,7 @@ interface Played {
   readonly world: SimulatedWorld;
   readonly fleet: Fleet;
   /** Sets the leader's handler for this operation. */
-  readonly serve: (operation: OperationName, handle: (message: Incoming) => void) => void;
+  readonly serve: (operation: ApiSubject, handle: (message: Incoming) => void) => void;
   /** The call's value or error. */
   readonly outcome: (call: Promise<unknown>) => Promise<unknown>;
 }

@@ -6,7 +6,7 @@ import { defaultCharts } from '../../src/runtime/node.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import type { OperationName } from '../../src/wire/operations.ts';
+import type { ApiSubject } from '../../src/wire/operations.ts';
 import { Stage } from './behaviours/stage.ts';
 
 async function played(settings: Partial<Settings> = {}): Promise<Stage> {
@@ -26,7 +26,7 @@ function storedIn(stage: Stage): readonly { readonly entry: Entry; readonly byte
 }
 
 interface Asking {
-  readonly ask: (operation: OperationName, body: object) => void;
+  readonly ask: (operation: ApiSubject, body: object) => void;
   /** What came back, in order: `answered`, the code of a refusal, or how it failed. */
   readonly heard: readonly string[];
 }
@@ -36,7 +36,7 @@ function asking(stage: Stage): Asking {
   const { bus } = stage.world.host('client').ports(stage.fleet.name);
   const subjects = subjectsOf(stage.fleet.name);
   const heard: string[] = [];
-  const ask = (operation: OperationName, body: object): void => {
+  const ask = (operation: ApiSubject, body: object): void => {
     const message = { subject: subjects.api(operation), data: encode(body, 'json'), timeoutMs: 60_000 };
     bus.request(message, (outcome) => {
       const refusal = outcome.kind === 'reply' ? outcome.headers['Nats-Service-Error-Code'] : outcome.kind;

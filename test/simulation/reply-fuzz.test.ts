@@ -24,7 +24,7 @@ import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { EventMessageSchema } from '../../src/wire/messages/events.ts';
 import { InboxReplySchema } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { operationNames } from '../../src/wire/operations.ts';
+import { apiSubjects } from '../../src/wire/operations.ts';
 import { soundAnswers, soundEvents, soundReplies } from '../support/reply-samples.ts';
 import { fuzzBody } from '../support/wire-fuzz.ts';
 import { Harness } from '../unit/harness.ts';
@@ -85,7 +85,7 @@ test(`a client counts ${MESSAGES} malformed replies, and accepts the next valid 
   const client = new Fleet(world.host('client').ports('default'), 'default', { timeoutMs: 20, log });
   const { bus } = world.host('hostile').ports('default');
   let isSound = false;
-  const counts = operationNames.map((operation) =>
+  const counts = apiSubjects.map((operation) =>
     answerBadly(bus, subjects.api(operation), () =>
       isSound
         ? { data: encode(soundAnswers[operation], 'json'), headers: { 'Conclave-Term': '1' } }

@@ -1,13 +1,13 @@
 /** A valid reply for each request, and a valid event of each kind that clients wait for. The fuzzer mutates them. */
-import { operationNames, type OperationName } from '../../src/wire/operations.ts';
+import { apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
 import { blocksByHeading, textOf } from './docs.ts';
 
 const blocks = blocksByHeading(textOf('docs/reference/wire.md'), 'json');
 
 /** As `docs/reference/wire.md` shows them. */
-export const soundAnswers: Readonly<Record<OperationName, unknown>> = Object.fromEntries(
-  operationNames.map((operation) => [operation, JSON.parse(blocks.get(operation)?.[1] ?? 'null') as unknown]),
-) as Record<OperationName, unknown>;
+export const soundAnswers: Readonly<Record<ApiSubject, unknown>> = Object.fromEntries(
+  apiSubjects.map((operation) => [operation, JSON.parse(blocks.get(operation)?.[1] ?? 'null') as unknown]),
+) as Record<ApiSubject, unknown>;
 
 export const soundReplies = {
   join: { term: 1, heartbeatIntervalMs: 1_000, ledgerAt: 1 },

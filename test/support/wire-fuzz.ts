@@ -15,7 +15,7 @@ import { JoinSchema } from '../../src/wire/messages/members.ts';
 import { BallotSchema } from '../../src/wire/messages/votes.ts';
 import { InboxSchema, ReportSchema } from '../../src/wire/messages/work.ts';
 import { subjectsOf, type AgentOperation } from '../../src/wire/subjects.ts';
-import { operationNames, requestValidator, type OperationName } from '../../src/wire/operations.ts';
+import { apiSubjects, requestValidator, type ApiSubject } from '../../src/wire/operations.ts';
 import { changed, sound } from './wire-values.ts';
 
 export interface FuzzMessage {
@@ -56,7 +56,7 @@ const validators = new Map<string, MessageValidator<unknown>>([
       [name, validatorFor(schema, name === 'inbox' ? DEPTH_FORWARDED_MAX : DEPTH_MAX)] as const,
   ),
   // Where the verb's handler checks the request itself, nothing is judged here.
-  ...operationNames.map((verb) => [verb, requestValidator(verb) ?? validatorFor(Type.Unknown())] as const),
+  ...apiSubjects.map((verb) => [verb, requestValidator(verb) ?? validatorFor(Type.Unknown())] as const),
 ]);
 const agentVerbs: readonly AgentOperation[] = [
   'heartbeat',
@@ -77,7 +77,7 @@ export function* fuzzMessages(random: SeededRandom, cast: Cast): Generator<FuzzM
   const place = (): Pick<FuzzMessage, 'kind' | 'verb' | 'subject' | 'id'> => {
     const draw = random.next();
     if (draw < 0.45) {
-      const verb: OperationName = pick(operationNames);
+      const verb: ApiSubject = pick(apiSubjects);
       return { kind: 'api', verb, subject: subjects.api(verb), id: null };
     }
     if (draw < 0.5) return { kind: 'watch', verb: 'watch', subject: subjects.watch, id: null };

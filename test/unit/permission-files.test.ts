@@ -6,7 +6,7 @@ import type { AgentId } from '../../src/domain/base/ids.ts';
 import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';
-import { operationNames } from '../../src/wire/operations.ts';
+import { apiSubjects } from '../../src/wire/operations.ts';
 import { root } from '../support/docs.ts';
 
 const subjects = subjectsOf('red');
@@ -20,7 +20,7 @@ function listOf(role: string, direction: 'publish' | 'subscribe'): string[] {
   );
 }
 
-const asked = operationNames.map((operation) => subjects.api(operation));
+const asked = apiSubjects.map((operation) => subjects.api(operation));
 const orders = ([...adminCommandNames, 'trigger', 'limit'] as const).map((operation) =>
   subjects.api(operation),
 );

@@ -3,14 +3,14 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
 import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { messageSchemas } from '../../src/wire/message-schemas.ts';
-import { operationNames } from '../../src/wire/operations.ts';
+import { apiSubjects } from '../../src/wire/operations.ts';
 import { blocksByHeading, textOf } from '../support/docs.ts';
 
 const blocks = blocksByHeading(textOf('docs/reference/wire.md'), 'json');
 
 /** By heading: which message each example is. */
 const shown: Readonly<Record<string, readonly string[]>> = {
-  ...Object.fromEntries(operationNames.map((operation) => [operation, [operation, `${operation}.reply`]])),
+  ...Object.fromEntries(apiSubjects.map((operation) => [operation, [operation, `${operation}.reply`]])),
   submit: ['submit', 'submit.reply', 'submit', 'submit.reply'],
   cancel: ['cancel', 'cancel.reply', 'cancel', 'cancel.reply'],
   person: ['ballot', 'vote.reply'],

@@ -25,8 +25,7 @@ async function acceptLoss(_options: object, command: Command): Promise<void> {
   const options = await connectOptionsOf(shared, 'conclave');
   const client = await openClient(options, options.timeoutMs ?? TIMEOUT_MS);
   try {
-    const answer = await client.caller.call('remove', { lostValues: true });
-    const lost = 'lost' in answer ? answer.lost : 0;
+    const { lost } = await client.caller.call('acceptLoss', { lostValues: true });
     printAnswer(shared.isJson, { lost }, () => `${counted(lost, 'large value')} given up`);
   } finally {
     await client.close();

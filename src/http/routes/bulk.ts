@@ -52,7 +52,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(shapes.bulkInput, field);
         const result = await inSteps(
-          (body) => writes.write({ request, reply }, change, { ...body, key: freshKey() }, fieldOf),
+          (body) => writes.write({ request, reply }, `${change}Many`, { ...body, key: freshKey() }, fieldOf),
           selection,
           given({ dryRun, before }),
         );

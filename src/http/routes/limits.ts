@@ -27,7 +27,7 @@ export function addLimits(app: FastifyInstance, { reads }: Backend): void {
   });
 }
 
-export function addLimitChanges(app: FastifyInstance, { reads, writes, freshKey }: Backend): void {
+export function addSetLimit(app: FastifyInstance, { reads, writes, freshKey }: Backend): void {
   const fieldOf = (field: string): string => shapes.limitInput.field([field]).join('.');
   app.put<Named>(
     `${path}/:name`,
@@ -49,6 +49,9 @@ export function addLimitChanges(app: FastifyInstance, { reads, writes, freshKey 
       return reads.answer(reply, { name: request.params.name });
     },
   );
+}
+
+export function addRemoveLimit(app: FastifyInstance, { reads, writes, freshKey }: Backend): void {
   app.delete<Named>(
     `${path}/:name`,
     writing('admin', {
@@ -58,7 +61,11 @@ export function addLimitChanges(app: FastifyInstance, { reads, writes, freshKey 
       response: { 200: answers('the limit does not exist', named), ...problems(409) },
     }),
     async (request, reply) => {
-      await writes.write({ request, reply }, 'limit', { ...request.params, remove: true, key: freshKey() });
+      await writes.write({ request, reply }, 'removeLimit', {
+        ...request.params,
+        remove: true,
+        key: freshKey(),
+      });
       return reads.answer(reply, { name: request.params.name });
     },
   );

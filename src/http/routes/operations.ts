@@ -7,14 +7,14 @@ import { addBulkCancel, addBulkRetry } from './bulk.ts';
 import { addBallots, addProposal, addProposals, addPropose } from './consensus.ts';
 import { addElection, addTrigger } from './election.ts';
 import { addFailures, addTypes } from './failures.ts';
-import { addLimitChanges, addLimits } from './limits.ts';
+import { addLimits, addRemoveLimit, addSetLimit } from './limits.ts';
 import { addAdminRoutes } from './admin.ts';
 import { addStatecharts } from './statecharts.ts';
 import { addStatusRoutes } from './status.ts';
 import { addCancel, addDelete, addExplanation, addRetry, addSubmit, addTask, addTasks } from './tasks.ts';
 import { addLowerVersion } from './versions.ts';
 import { addRequests, addSend, addWorkflow } from './workflows.ts';
-import { addScheduleChanges, addScheduleRun, addSchedules } from './schedules.ts';
+import { addScheduleRun, addSchedules, addSetSchedule, addUnschedule } from './schedules.ts';
 import { addInstanceHistory } from './instance-history.ts';
 
 type AddRoutes = (app: FastifyInstance, backend: Backend) => void;
@@ -26,11 +26,17 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   failures: [addFailures],
   types: [addTypes],
   explain: [addExplanation],
-  cancel: [addCancel, addBulkCancel, addDelete],
-  retry: [addRetry, addBulkRetry],
+  cancel: [addCancel],
+  cancelMany: [addBulkCancel],
+  delete: [addDelete],
+  retry: [addRetry],
+  retryMany: [addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },
   send: [addSend, addRequests],
-  workflow: [addWorkflow, addInstanceHistory],
+  workflow: [addWorkflow],
+  instancePoll: { omitted: 'the stream of snapshots follows the replica of this server' },
+  instanceHistory: [addInstanceHistory],
+  storedOutput: { omitted: 'the output routes read it from the replica of this server' },
   propose: [addPropose],
   proposals: [addProposals],
   proposal: [addProposal],
@@ -38,18 +44,21 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   agents: [addAgents],
   agent: [addAgent],
   status: [addStatusRoutes, addElection],
-  limit: [addLimitChanges],
+  limit: [addSetLimit],
+  removeLimit: [addRemoveLimit],
   limits: [addLimits],
   schedules: [addSchedules],
-  schedule: [addScheduleChanges],
+  schedule: [addSetSchedule],
+  unschedule: [addUnschedule],
   runSchedule: [addScheduleRun],
   statecharts: [addStatecharts],
   barrier: { omitted: 'the server sends it itself before a consistent read' },
   trigger: [addTrigger],
+  lowerVersion: [addLowerVersion],
+  acceptLoss: { omitted: 'it cannot be undone, so only the command offers it' },
 };
 
 export function addOperationRoutes(app: FastifyInstance, backend: Backend): void {
   for (const add of offered(routes).flat()) add(app, backend);
   addAdminRoutes(app, backend);
-  addLowerVersion(app, backend);
 }

@@ -57,7 +57,7 @@ export function addSchedules(app: FastifyInstance, { reads }: Backend): void {
   });
 }
 
-export function addScheduleChanges(
+export function addSetSchedule(
   app: FastifyInstance,
   { reads, writes, freshKey, largeBodies }: Backend,
 ): void {
@@ -93,6 +93,9 @@ export function addScheduleChanges(
       return reads.answer(reply, shapes.schedule.outward(schedule));
     },
   );
+}
+
+export function addUnschedule(app: FastifyInstance, { reads, writes, freshKey }: Backend): void {
   app.delete<Named>(
     `${path}/:name`,
     writing('operate', {
@@ -106,7 +109,7 @@ export function addScheduleChanges(
       },
     }),
     async (request, reply) => {
-      await writes.write({ request, reply }, 'schedule', {
+      await writes.write({ request, reply }, 'unschedule', {
         name: request.params.name,
         remove: true,
         key: freshKey(),

@@ -208,8 +208,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
     async (request, reply) => {
       const { task_id: id } = request.params;
       const force = request.query.force === true && { force: true };
-      const answer = await writes.write({ request, reply }, 'cancel', { id, ...force, key: freshKey() });
-      const status = 'status' in answer ? answer.status : 'cancelling';
+      const { status } = await writes.write({ request, reply }, 'cancel', { id, ...force, key: freshKey() });
       const task = await latestTask(queries, id);
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
       return reads.answer(reply, shapes.task.outward(task ?? { id }));
@@ -232,7 +231,7 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
     async (request, reply) => {
       const { task_id: id } = request.params;
       await writes
-        .write({ request, reply }, 'cancel', { id, delete: true, key: freshKey() })
+        .write({ request, reply }, 'delete', { id, delete: true, key: freshKey() })
         .catch((error: unknown) => {
           throw explainOlderDelete(error);
         });
@@ -264,9 +263,9 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
     async (request, reply) => {
       const { task_id: id } = request.params;
       const how = given({ fresh: request.body?.fresh, from: request.body?.from, skip: request.body?.skip });
-      const answer = await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
+      const { warnings } = await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
       const task = shapes.task.outward((await latestTask(queries, id)) ?? { id });
-      return reads.answer(reply, 'warnings' in answer ? { ...task, warnings: answer.warnings } : task);
+      return reads.answer(reply, { ...task, ...given({ warnings }) });
     },
   );
 }

@@ -34,7 +34,7 @@ export function addLowerVersion(app: FastifyInstance, { writes, reads }: Backend
     async (request, reply) => {
       const lowering = shape.inward(request.body) as LowerMessage;
       const result = await lowerInSteps(
-        (body) => writes.write({ request, reply }, 'resume', body, (field) => fieldPath(shape, field)),
+        (body) => writes.write({ request, reply }, 'lowerVersion', body, (field) => fieldPath(shape, field)),
         lowering,
       );
       const warnings = result.count === 0 ? await reads.warningsFor({ type: lowering.type }) : {};

@@ -1,11 +1,10 @@
 /** Bulk cancel and retry. One call sends requests to the leader, one batch at a time, until no selected task remains. */
-import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import type { TaskChoice } from '../../domain/tasks/filters.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { BulkMessage } from '../../wire/messages/tasks.ts';
 import { plain } from '../../wire/encoding/plain.ts';
-import type { AnswerTo, BulkAnswer, Sendable } from '../../wire/operations.ts';
+import type { BulkAnswer, Sendable } from '../../wire/operations.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 
 /** Selects tasks in one of three ways: by `ids`, by a filter, or with `all`. */
@@ -36,13 +35,16 @@ export interface BulkResult {
 
 /** `ask` performs one batch, retrying with the same key. If it throws, so does this function; calling again continues the work. */
 export async function inSteps(
-  ask: (body: Sendable<BulkMessage>) => Promise<AnswerTo<BulkChange>>,
+  ask: (body: Sendable<BulkMessage>) => Promise<BulkAnswer>,
   selection: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
   // Copy the arguments: the caller may mutate them between batches.
   const request: Sendable<BulkMessage> = { ...selection, ...options };
   const body = plain(request) as typeof request;
+  // With an `id`, the leader would take the request for the change of a single task.
+  if ('id' in body && body.id !== undefined)
+    throw invalidField('id', 'is unknown; to select tasks by id, use ids');
   let { before } = options;
   let count = 0;
   for (;;) {
@@ -54,14 +56,8 @@ export async function inSteps(
         { cause: error },
       );
     });
-    if (!isBulk(answer))
-      throw new ConclaveError('INTERNAL', 'the leader answered a bulk request with a single task');
     count += answer.count;
     before = answer.before;
     if (answer.isDone) return { count, before, ...given({ skipped: answer.skipped }) };
   }
-}
-
-function isBulk(answer: AnswerTo<BulkChange>): answer is BulkAnswer {
-  return 'isDone' in answer;
 }

@@ -13,8 +13,12 @@ export async function setLimit(
   options: OrderOptions,
 ): Promise<void> {
   checkNames(options, { reason: true });
-  if (limit !== null) checkLimit(limit);
-  await caller.call('limit', { ...(limit ?? { remove: true }), name, key: random.id(), ...options });
+  if (limit === null) {
+    await caller.call('removeLimit', { remove: true, name, key: random.id(), ...options });
+    return;
+  }
+  checkLimit(limit);
+  await caller.call('limit', { ...limit, name, key: random.id(), ...options });
 }
 
 function checkLimit(limit: unknown): void {

@@ -26,18 +26,16 @@ export function lowerVersion(
   const problem = positiveNumber(version);
   if (problem !== null) throw invalidField('version', problem);
   const type = isRecord(given) ? given.type : given;
-  return lowerInSteps((body) => caller.call('resume', body), { type, version, ...options });
+  return lowerInSteps((body) => caller.call('lowerVersion', body), { type, version, ...options });
 }
 
 /** `ask` performs one batch. If it throws, so does this function; calling again continues the work. */
 export async function lowerInSteps(
-  ask: (body: Sendable<LowerMessage>) => Promise<AnswerTo<'resume'>>,
+  ask: (body: Sendable<LowerMessage>) => Promise<AnswerTo<'lowerVersion'>>,
   request: Sendable<LowerMessage>,
 ): Promise<{ readonly count: number }> {
   for (let count = 0; ;) {
     const answer = await ask(request).catch(explainOlderLeader);
-    if (!('count' in answer))
-      throw new ConclaveError('INTERNAL', 'the leader did not say how many tasks it lowered');
     count += answer.count;
     if (answer.isDone) return { count };
   }

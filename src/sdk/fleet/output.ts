@@ -48,7 +48,7 @@ export function readOutput(
 }
 
 function loaderOf(caller: Caller): OutputReaderOptions['load'] {
-  return (query) => caller.call('workflow', query, { wait: plainAwait }) as Promise<never>;
+  return (query) => caller.call('storedOutput', query, { wait: plainAwait });
 }
 
 /** Reads the task without its payload and result. Unlike `outcomes`, this read costs the leader no append. */

@@ -46,7 +46,7 @@ export async function setSchedule(
   const { caller, random } = session;
   checkNames(options, { reason: true });
   const request = { name, key: random.id(), ...options };
-  if (spec === null) return (await caller.call('schedule', { ...request, remove: true })).schedule;
+  if (spec === null) return (await caller.call('unschedule', { ...request, remove: true })).schedule;
   checkSpec(spec);
   // The active trace is not added: it would become the parent of every tick.
   let task = taskWith(session.defaults, untyped(spec.task));

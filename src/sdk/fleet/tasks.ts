@@ -109,11 +109,11 @@ export async function cancelTask(
   // A 0.3.0 leader does not know the field.
   const { force } = options;
   const answer = await caller.call('cancel', { id, key: random.id(), ...(force === true && { force }) });
-  return 'status' in answer ? answer.status : 'cancelling';
+  return answer.status;
 }
 
 export async function deleteTask({ caller, random }: FleetSession, id: string): Promise<void> {
-  await caller.call('cancel', { id, key: random.id(), delete: true }).catch((error: unknown) => {
+  await caller.call('delete', { id, key: random.id(), delete: true }).catch((error: unknown) => {
     throw explainOlderDelete(error);
   });
 }
@@ -130,7 +130,7 @@ export async function retryTask(
   const answer = await caller.call('retry', { id, key: random.id(), ...discards }).catch((error: unknown) => {
     throw explainOlderRetry(error);
   });
-  if ('warnings' in answer) for (const warning of answer.warnings) onWarning(warning);
+  for (const warning of answer.warnings ?? []) onWarning(warning);
 }
 
 export async function sendToTask(
@@ -167,5 +167,5 @@ export function changeTasks(
   tasks: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
-  return inSteps((body) => caller.call(change, { ...body, key: random.id() }), tasks, options);
+  return inSteps((body) => caller.call(`${change}Many`, { ...body, key: random.id() }), tasks, options);
 }

@@ -1,7 +1,7 @@
 /** The error of a call that was refused or never answered, which says whether a write may have taken effect. */
 import { ConclaveError, errorKinds, errorOf, NOT_DONE, type Problem } from '../../domain/base/errors.ts';
 import type { Answered } from '../../runtime/messaging/answered.ts';
-import { isRead, type OperationName } from '../../wire/operations.ts';
+import { isRead, subjectOf, type OperationName } from '../../wire/operations.ts';
 
 type Unanswered = Exclude<Answered<unknown>, { readonly kind: 'answer' }>;
 
@@ -46,14 +46,14 @@ export function failure(outcome: Unanswered, call: Call, fleet: string, fault: s
     case 'offline':
       return new ConclaveError('NO_NATS', `the connection to NATS is down${fateOf(call)}`);
     case 'unusable': {
-      const message = `the reply to ${operation} from fleet ${fleet} is not from a compatible leader: ${outcome.why.message}`;
+      const message = `the reply to ${subjectOf(operation)} from fleet ${fleet} is not from a compatible leader: ${outcome.why.message}`;
       return new ConclaveError('TIMEOUT', message);
     }
     case 'timeout': {
       const why = fault === null ? '' : `, since ${fault}`;
       return new ConclaveError(
         'TIMEOUT',
-        `timed out waiting for a reply to ${operation} from fleet ${fleet}${why}${fateOf(call)}`,
+        `timed out waiting for a reply to ${subjectOf(operation)} from fleet ${fleet}${why}${fateOf(call)}`,
       );
     }
   }

@@ -15,6 +15,7 @@ import {
   replyValidator,
   hasLargeReply,
   isNew,
+  subjectOf,
   type AnswerTo,
   type OperationName,
   type RequestBody,
@@ -210,7 +211,7 @@ export class Caller {
     const { ports, subjects, rejections } = this.#options;
     const patienceMs = timeoutMs ?? this.#options.timeoutMs;
     const { bus, clock } = ports;
-    const subject = subjects.api(operation);
+    const subject = subjects.api(subjectOf(operation));
     const stoppedBy = () =>
       signal?.aborted === true ? problem('CLOSED', 'the call was aborted') : this.#end;
     return { bus, clock, rejections, subject, headers, patienceMs, stoppedBy };
@@ -263,7 +264,8 @@ export class Caller {
     if (needsTurn && (mayBeLarge || this.#sendOrder.isHeldUp(body))) return this.#askInTurn(body, options);
     const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
     headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
-    if (mayBeLarge || operation === 'outcomes' || operation === 'workflow') headers[VALUE_HEADER] = 'accept';
+    if (mayBeLarge || operation === 'outcomes' || subjectOf(operation) === 'workflow')
+      headers[VALUE_HEADER] = 'accept';
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         operation,
@@ -410,7 +412,7 @@ export class Caller {
     if (outcome.kind === 'timeout' && outcome.why !== undefined)
       return { kind: 'refused', problem: problem('FORBIDDEN', outcome.why) };
     const validator = replyValidator(operation);
-    const heard = answered(outcome, { validator, subject: subjects.api(operation), rejections });
+    const heard = answered(outcome, { validator, subject: subjects.api(subjectOf(operation)), rejections });
     if (outcome.kind !== 'reply' || heard.kind === 'unusable') return heard as Answered<never>;
     const term = numberIn(outcome.headers, answerHeaders.term);
     if (this.#isLate(term)) return { kind: 'timeout' };

@@ -43,7 +43,7 @@ export interface Followed extends Pick<ReceiptView, 'id' | 'number'> {
 
 /** Asks what becomes of the message that has just been sent with this request key. Resolves with null after any error. */
 export function pollForSent(caller: Pick<Caller, 'call'>, key: string): Promise<MessageDelivery | null> {
-  return caller.call('workflow', { sent: key, waitMs: POLL_WAIT_MS }, asking).then(
+  return caller.call('instancePoll', { sent: key, waitMs: POLL_WAIT_MS }, asking).then(
     (reply: unknown) => reply as MessageDelivery,
     () => null,
   );
@@ -156,14 +156,14 @@ export function decoded(snapshot: InstanceRecord): InstanceRecord {
 
 /** One page of an instance's history. */
 export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery>): Promise<InstanceHistory> {
-  return caller.call('workflow', { ...query, history: true }).catch((error: unknown) => {
+  return caller.call('instanceHistory', { ...query, history: true }).catch((error: unknown) => {
     const isOlder = error instanceof ConclaveError && error.fields.some(({ field }) => field === 'history');
     if (!isOlder) throw error;
     throw new ConclaveError(
       'CONFLICT',
       'the leader runs release 0.3.0, which keeps no history: upgrade every electable agent',
     );
-  }) as Promise<never>;
+  });
 }
 
 /** The reply to a poll with the texts of its large values. */
@@ -188,9 +188,7 @@ function withLargeStates(
 interface Poller<Reply> {
   /** A poll that is already under way. It resolves with null if it has failed. */
   readonly firstPoll?: Promise<Reply | null> | undefined;
-  readonly query: (
-    isAfterOutage: boolean,
-  ) => Omit<Extract<RequestBody<'workflow'>, { waitMs: number }>, 'waitMs'>;
+  readonly query: (isAfterOutage: boolean) => Omit<RequestBody<'instancePoll'>, 'waitMs'>;
   readonly onReply: (reply: Reply) => void;
   /** Gets an error that no retry can mend. The polling has ended. */
   readonly onError: (error: ConclaveError) => void;
@@ -213,7 +211,7 @@ function repeatPoll<Reply>({ caller, bus, clock }: Polling, poller: Poller<Reply
   const ask = (isAfterOutage: boolean, begun?: Promise<unknown>): void => {
     const own = abandon();
     const replied =
-      begun ?? caller.call('workflow', { ...poller.query(isAfterOutage), waitMs: POLL_WAIT_MS }, asking);
+      begun ?? caller.call('instancePoll', { ...poller.query(isAfterOutage), waitMs: POLL_WAIT_MS }, asking);
     replied
       .then((reply) => reply && withLargeStates(caller, reply))
       .then(

@@ -9,7 +9,7 @@ import { JsonWriter } from '../../wire/encoding/json-bytes.ts';
 import { toJsonText, jsonTextToSend } from '../../wire/encoding/json-text.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { Subjects } from '../../wire/subjects.ts';
-import type { OperationName } from '../../wire/operations.ts';
+import { subjectOf, type OperationName } from '../../wire/operations.ts';
 import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
 
 /** A person's ballot names the person in its subject, where permissions apply. Throws `INVALID` for an invalid name. */
@@ -18,7 +18,8 @@ export function addressed(
   operation: OperationName,
   request: object,
 ): { readonly subject: string; readonly body: object } {
-  if (operation !== 'vote' || 'voter' in request) return { subject: subjects.api(operation), body: request };
+  if (operation !== 'vote' || 'voter' in request)
+    return { subject: subjects.api(subjectOf(operation)), body: request };
   const { person, ...body }: { readonly person?: string } = request;
   return { subject: person === undefined ? subjects.api(operation) : subjects.person(person), body };
 }

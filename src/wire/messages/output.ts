@@ -84,7 +84,7 @@ export const ChunkReportSchema = Closed({
   withdrawn: Type.Optional(tries),
 });
 
-/** Asks for the stored output behind a piece. It goes to `api.workflow`. */
+/** Asks for the stored output behind a piece. */
 export const StoredOutputQuerySchema = Closed({
   id: Id,
   outputAfter: Closed({ attempt: ofAttempt.attempt, number: Count }),

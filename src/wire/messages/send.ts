@@ -89,7 +89,7 @@ export type WorkflowQuery = Static<typeof WorkflowSchema>;
 
 /** Whether the query asks for one saved value or message, whole. A list has only the preview of a large one. */
 export function asksForOneValue(query: Pick<WorkflowQuery, 'value' | 'message' | 'preview'>): boolean {
-  return (query.value ?? query.message) !== undefined && query.preview === undefined && !('waitMs' in query);
+  return (query.value ?? query.message) !== undefined && query.preview === undefined;
 }
 
 const SavedViewSchema = Closed({

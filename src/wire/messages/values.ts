@@ -59,5 +59,5 @@ export type ValuePart = Static<typeof ValuePartSchema>;
 /** `obstacle` is absent if the leader can ask about the stream. A leader of release 0.3.0 never has one. */
 export const ProbeReplySchema = Type.Object({ obstacle: Type.Optional(Type.String()) });
 
-/** Gives up the values that the value stream no longer has. It goes to `api.remove`. */
+/** Gives up the values that the value stream no longer has. */
 export const AcceptLossSchema = Closed({ lostValues: Type.Literal(true) });

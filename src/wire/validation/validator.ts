@@ -51,7 +51,12 @@ export function validatorForEither<A, B>(
   second: MessageValidator<B>,
 ): MessageValidator<A | B> {
   const has = (value: unknown): boolean => typeof value === 'object' && value !== null && field in value;
-  return validatorWith<A | B>((value) => (has(value) ? first.check(value) : second.check(value)), decode);
+  return validatorChosenBy<A | B>((value) => (has(value) ? first : second));
+}
+
+/** A validator for a message with several shapes. `choose` gets the decoded message, which may be any value. */
+export function validatorChosenBy<T>(choose: (value: unknown) => MessageValidator<T>): MessageValidator<T> {
+  return validatorWith((value) => choose(value).check(value), decode);
 }
 
 function schemaValidator<S extends TSchema>(schema: S, read: Reading): MessageValidator<Static<S>> {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
 import { subjectsOf, type AgentOperation } from '../../../src/wire/subjects.ts';
-import { operationNames } from '../../../src/wire/operations.ts';
+import { apiSubjects } from '../../../src/wire/operations.ts';
 import { agent } from '../harness.ts';
 
 const subjects = subjectsOf('red');
@@ -30,7 +30,7 @@ it('the subjects match the table in the design', () => {
 
 it('exactly the subjects that rely on “no responders” are under the private root', () => {
   const watchable = [
-    ...operationNames.map((operation) => subjects.api(operation)),
+    ...apiSubjects.map((operation) => subjects.api(operation)),
     ...operations.map((operation) => subjects.agent(operation, '*')),
   ];
   for (const subject of [...watchable, subjects.event('x')]) expect(subject).toMatch(/^conclave\.red\./);
@@ -39,8 +39,8 @@ it('exactly the subjects that rely on “no responders” are under the private 
 });
 
 it('operation names are unique subject tokens', () => {
-  expect(new Set(operationNames).size).toBe(operationNames.length);
-  for (const operation of operationNames) expect(operation).toMatch(/^[a-zA-Z]+$/);
+  expect(new Set(apiSubjects).size).toBe(apiSubjects.length);
+  for (const operation of apiSubjects) expect(operation).toMatch(/^[a-zA-Z]+$/);
 });
 
 describe('a fleet’s name', () => {

@@ -26,11 +26,13 @@ import type { Endpoint, Incoming } from '../../../ports.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
 import { BallotSchema, type BallotMessage, type ProposeMessage } from '../../../wire/messages/votes.ts';
 import type { ChangeMessage } from '../../../wire/messages/fields.ts';
-import type { AdminMessage, LowerMessage } from '../../../wire/messages/admin.ts';
+import type { AdminMessage } from '../../../wire/messages/admin.ts';
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import {
-  operationNames,
+  apiSubjects,
+  operationOf,
   requestValidator,
+  type ApiSubject,
   type OperationName,
   type RequestOf,
 } from '../../../wire/operations.ts';
@@ -43,12 +45,11 @@ import { bytesOfProposals } from '../requests/request-bytes.ts';
 import { nameOf, proposalRequest } from '../requests/submission.ts';
 import { outcomes } from './outcomes-endpoint.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
-import { changeLimit, listLimits } from './limit-requests.ts';
+import { listLimits, removeLimit, setLimit } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
-import { runSchedule, setSchedule } from './schedule-requests.ts';
+import { runSchedule, setSchedule, unschedule } from './schedule-requests.ts';
 import { send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
-import type { StoredOutputQuery } from '../../../wire/messages/output.ts';
 import { unlessUnreadable } from '../values/places.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
@@ -62,12 +63,6 @@ const nobody = problem(
 const CLIENTS_MS_MAX = 800;
 /** A larger request is refused before it is decoded, unless `entryBytesMax` allows it. */
 const REQUEST_BYTES_MAX = 1_048_576;
-
-/** JSON escapes the stored text once more, and a character takes up to three bytes. */
-const storedOutput = one<StoredOutputQuery>(
-  ({ queries }, _, limit, query) => queries.storedOutput(query, limit.answerBytesMax / 4),
-  noTask,
-);
 
 const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Handler<RequestOf<V>> } = {
   submit,
@@ -84,18 +79,23 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   explain: one(({ queries }, id) => queries.explain(id), noTask),
   outcomes,
   cancel,
+  cancelMany: (leader, body, message) => changeMany(leader, body, message, 'cancel'),
+  delete: deleteTask,
   retry,
+  retryMany: (leader, body, message) => changeMany(leader, body, message, 'retry'),
   send,
   workflow: (leader, query, message) => {
-    if ('waitMs' in query) leader.instancePolls.add(message, query);
-    else if ('history' in query)
-      list(({ queries }, _, limit) => queries.history(query, fitting(limit)))(leader, query, message);
-    else if ('outputAfter' in query) storedOutput(leader, query, message);
-    else
-      list(({ queries }, _, limit) =>
-        unlessUnreadable(message, query, queries.workflow(query, fitting(limit))),
-      )(leader, query, message);
+    list(({ queries }, _, limit) =>
+      unlessUnreadable(message, query, queries.workflow(query, fitting(limit))),
+    )(leader, query, message);
   },
+  instancePoll: (leader, poll, message) => leader.instancePolls.add(message, poll),
+  instanceHistory: list(({ queries }, query, limit) => queries.history(query, fitting(limit))),
+  // JSON escapes the stored text once more, and a character takes up to three bytes.
+  storedOutput: one(
+    ({ queries }, _, limit, query) => queries.storedOutput(query, limit.answerBytesMax / 4),
+    noTask,
+  ),
   propose,
   proposal: one(({ queries }, id, limit) => {
     const whole = queries.proposal(id);
@@ -118,9 +118,11 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     if (why === null || committer.isSettled) requestQueue.read(message, view, false);
     else requestQueue.refuse(message, problem('NO_LEADER', why));
   },
-  limit: changeLimit,
+  limit: setLimit,
+  removeLimit,
   limits: listLimits,
   schedule: setSchedule,
+  unschedule,
   schedules: list(({ queries }, query, limit) => queries.schedules(query, fitting(limit))),
   runSchedule,
   statecharts: list(({ queries }, query) => ({ statecharts: queries.statecharts(query) })),
@@ -134,6 +136,8 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     });
     leader.resign('trigger', message);
   },
+  lowerVersion,
+  acceptLoss: (leader, _, message) => leader.values.acceptLoss(message),
 };
 
 /** The operations that use the index of tasks. */
@@ -145,13 +149,12 @@ const listings = new Set<OperationName>([
   'proposals',
   'limits',
   'statecharts',
+  'cancelMany',
+  'retryMany',
 ]);
-const requestValidators = new Map(
-  operationNames.map((operation) => [operation, requestValidator(operation)]),
-);
 const ballotValidator = validatorFor(BallotSchema);
 
-/** One endpoint per operation, plus one for people's ballots, on which each person has their own subject. */
+/** One endpoint per subject, plus one for people's ballots, on which each person has their own subject. */
 export function clientEndpoints(leader: Leader): Endpoint[] {
   const { subjects, settings } = leader.options;
   const enter = openAdmission(leader, {
@@ -180,32 +183,29 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
       });
     },
   });
-  const ofOperation = (operation: OperationName): Endpoint =>
-    endpoint(
-      { name: operation, subject: subjects.api(operation) },
-      requestValidators.get(operation) ?? null,
-      (body, message) => {
-        if (operation === 'resume' && 'version' in (body as object))
-          lowerVersion(leader, body as LowerMessage, message);
-        else if (operation === 'remove' && 'lostValues' in (body as object))
-          leader.values.acceptLoss(message);
-        else if (isAdminCommand(operation)) order(leader, operation, body as AdminMessage, message);
-        else {
-          const handle = (): void => handlers[operation](leader, body as never, message);
-          const isBulk = (operation === 'cancel' || operation === 'retry') && !('id' in (body as object));
-          if (isBulk || listings.has(operation)) leader.values.whenIndexed(message, handle);
-          else handle();
-        }
-      },
-    );
+  const ofSubject = (name: ApiSubject): Endpoint =>
+    endpoint({ name, subject: subjects.api(name) }, requestValidator(name), (body, message) => {
+      serve(leader, operationOf(name, body), body, message);
+    });
   return [
-    ...operationNames.map(ofOperation),
+    ...apiSubjects.map(ofSubject),
     endpoint({ name: 'person', subject: subjects.people }, ballotValidator, (ballot, message) => {
       const voter = subjects.personOf(message.subject);
       if (voter === null) leader.requestQueue.refuse(message, nobody);
       else vote(leader, { ...(ballot as BallotMessage), voter, by: 'person' }, message);
     }),
   ];
+}
+
+/** `body` has passed the validator of `operation`. */
+function serve(leader: Leader, operation: OperationName, body: unknown, message: Incoming): void {
+  if (isAdminCommand(operation)) {
+    order(leader, operation, body as AdminMessage, message);
+    return;
+  }
+  const handle = (): void => handlers[operation](leader, body as never, message);
+  if (listings.has(operation)) leader.values.whenIndexed(message, handle);
+  else handle();
 }
 
 function isAdminCommand(operation: OperationName): operation is AdminCommandName {
@@ -223,42 +223,40 @@ function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, 
 }
 
 function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
-  if ('id' in body && body.delete === true) {
-    const decide = (context: DecisionContext): Verdict<object> => {
-      const task = keptOrLatest(context.state, latestIdOf(context.state, body.id as TaskId));
-      if (task === undefined) return refused('NOT_FOUND', noTask(body.id, context.state));
-      return decideDelete(context, task) ?? accepted({ isDeleted: true });
-    };
-    change(leader, message, body, { tasks: [], decide, again: () => ({ isDeleted: true }) });
-  } else if ('id' in body) {
-    const id = body.id as TaskId;
-    change(leader, message, body, {
-      tasks: [id],
-      decide: (context) => decideCancel(context, id, body),
-      again: () => ({
-        status: latestOf(leader.state, id)?.status === 'cancelled' ? 'cancelled' : 'cancelling',
-      }),
-    });
-  } else changeMany(leader, body, message, 'cancel');
+  const id = body.id as TaskId;
+  change(leader, message, body, {
+    tasks: [id],
+    decide: (context) => decideCancel(context, id, body),
+    again: () => ({
+      status: latestOf(leader.state, id)?.status === 'cancelled' ? 'cancelled' : 'cancelling',
+    }),
+  });
+}
+
+function deleteTask(leader: Leader, body: RequestOf<'delete'>, message: Incoming): void {
+  const decide = (context: DecisionContext): Verdict<object> => {
+    const task = keptOrLatest(context.state, latestIdOf(context.state, body.id as TaskId));
+    if (task === undefined) return refused('NOT_FOUND', noTask(body.id, context.state));
+    return decideDelete(context, task) ?? accepted({ isDeleted: true });
+  };
+  change(leader, message, body, { tasks: [], decide, again: () => ({ isDeleted: true }) });
 }
 
 function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): void {
-  if ('id' in body) {
-    const id = body.id as TaskId;
-    const decide = (context: DecisionContext): Verdict<object | null> => {
-      const verdict = decideRetry(context, latestIdOf(context.state, id), body);
-      if (verdict.kind === 'refused') return verdict;
-      return accepted(verdict.value.length === 0 ? null : { warnings: verdict.value });
-    };
-    leader.values.recaller?.forRetry(
-      () => latestIdOf(leader.state, id),
-      body,
-      (refusal) => {
-        if (refusal === null) change(leader, message, body, { tasks: [id], decide, again: () => null });
-        else leader.requestQueue.refuse(message, refusal);
-      },
-    );
-  } else changeMany(leader, body, message, 'retry');
+  const id = body.id as TaskId;
+  const decide = (context: DecisionContext): Verdict<object | null> => {
+    const verdict = decideRetry(context, latestIdOf(context.state, id), body);
+    if (verdict.kind === 'refused') return verdict;
+    return accepted(verdict.value.length === 0 ? null : { warnings: verdict.value });
+  };
+  leader.values.recaller?.forRetry(
+    () => latestIdOf(leader.state, id),
+    body,
+    (refusal) => {
+      if (refusal === null) change(leader, message, body, { tasks: [id], decide, again: () => null });
+      else leader.requestQueue.refuse(message, refusal);
+    },
+  );
 }
 
 /** Decides a change once per request key, and replies with the id and the decision's result. */

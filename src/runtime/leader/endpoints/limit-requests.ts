@@ -7,21 +7,33 @@ import type { LimitMessage } from '../../../wire/messages/limits.ts';
 import type { Leader } from '../leader.ts';
 import { nameOf } from '../requests/submission.ts';
 
-/** The request key keeps a late retry from undoing a later change. */
-export function changeLimit(leader: Leader, body: LimitMessage, message: Incoming): void {
-  const { name, remove, reason, key: _, ...spec } = body;
-  if (remove === true && Object.keys(spec).length > 0) {
+type LimitSpec = NonNullable<Parameters<typeof decideLimit>[2]>;
+
+export function setLimit(leader: Leader, body: LimitMessage, message: Incoming): void {
+  changeLimit(leader, body, message, specIn(body));
+}
+
+export function removeLimit(leader: Leader, body: LimitMessage, message: Incoming): void {
+  if (Object.keys(specIn(body)).length === 0) changeLimit(leader, body, message, null);
+  else
     leader.requestQueue.reject(
       message,
       invalid([{ field: 'remove', message: 'cannot be combined with a new limit' }]),
     );
-    return;
-  }
+}
+
+function specIn({ name: _, remove: __, reason: ___, key: ____, ...spec }: LimitMessage): LimitSpec {
+  return spec;
+}
+
+/** A `spec` of null removes the limit. The request key keeps a late retry from undoing a later change. */
+function changeLimit(leader: Leader, body: LimitMessage, message: Incoming, spec: LimitSpec | null): void {
+  const { name, reason } = body;
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
     decide: (context) => {
       const asked = { ...context.asked, ...(reason === undefined ? {} : { reason }) };
-      const decide = () => decideLimit({ ...context, asked }, name, remove === true ? null : spec);
+      const decide = () => decideLimit({ ...context, asked }, name, spec);
       return decideOnce(context, request, { tasks: [], decide, again: () => null });
     },
     view: () => ({ name }),

@@ -23,14 +23,32 @@ import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';
 
+type Definition = ScheduleDefinition & { readonly task: TaskRequest };
+
 export function setSchedule(leader: Leader, body: ScheduleMessage, message: Incoming): void {
-  const { name } = body;
   const read = definitionOf(leader, body, message);
-  if (read.kind === 'bad') {
-    leader.requestQueue.reject(message, read.problem);
-    return;
-  }
-  const definition = read.value;
+  if (read.kind === 'bad') leader.requestQueue.reject(message, read.problem);
+  else changeSchedule(leader, body, message, read.value);
+}
+
+export function unschedule(leader: Leader, body: ScheduleMessage, message: Incoming): void {
+  const { name: _, key: __, reason: ___, remove: ____, ...definition } = body;
+  if (Object.keys(definition).length === 0) changeSchedule(leader, body, message, null);
+  else
+    leader.requestQueue.reject(
+      message,
+      invalid([{ field: 'remove', message: 'cannot be combined with a new definition' }]),
+    );
+}
+
+/** A `definition` of null removes the schedule. */
+function changeSchedule(
+  leader: Leader,
+  body: ScheduleMessage,
+  message: Incoming,
+  definition: Definition | null,
+): void {
+  const { name } = body;
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
     bytes: bytesInEntry.schedule + (definition === null ? 0 : bytesOfTasks([definition.task], leader.state)),
@@ -75,15 +93,13 @@ function withReason(context: DecisionContext, { reason }: { readonly reason?: st
   return reason === undefined ? context : { ...context, asked: { ...context.asked, reason } };
 }
 
-/** Null for a removal. */
 function definitionOf(
   { options, values }: Leader,
   body: ScheduleMessage,
   message: Incoming,
-): Admitted<(ScheduleDefinition & { readonly task: TaskRequest }) | null> {
+): Admitted<Definition> {
   const fields = wrongFields(body);
-  if (fields.length > 0) return { kind: 'bad', problem: invalid(fields) };
-  if (body.task === undefined) return { kind: 'ok', value: null };
+  if (fields.length > 0 || body.task === undefined) return { kind: 'bad', problem: invalid(fields) };
   const task = readNestedTask(body.task, message, {
     settings: options.settings,
     upload: values.uploadsOf(message),
@@ -114,30 +130,20 @@ function timingOf({ cron = '', timezone, everyMs }: ScheduleMessage): Timing | F
 }
 
 /** Validates the combination of fields. The schema has checked each on its own. */
-function wrongFields({
-  name: _,
-  key: __,
-  reason: ___,
-  remove,
-  ...definition
-}: ScheduleMessage): FieldProblem[] {
-  const { cron, timezone, everyMs, task } = definition;
-  const rules: (readonly [isWrong: boolean, field: string, message: string])[] =
-    remove === true
-      ? [[Object.keys(definition).length > 0, 'remove', 'cannot be combined with a new definition']]
-      : [
-          [task === undefined, 'task', 'is required'],
-          [cron === undefined && everyMs === undefined, 'cron', 'is required, unless an interval is given'],
-          [cron !== undefined && everyMs !== undefined, 'everyMs', 'cannot be combined with cron'],
-          [timezone !== undefined && cron === undefined, 'timezone', 'applies only to cron'],
-          ...singleUseOptions.map(
-            (option) =>
-              [
-                task?.[option] !== undefined,
-                `task.${option}`,
-                'cannot be used in a schedule, which submits a new task at each tick',
-              ] as const,
-          ),
-        ];
+function wrongFields({ cron, timezone, everyMs, task }: ScheduleMessage): FieldProblem[] {
+  const rules: (readonly [isWrong: boolean, field: string, message: string])[] = [
+    [task === undefined, 'task', 'is required'],
+    [cron === undefined && everyMs === undefined, 'cron', 'is required, unless an interval is given'],
+    [cron !== undefined && everyMs !== undefined, 'everyMs', 'cannot be combined with cron'],
+    [timezone !== undefined && cron === undefined, 'timezone', 'applies only to cron'],
+    ...singleUseOptions.map(
+      (option) =>
+        [
+          task?.[option] !== undefined,
+          `task.${option}`,
+          'cannot be used in a schedule, which submits a new task at each tick',
+        ] as const,
+    ),
+  ];
   return rules.filter(([isWrong]) => isWrong).map(([, field, message]) => ({ field, message }));
 }
