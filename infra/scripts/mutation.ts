@@ -96,6 +96,8 @@ export class Copy {
     if (names.length > 0) flags.push('--testNamePattern', names.map(patternOf).join('|'));
     const { exitCode, timedOut } = await execa(vitest, [...flags, ...files], {
       cwd: this.#folder,
+      // Some mutants show only in a case that the small samples leave out.
+      env: { SAMPLES: 'large' },
       reject: false,
       stdin: 'ignore',
       timeout: withinMs,

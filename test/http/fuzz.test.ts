@@ -23,7 +23,7 @@ import { PATIENCE_MS } from '../support/until.ts';
 import { sample } from '../support/sample.ts';
 
 const SEED = Number(process.env['FUZZ_SEED'] ?? 20_260_101);
-const REQUESTS = Number(process.env['FUZZ_REQUESTS'] ?? sample({ usual: 3_000, small: 1_000 }));
+const REQUESTS = Number(process.env['FUZZ_REQUESTS'] ?? sample({ large: 3_000, small: 1_000 }));
 /** Five copies of the fleet's state are in this process, with everything that was ever submitted. */
 const HEAP_BYTES_PER_REQUEST = 50_000;
 const HEAP_BYTES_BASE = 100_000_000;

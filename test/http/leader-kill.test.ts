@@ -10,7 +10,7 @@ import { withServer } from '../support/nats-server.ts';
 import { sample } from '../support/sample.ts';
 
 const PER_SECOND = 200;
-const SECONDS = sample({ usual: 20, small: 6 });
+const SECONDS = sample({ large: 20, small: 6 });
 const KILL_AFTER = (PER_SECOND * SECONDS * 3) / 8;
 /** Posts that wait for their answer at once: on a slow machine the client becomes slower, not its queue longer. */
 const IN_FLIGHT_MAX = 40;

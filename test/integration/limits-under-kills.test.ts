@@ -12,9 +12,9 @@ import { sample } from '../support/sample.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
 const FLEET = 'limited';
-const DURATION_MS = sample({ usual: 60_000, small: 10_000 });
+const DURATION_MS = sample({ large: 60_000, small: 10_000 });
 /** A slow machine takes longer, instead of killing less often. */
-const KILLS_MIN = sample({ usual: 12, small: 4 });
+const KILLS_MIN = sample({ large: 12, small: 4 });
 const RUNNING = 3;
 const RATE = { starts: 5, perMs: 1_000 };
 const tenants = ['tenant:a', 'tenant:b'];

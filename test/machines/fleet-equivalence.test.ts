@@ -10,7 +10,7 @@ import { sample } from '../support/sample.ts';
 import { generateMachine, outsideEvents } from './support/generator.ts';
 import { LiveActor } from './support/live-actor.ts';
 
-const SEEDS = Array.from({ length: sample({ usual: 6, small: 3 }) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: sample({ large: 6, small: 3 }) }, (_, i) => i + 1);
 /** Longer than a fail-over and the detection of a death. Every delay is longer still. */
 const RECOVERY_MS = 30_000;
 

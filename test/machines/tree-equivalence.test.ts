@@ -9,7 +9,7 @@ import { outsideEvents } from './support/generator.ts';
 import { generateTree, type Census, type Leaves } from './support/tree-generator.ts';
 import { SEED } from '../support/seed.ts';
 
-const SEEDS = Array.from({ length: sample({ usual: 12, small: 4 }) }, (_, i) => SEED + i);
+const SEEDS = Array.from({ length: sample({ large: 12, small: 4 }) }, (_, i) => SEED + i);
 const ROUNDS = 16;
 /** Longer than a fail-over and the detection of a death. */
 const RECOVERY_MS = 30_000;

@@ -149,7 +149,7 @@ test('a task that an agent returns every time fails with that cause', async () =
 });
 
 const kinds = ['block', 'crash', 'hang'] as const;
-const seeds = Array.from({ length: sample({ usual: 12, small: 6 }) }, (_, i) => 1 + i);
+const seeds = Array.from({ length: sample({ large: 12, small: 6 }) }, (_, i) => 1 + i);
 
 test.each(seeds)('every task ends in a random fleet, seed %i', async (seed) => {
   const probe = new Stage(defaultCharts, seed).world.random('fleet');

@@ -101,7 +101,7 @@ test('a fresh retry withdraws the output of all attempts', async () => {
   expect(await read(task)).toEqual(rest.slice(1));
 });
 
-test.each(range(sample({ usual: 5, small: 3 })))(
+test.each(range(sample({ large: 5, small: 3 })))(
   'under faults, a reader gets each piece once or a gap (seed %i)',
   async (seed) => {
     const simulation = simulateFleet({ seed });
@@ -223,7 +223,7 @@ test('a task names the steps that are running', async () => {
   expect((await fleet.task(id)).runningSteps).toMatchObject({ names: ['left', 'right'], total: 2 });
 });
 
-test.each(range(sample({ usual: 6, small: 2 })))(
+test.each(range(sample({ large: 6, small: 2 })))(
   'steps that stream side by side, fail and crash are each shown once (seed %i)',
   async (seed) => {
     const simulation = simulateFleet({ seed, crashes: 0.3 });

@@ -149,7 +149,7 @@ test('a commit does not keep the pieces of a step whose own commit is still queu
   expect(shown(await read(task))).toEqual(['text 2']);
 });
 
-test.each(range(sample({ usual: 8, small: 3 })))(
+test.each(range(sample({ large: 8, small: 3 })))(
   'random tries side by side leave the pieces of the saved ones (seed %i)',
   async (seed) => {
     const saved: string[] = [];

@@ -1,10 +1,10 @@
 /** Random fleets under random faults, one test per seed. `make simulate SEEDS=1000` runs more of them, and faster. */
 import { expect, test } from 'vitest';
-import { sample } from '../support/sample.ts';
+import { seedsOf } from '../support/sample.ts';
 import { runSeed } from './support/fault-run.ts';
 
 /** Eight consecutive seeds cover every kind of run. */
-const seeds = Array.from({ length: sample({ usual: 16, small: 8 }) }, (_, i) => 1 + i);
+const seeds = seedsOf({ large: 16, small: 8 });
 
 test.each(seeds)('seed %i', async (seed) => {
   const withPaths: unknown[] = [];

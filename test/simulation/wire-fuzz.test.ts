@@ -14,7 +14,7 @@ import { InvariantChecker } from './support/invariant-checker.ts';
 import { sample } from '../support/sample.ts';
 import { SEED } from '../support/seed.ts';
 
-const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ usual: 10_000, small: 3_000 }));
+const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ large: 10_000, small: 3_000 }));
 /**
  * The allowed heap growth after the first quarter of the messages. Accepted messages stay in the simulated ledger, at about 60
  * bytes per message overall. A long run would detect a leak of 200 bytes per message.

@@ -1,4 +1,9 @@
-/** How many cases of one kind a test tries. `.ci/run` asks for the small number, with `SAMPLES=small`. */
-export function sample({ usual, small }: { readonly usual: number; readonly small: number }): number {
-  return process.env['SAMPLES'] === 'small' ? small : usual;
+/** How many cases of one kind a test tries. `SAMPLES=large` asks for the large number, as the runs of the mutants do. */
+export function sample({ small, large }: { readonly small: number; readonly large: number }): number {
+  return process.env['SAMPLES'] === 'large' ? large : small;
+}
+
+/** The seeds of a sample, counted from 1, so that the small sample is the start of the large one. */
+export function seedsOf(sizes: Parameters<typeof sample>[0]): number[] {
+  return Array.from({ length: sample(sizes) }, (_, i) => i + 1);
 }

@@ -108,5 +108,5 @@ test('any nesting with any transitions is drawn without overlaps', async () => {
   const property = fc.asyncProperty(machines, async (machine) => {
     expect(await faultsOf(diagramOf({ chart: chartOf(machine), isCounted: true }))).toEqual([]);
   });
-  await fc.assert(property, { numRuns: sample({ usual: 10, small: 5 }) });
+  await fc.assert(property, { numRuns: sample({ large: 10, small: 5 }) });
 });

@@ -159,7 +159,7 @@ test('every history keeps the invariants, replays, and leaves earlier copies unc
   );
   fc.assert(property, {
     plugins: [fc.unbiased()],
-    numRuns: sample({ usual: 40, small: 15 }),
+    numRuns: sample({ large: 40, small: 15 }),
     endOnFailure: true,
   });
   expect([...types]).toEqual(
