@@ -6,13 +6,14 @@ import { applyLowered } from '../versions/apply-versions.ts';
 import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
 import { applyMember } from '../members/apply-member.ts';
+import { applyFormatRaised } from './apply-format.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes, taskBytes } from '../base/bytes.ts';
-import { removeEnded, requeueEnded } from '../base/ended-tasks.ts';
+import { removeEnded } from '../base/ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';
+import { FORMAT_BASE } from '../base/format-table.ts';
 import { NewerFormat } from '../formats/format.ts';
-import { adoptKeys, expireKeys, remember } from '../keys/key-lifetimes.ts';
+import { expireKeys, remember } from '../keys/key-lifetimes.ts';
 import { applyFeatureEvent } from './features.ts';
 import { attemptKey, noteCompany, TERMS_MAX, type FleetState, isEnded } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
@@ -83,12 +84,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       state.handover = event.reason;
       break;
     case 'format.raised':
-      if (event.format > FORMAT_LATEST)
-        throw new NewerFormat(`ledger entry ${state.sequence} (format ${event.format})`);
-      assert(event.format > state.format, `format ${event.format} after ${state.format}`);
-      state.format = event.format;
-      requeueEnded(state);
-      adoptKeys(state);
+      applyFormatRaised(state, event);
       break;
     case 'member.joined':
     case 'member.updated':
