@@ -1,24 +1,17 @@
 /** The store of release 0.3.0 opens without loss. Its workflows and machines continue in the latest format, and repeat nothing. */
-import { execa } from 'execa';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import {
   joinFleet,
   replayLedger,
-  startPrivateServer,
   verifyLedger,
   type Agent,
   type Fleet,
-  type PrivateServer,
   type ProposalView,
   type TaskView,
 } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { binary } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
+import { withStore } from './old-store.ts';
 import { digestOf, machines, tasks, VALUES } from './store-0-3-code.mjs';
 
 interface Expected {
@@ -63,21 +56,10 @@ function abbreviated(value: unknown) {
   return JSON.parse(JSON.stringify(value, short)) as object;
 }
 
-let storeDir: string;
-let server: PrivateServer;
-
-beforeAll(async () => {
-  storeDir = mkdtempSync(join(tmpdir(), 'conclave-store-'));
-  await execa('tar', ['-xzf', join(import.meta.dirname, 'stores/store-ac2d228f.tar.gz'), '-C', storeDir]);
-  server = await startPrivateServer({ binary, storeDir, syncAlways: false });
-});
-afterAll(async () => {
-  await server.stop();
-  rmSync(storeDir, { recursive: true });
-});
+const store = withStore('ac2d228f');
 
 describe.each(['whole', 'purged'])('fleet %s', (name) => {
-  const address = () => ({ servers: server.url, fleet: name, log: silentLog });
+  const address = () => store.addressOf(name);
   const options = () => ({ ...address(), settings, timeoutMs: PATIENCE_MS, handleSignals: false });
   const agents: Agent[] = [];
   let was: Expected;
@@ -99,10 +81,7 @@ describe.each(['whole', 'purged'])('fleet %s', (name) => {
   };
 
   beforeAll(() => {
-    const all = JSON.parse(readFileSync(join(storeDir, 'expected.json'), 'utf8')) as {
-      fleets: Record<string, Expected>;
-    };
-    was = all.fleets[name]!;
+    was = store.expectedOf(name);
   });
   afterAll(() => Promise.all(agents.map((agent) => agent.leave())));
 

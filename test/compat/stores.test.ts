@@ -1,26 +1,19 @@
 /** Stores that earlier releases wrote open without loss, and their open work continues. */
-import { execa } from 'execa';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import {
   joinFleet,
   replayLedger,
   startHttpServer,
-  startPrivateServer,
   verifyLedger,
   type Agent,
-  type PrivateServer,
   type ProposalView,
   type TaskInput,
   type TaskView,
 } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
-import { binary } from '../support/nats-server.ts';
+import { withStore } from './old-store.ts';
 
 interface Expected {
   status: { sequence: number; term: number };
@@ -59,21 +52,10 @@ describe.each([
   { commit: '688384a', weightUnit: 1_000, formatAtStart: FORMAT_LATEST },
   { commit: 'c4dd4a9', weightUnit: 1, formatAtStart: 2 },
 ])('the store of $commit', ({ commit, weightUnit, formatAtStart }) => {
-  let storeDir: string;
-  let server: PrivateServer;
-
-  beforeAll(async () => {
-    storeDir = mkdtempSync(join(tmpdir(), 'conclave-store-'));
-    await execa('tar', ['-xzf', join(import.meta.dirname, `stores/store-${commit}.tar.gz`), '-C', storeDir]);
-    server = await startPrivateServer({ binary, storeDir });
-  });
-  afterAll(async () => {
-    await server.stop();
-    rmSync(storeDir, { recursive: true });
-  });
+  const store = withStore(commit);
 
   describe.each(['whole', 'purged'])('fleet %s', (fleet) => {
-    const address = () => ({ servers: server.url, fleet, log: silentLog });
+    const address = () => store.addressOf(fleet);
     let was: Expected;
     let agent: Agent;
     const finished = async (id: string) => {
@@ -82,10 +64,7 @@ describe.each([
     };
 
     beforeAll(() => {
-      const all = JSON.parse(readFileSync(join(storeDir, 'expected.json'), 'utf8')) as {
-        fleets: Record<string, Expected>;
-      };
-      was = all.fleets[fleet] as Expected;
+      was = store.expectedOf(fleet);
     });
     afterAll(() => agent.leave());
 
@@ -191,7 +170,7 @@ describe.each([
       await Promise.all(was.finish.map(finished));
       for (const { task, id } of was.keyed) expect((await agent.fleet.submit(task)).id).toBe(id);
       expect((await verifyLedger(address())).problems).toEqual([]);
-      const { stdout } = await conclave(['doctor', '--servers', server.url, '--fleet', fleet]);
+      const { stdout } = await conclave(['doctor', '--servers', address().servers, '--fleet', fleet]);
       expect(stdout).toMatch(/ok\s+snapshots/);
     });
   });

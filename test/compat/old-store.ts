@@ -1,0 +1,32 @@
+/** A copy of a store in `stores/`, on a private nats-server for the tests of a file or a describe. */
+import { execa } from 'execa';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll } from 'vitest';
+import { startPrivateServer, type PrivateServer } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { binary } from '../support/nats-server.ts';
+
+/** `commit` is that of the release which wrote the store. The returned functions work inside tests and hooks. */
+export function withStore(commit: string) {
+  let storeDir: string;
+  let server: PrivateServer;
+
+  beforeAll(async () => {
+    storeDir = mkdtempSync(join(tmpdir(), 'conclave-store-'));
+    await execa('tar', ['-xzf', join(import.meta.dirname, `stores/store-${commit}.tar.gz`), '-C', storeDir]);
+    server = await startPrivateServer({ binary, storeDir, syncAlways: false });
+  });
+  afterAll(async () => {
+    await server.stop();
+    rmSync(storeDir, { recursive: true });
+  });
+
+  return {
+    addressOf: (fleet: string) => ({ servers: server.url, fleet, log: silentLog }),
+    /** What the release showed of the fleet before it stopped. */
+    expectedOf: (fleet: string) =>
+      JSON.parse(readFileSync(join(storeDir, 'expected.json'), 'utf8')).fleets[fleet],
+  };
+}
