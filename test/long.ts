@@ -18,6 +18,7 @@ export const longFiles: readonly string[] = [
   'test/compat/older-clients.test.ts',
   'test/compat/stores.test.ts',
   'test/compat/store-0-3.test.ts',
+  'test/compat/store-0-4.test.ts',
   'test/integration/try-agent.test.ts',
   'test/e2e/on-call.test.ts',
   'test/e2e/one-run.test.ts',
