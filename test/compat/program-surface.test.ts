@@ -4,6 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import * as ai from '../../src/ai/index.ts';
+import * as browser from '../../src/browser/index.ts';
 import { programOf } from '../../src/cli/command-line.ts';
 import { keyPaths } from '../../src/cli/config/keys.ts';
 import * as conclave from '../../src/index.ts';
@@ -18,6 +20,8 @@ const kinds = [
   'exports',
   'testing',
   'machines',
+  'ai',
+  'browser',
   'types',
   'fleet',
   'agent',
@@ -56,10 +60,14 @@ beforeAll(async () => {
     exports: Object.keys(conclave),
     testing: Object.keys(testing),
     machines: Object.keys(machines),
+    ai: Object.keys(ai),
+    browser: Object.keys(browser),
     types: [
       ...exportedBy('index.ts'),
       ...exportedBy('simulation/index.ts').map((name) => `testing:${name}`),
-      ...exportedBy('machines/index.ts').map((name) => `machines:${name}`),
+      ...['machines', 'ai', 'browser'].flatMap((entry) =>
+        exportedBy(`${entry}/index.ts`).map((name) => `${entry}:${name}`),
+      ),
     ],
     fleet: Object.getOwnPropertyNames(conclave.Fleet.prototype),
     agent: Object.getOwnPropertyNames(conclave.Agent.prototype),
@@ -92,7 +100,7 @@ function missing(names: string, present: readonly (string | undefined)[]): strin
   return names.split(' ').filter((name) => name !== '' && !present.includes(name));
 }
 
-describe.each(['0-1', '0-2', '0-3'])('release %s', (release) => {
+describe.each(['0-1', '0-2', '0-3', '0-4'])('release %s', (release) => {
   const surface = JSON.parse(
     readFileSync(new URL(`surface-${release}.json`, import.meta.url), 'utf8'),
   ) as Surface;
