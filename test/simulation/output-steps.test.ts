@@ -220,7 +220,11 @@ test('a task names the steps that are running', async () => {
   });
   const { id } = await fleet.submit({ type: 'work' });
   await simulation.pass(5_000);
-  expect((await fleet.task(id)).runningSteps).toMatchObject({ names: ['left', 'right'], total: 2 });
+  expect((await fleet.task(id)).runningSteps).toEqual({
+    names: ['left', 'right'],
+    since: [expect.any(Number), expect.any(Number)],
+    total: 2,
+  });
 });
 
 test.each(range(sample({ large: 6, small: 2 })))(

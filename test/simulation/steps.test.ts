@@ -372,7 +372,8 @@ test('ask returns the decision, and opens one vote', async () => {
   await pass(HOUR);
   const [{ id } = { id: '' }] = (await fleet.proposals()).proposals;
   await fleet.vote({ proposal: id, person: 'alice', decision: 'approve' });
-  expect(await task.result()).toMatchObject({ id, status: 'approved', approved: true });
+  const ballots = [{ voter: 'alice', isPerson: true, decision: 'approve', reason: null }];
+  expect(await task.result()).toEqual({ id, status: 'approved', approved: true, ballots });
   expect((await fleet.proposals()).proposals).toHaveLength(1);
 });
 
