@@ -7,3 +7,8 @@ export function sample({ small, large }: { readonly small: number; readonly larg
 export function seedsOf(sizes: Parameters<typeof sample>[0]): number[] {
   return Array.from({ length: sample(sizes) }, (_, i) => i + 1);
 }
+
+/** The number of runs of a costly property: `large` on request, and otherwise the first quarter of them. */
+export function runsOf(large: number): number {
+  return sample({ large, small: Math.ceil(large / 4) });
+}

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Bitmap, countOf, select, type BitmapPage } from '../../src/lib/bitmap.ts';
+import { runsOf } from '../support/sample.ts';
 
 /** Around the edges of words and chunks, and far away. */
 const number = fc.oneof(
@@ -80,7 +81,7 @@ describe('a bitmap', () => {
           expect(countOf(bitmaps)).toBe(common(references).length);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: runsOf(300) },
     );
   });
 

@@ -2,10 +2,12 @@
 import { describe, expect, test, vi } from 'vitest';
 import { parseCron } from '../../src/lib/parse/cron.ts';
 import { cronCalendar } from '../../src/runtime/reads/views/cron-calendar.ts';
+import { sample } from '../support/sample.ts';
 
 const STEP_MS = 900_000;
 const DAY_MS = 86_400_000;
-const [FROM, UNTIL] = [Date.UTC(2018, 0, 1), Date.UTC(2028, 0, 1)];
+/** The first three years hold a leap day, and a change of Santiago's rules. */
+const [FROM, UNTIL] = [Date.UTC(2018, 0, 1), Date.UTC(2018 + sample({ large: 10, small: 3 }), 0, 1)];
 
 type Matches = (local: Date) => boolean;
 const at =
@@ -58,7 +60,7 @@ function reference(cron: string, matches: Matches, times: readonly number[]): nu
 
 // Lord Howe jumps by half an hour, and Santiago at midnight.
 test.each(['Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe', 'America/Santiago'])(
-  'ticks are correct over ten years in %s',
+  'ticks are correct over the years in %s',
   (timezone) => {
     const times = localTimes(timezone);
     for (const [cron, matches] of Object.entries(expressions)) {

@@ -11,6 +11,7 @@ import { withFleetOption } from '../../src/lib/suggestions.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../../src/runtime/reads/paging/page.ts';
 import { toJsonText } from '../../src/wire/encoding/json-text.ts';
 import { QueriesStage } from './queries-fixture.ts';
+import { sample } from '../support/sample.ts';
 
 const MINUTE = 60_000;
 const refused = (host: string): TaskError => ({
@@ -230,7 +231,7 @@ describe('task types', () => {
   });
 });
 
-test('the views read as many tasks with 100,000 retained as with 10,000', () => {
+test('the views read no more tasks when far more are retained', () => {
   const readsWith = (size: number): number => {
     const stage = stageOf();
     const { fleet, queries } = stage;
@@ -264,9 +265,9 @@ test('the views read as many tasks with 100,000 retained as with 10,000', () => 
     queries.overview();
     return reads;
   };
-  const few = readsWith(10_000);
+  const few = readsWith(sample({ large: 10_000, small: 3_000 }));
   expect(few).toBeLessThan(1_000);
-  expect(readsWith(100_000)).toBe(few);
+  expect(readsWith(sample({ large: 100_000, small: 12_000 }))).toBe(few);
 });
 
 test.each([

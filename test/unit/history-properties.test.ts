@@ -17,6 +17,7 @@ import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
 import { decodeEntry, encodeEntry } from '../../src/wire/encoding/entry.ts';
 import { agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
+import { runsOf } from '../support/sample.ts';
 
 const settings = {
   requestKeysMax: 40,
@@ -62,7 +63,7 @@ describe('any history', () => {
         const fleet = live(steps);
         expect(canonical(fleet.replayed(throughBytes))).toBe(canonical(fleet.state));
       }),
-      { numRuns: 300 },
+      { numRuns: runsOf(300) },
     );
   });
 
@@ -92,7 +93,7 @@ describe('any history', () => {
         });
         expect(onLeader.get(standby.sequence)).toBe(canonical(standby));
       }),
-      { numRuns: 200 },
+      { numRuns: runsOf(200) },
     );
   });
 
@@ -113,7 +114,7 @@ describe('any history', () => {
           expect(found, `after ${JSON.stringify(step)}`).toEqual([]);
         });
       }),
-      { numRuns: 300 },
+      { numRuns: runsOf(300) },
     );
   });
 
@@ -134,7 +135,7 @@ describe('any history', () => {
           }
         });
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     );
   });
 
@@ -148,7 +149,7 @@ describe('any history', () => {
         for (const step of known) act(fleet, step, new SoftState());
         expect(fleet.events()).toHaveLength(events);
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     );
   });
 });

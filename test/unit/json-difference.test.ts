@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { differenceOf, fromDifference, type Known } from '../../src/lib/json-difference.ts';
+import { runsOf } from '../support/sample.ts';
 
 const NOW = 1_800_000_000_000;
 const asJson = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
@@ -29,7 +30,7 @@ test('returns what a round trip through JSON returns, with any model', () => {
       const restored = fromDifference(differenceOf(own, model), own.known, model);
       expect(JSON.stringify(restored)).toBe(JSON.stringify(own.value));
     }),
-    { numRuns: 1_500 },
+    { numRuns: runsOf(1_500) },
   );
 });
 

@@ -12,6 +12,7 @@ import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { LimitedFleet } from './limited-fleet.ts';
 import { LimitedPlacementReference } from './limited-placement-reference.ts';
+import { runsOf } from '../support/sample.ts';
 
 test('a rate window never undercounts, and frees a start at most 1/64 of its period late', () => {
   const starts = fc.array(fc.tuple(fc.nat(40), fc.integer({ min: 1, max: 5 })), {
@@ -113,6 +114,7 @@ function act(fleet: LimitedFleet, action: Exclude<Step, { kind: 'place' }>): voi
 }
 
 test('placement with groups and limits matches the reference, and exceeds no limit', () => {
+  const numRuns = Number(process.env['RUNS'] ?? runsOf(250));
   const seen = { assigned: 0, held: 0, overpriced: 0 };
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
@@ -155,11 +157,11 @@ test('placement with groups and limits matches the reference, and exceeds no lim
       const restored = restore(structuredClone(snapshotOf(fleet.state, { lastHash: '' }))).state;
       expect(canonical(restored)).toBe(canonical(fleet.state));
     }),
-    { numRuns: Number(process.env['RUNS'] ?? 250) },
+    { numRuns },
   );
-  expect(seen.assigned).toBeGreaterThan(1_500);
-  expect(seen.held).toBeGreaterThan(100);
-  expect(seen.overpriced).toBeGreaterThan(50);
+  expect(seen.assigned).toBeGreaterThan(6 * numRuns);
+  expect(seen.held).toBeGreaterThan(0.4 * numRuns);
+  expect(seen.overpriced).toBeGreaterThan(0.2 * numRuns);
 });
 
 function chosenAt(reference: LimitedPlacementReference, at: number): Task | undefined {

@@ -15,6 +15,7 @@ import { PastStates } from '../../src/runtime/reads/past/past-states.ts';
 import { accept, Harness } from './harness.ts';
 import { paperLedger, stateAfter, type PaperLedger } from './memory-ledger.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
+import { runsOf } from '../support/sample.ts';
 
 function live(steps: readonly Step[]): Harness {
   const fleet = new Harness({ endedTasksMax: 8, requestKeysMax: 40 }, [0, 0.3, 0.9]);
@@ -80,7 +81,7 @@ describe('the state at a past entry', () => {
           expect(state).toEqual(canonical(stateAfter(entries, sequence)));
         }
       }),
-      { numRuns: 60 },
+      { numRuns: runsOf(60) },
     );
   });
 

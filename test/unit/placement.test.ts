@@ -12,6 +12,7 @@ import { mustRunAlone } from '../../src/domain/tasks/running-alone.ts';
 import { agent, Harness } from './harness.ts';
 import { PlacementTwin } from './placement-reference.ts';
 import { act, histories, historiesAfterCrashes, SoftState, type Step } from './random-history.ts';
+import { runsOf } from '../support/sample.ts';
 
 const nobodyKnown: PlacementOptions = { loadOf: () => 0, isEligible: () => true };
 
@@ -186,15 +187,17 @@ it('a long-lived placement sees a slot that a handler frees late', () => {
   expect(placed).toEqual(['a']);
 });
 
+const RUNS = runsOf(300);
+
 it('after any history, long-lived and fresh placements match the reference', () => {
   // A random history in which nothing is placed proves nothing.
-  expect(compareWithReference(histories(60)).placed).toBeGreaterThan(500);
+  expect(compareWithReference(histories(60)).placed).toBeGreaterThan((5 * RUNS) / 3);
 });
 
 it('placements also match the reference when tasks must run alone', () => {
   const { alone, moved } = compareWithReference(historiesAfterCrashes(60));
-  expect(alone).toBeGreaterThan(100);
-  expect(moved).toBeGreaterThan(10);
+  expect(alone).toBeGreaterThan(RUNS / 3);
+  expect(moved).toBeGreaterThan(RUNS / 30);
 });
 
 /** How many tasks were placed, how many of them to run alone, and how many of these were handed back to go elsewhere. */
@@ -252,7 +255,7 @@ function compareWithReference(sequences: fc.Arbitrary<Step[]>): {
       }
       placeBoth(Infinity);
     }),
-    { numRuns: 300 },
+    { numRuns: RUNS },
   );
   return { placed, alone, moved };
 }

@@ -18,6 +18,7 @@ import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { PublicEvents, type PublicEvent } from '../../src/runtime/reads/events/public-events.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
+import { runsOf } from '../support/sample.ts';
 
 /** The events of each entry, as a read replica publishes them. */
 function toldOf(entries: readonly Entry[]): PublicEvent[][] {
@@ -268,7 +269,7 @@ describe('any history', () => {
           expect(publicEvents.tell(entry)).toEqual(expected[i]);
         });
       }),
-      { numRuns: 200 },
+      { numRuns: runsOf(200) },
     );
   });
 
@@ -290,7 +291,7 @@ describe('any history', () => {
         });
         expect(told).toEqual(expected.slice(from));
       }),
-      { numRuns: 300 },
+      { numRuns: runsOf(300) },
     );
   });
 
@@ -302,7 +303,7 @@ describe('any history', () => {
         const recovered = kindsOf(told).filter((kind) => kind === 'recovery.completed').length;
         expect(recovered).toBeLessThanOrEqual(deaths);
       }),
-      { numRuns: 100 },
+      { numRuns: runsOf(100) },
     );
   });
 });

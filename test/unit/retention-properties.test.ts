@@ -12,6 +12,7 @@ import { passed, watched } from './drops.ts';
 import { accept, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 import { tell } from './queries-fixture.ts';
+import { runsOf } from '../support/sample.ts';
 
 /** The reference: keeps a list of ended records, and computes which must be dropped. */
 class Ends {
@@ -74,7 +75,7 @@ it('in any history, exactly the expired or excess records are dropped, in order'
         expect(violations(fleet.state)).toEqual([]);
       }
     }),
-    { numRuns: 150 },
+    { numRuns: runsOf(150) },
   );
 });
 
@@ -103,7 +104,7 @@ it('incrementally updated lists and statistics exclude dropped records', () => {
       expect(statistics.pace(fleet.at).oldestWaitingMs).toBe(built.pace(fleet.at).oldestWaitingMs);
       expect(statistics.unmet()).toHaveLength(built.unmet().length);
     }),
-    { numRuns: 150 },
+    { numRuns: runsOf(150) },
   );
 });
 

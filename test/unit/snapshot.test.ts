@@ -18,6 +18,7 @@ import { Statistics } from '../../src/runtime/reads/statistics/statistics.ts';
 import { decode, decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
 import { END_OF_TIME, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
+import { runsOf } from '../support/sample.ts';
 
 const settings = {
   requestKeysMax: 40,
@@ -69,7 +70,7 @@ describe('a restored state', () => {
         expect(violations(restored.state)).toEqual([]);
         expect(restored.lastHash).toBe(lastHash);
       }),
-      { numRuns: 200 },
+      { numRuns: runsOf(200) },
     );
   });
 
@@ -93,7 +94,7 @@ describe('a restored state', () => {
         });
         expect(JSON.stringify(snapshot)).toBe(before);
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     );
   });
 
@@ -104,7 +105,7 @@ describe('a restored state', () => {
         const restored = again(fleet.state, throughBytes);
         expect(derivedFrom(restored, fleet)).toEqual(derivedFrom(fleet.state, fleet));
       }),
-      { numRuns: 100 },
+      { numRuns: runsOf(100) },
     );
   });
 
@@ -127,7 +128,7 @@ describe('a restored state', () => {
         });
         expect(told[1]).toEqual(told[0]);
       }),
-      { numRuns: 100 },
+      { numRuns: runsOf(100) },
     );
   });
 
