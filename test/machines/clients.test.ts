@@ -6,6 +6,7 @@ import type { ConclaveError, Log } from '../../src/index.ts';
 import { defineMachine, type MachineInstanceSnapshot } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const machine = createMachine({
   context: { n: 0 },
@@ -410,17 +411,20 @@ test('snapshots have matches, hasTag and can, and are still plain data', async (
   expect(await instance.snapshot()).toEqual(done);
 });
 
-test.each([1, 2, 3])('requests and subscribers ride out the deaths of leaders (seed %i)', async (seed) => {
-  const { instance, remote, fleet, hostOf, pass, sleep } = await start({ agents: ['a', 'b', 'c'], seed });
-  const { counts, ends } = recorded(remote);
-  const answers: number[] = [];
-  for (let i = 1; i <= 30; i += 1) {
-    const { leader } = await fleet.status();
-    if (i % 12 === 0) void sleep(seed * 2).then(() => hostOf(leader ?? '').crash());
-    answers.push((await instance.request(add)).context.n);
-  }
-  await pass(10_000);
-  expect(answers).toEqual(upTo(30).slice(1));
-  expect(counts()).toEqual([...new Set(counts())].sort((a, b) => a - b));
-  expect([counts().at(-1), ends]).toEqual([30, []]);
-});
+test.each(seedsOf({ large: 3, small: 1 }))(
+  'requests and subscribers ride out the deaths of leaders (seed %i)',
+  async (seed) => {
+    const { instance, remote, fleet, hostOf, pass, sleep } = await start({ agents: ['a', 'b', 'c'], seed });
+    const { counts, ends } = recorded(remote);
+    const answers: number[] = [];
+    for (let i = 1; i <= 30; i += 1) {
+      const { leader } = await fleet.status();
+      if (i % 12 === 0) void sleep(seed * 2).then(() => hostOf(leader ?? '').crash());
+      answers.push((await instance.request(add)).context.n);
+    }
+    await pass(10_000);
+    expect(answers).toEqual(upTo(30).slice(1));
+    expect(counts()).toEqual([...new Set(counts())].sort((a, b) => a - b));
+    expect([counts().at(-1), ends]).toEqual([30, []]);
+  },
+);

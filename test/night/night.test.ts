@@ -4,15 +4,17 @@ import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { perimeter } from './perimeter.ts';
 import { stage, type Stage } from './stage.ts';
 
+const night = perimeter();
+
 test('the scripted night always produces the same ledger', () => {
   // Each entry has the hash of the one before it.
-  const [first, second] = [perimeter(), perimeter()].map(({ writer }) => writer.entries.at(-1));
+  const [first, second] = [night, perimeter()].map(({ writer }) => writer.entries.at(-1));
   expect(first).toBeDefined();
   expect(hashOf(first ?? new Uint8Array())).toBe(hashOf(second ?? new Uint8Array()));
 });
 
 test('a server shows the scripted night, unchanged while its clock is stopped', async () => {
-  const shown = await stage(perimeter());
+  const shown = await stage(night);
   try {
     const overview = await read(shown, 'overview');
     expect(overview).toMatchObject({

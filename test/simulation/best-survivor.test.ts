@@ -9,13 +9,13 @@ const priorityOf = (id: string): number => ids.indexOf(id) * 10;
 
 type Rank = (candidates: readonly Candidate[]) => readonly Candidate[];
 
-/** How often the best survivor led next. */
-function bestFollows(seed: number, rankIn?: (world: SimulatedWorld) => Rank): number {
+/** How often another than the best survivor led next. It stops at two, which is one too many. */
+function missesOf(seed: number, rankIn?: (world: SimulatedWorld) => Rank): number {
   const world = new SimulatedWorld({ seed });
   const fleet = new SimulatedFleet(world, rankIn === undefined ? {} : { rank: rankIn(world) });
   for (const id of ids) fleet.join(id, { priority: priorityOf(id) });
-  let hits = 0;
-  for (let i = 0; i < KILLS; i++) {
+  let misses = 0;
+  for (let i = 0; i < KILLS && misses < 2; i++) {
     world.runUntil(() => isSettled(fleet), { withinMs: 60_000 });
     // After two heartbeats, every agent knows every score.
     world.runFor(2_500);
@@ -23,10 +23,10 @@ function bestFollows(seed: number, rankIn?: (world: SimulatedWorld) => Rank): nu
     fleet.kill(killed);
     world.runUntil(() => fleet.leader() !== undefined, { withinMs: 60_000 });
     const best = ids.filter((id) => id !== killed).at(-1);
-    if (fleet.leader()?.id === best) hits += 1;
+    if (fleet.leader()?.id !== best) misses += 1;
     fleet.revive(killed);
   }
-  return hits;
+  return misses;
 }
 
 function isSettled(fleet: SimulatedFleet): boolean {
@@ -41,7 +41,7 @@ function isSettled(fleet: SimulatedFleet): boolean {
 }
 
 test('the best survivor leads after at least 49 of 50 kills', () => {
-  expect(bestFollows(1)).toBeGreaterThanOrEqual(49);
+  expect(missesOf(1)).toBeLessThanOrEqual(1);
 });
 
 test('the best survivor wins less often when the candidacy order is shuffled', () => {
@@ -53,5 +53,5 @@ test('the best survivor wins less often when the candidacy order is shuffled', (
         .sort((a, b) => a.key - b.key)
         .map(({ candidate }) => candidate);
   };
-  expect(bestFollows(1, shuffled)).toBeLessThan(49);
+  expect(missesOf(1, shuffled)).toBeGreaterThan(1);
 });

@@ -7,6 +7,7 @@ import type { ConclaveError, Handler, JoinOptions } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { inspectValues } from '../../src/runtime/values/records.ts';
 import { MINUTE, SECOND, STREAM_BYTES, textOf, valueFleet } from './support/value-fleet.ts';
+import { sample } from '../support/sample.ts';
 
 const COLD_MS = 5 * SECOND;
 const eager = { coldAfterMs: COLD_MS, warmBytes: 1 };
@@ -352,7 +353,7 @@ describe('without a usable stream', () => {
 });
 
 describe('under all faults, with compaction running', () => {
-  const seeds = Number(process.env['CONCLAVE_VALUE_SEEDS'] ?? 3);
+  const seeds = Number(process.env['CONCLAVE_VALUE_SEEDS'] ?? sample({ large: 3, small: 1 }));
   const settings: JoinOptions['settings'] = {
     coldAfterMs: 200,
     valueGraceMs: 1,
@@ -392,7 +393,6 @@ describe('under all faults, with compaction running', () => {
       expect(events('segments.recalled').length).toBeGreaterThan(30);
       expect([state.packs.size, shelf.bytes]).toEqual([0, 0]);
     },
-    120_000,
   );
 });
 

@@ -6,8 +6,9 @@ import { expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
+import { sample } from '../support/sample.ts';
 
-const SEEDS = Number(process.env['COMEBACKS'] ?? 20);
+const SEEDS = Number(process.env['COMEBACKS'] ?? sample({ large: 20, small: 5 }));
 const listeningMs = 1.5 * defaultSettings.heartbeatIntervalMs;
 /** Allows for the variation in message latency between elections. */
 const AT_ONCE_MS = 500;

@@ -11,6 +11,7 @@ import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from './behaviours/stage.ts';
+import { seedsOf } from '../support/sample.ts';
 
 interface Heard {
   readonly id: string;
@@ -58,7 +59,7 @@ function play(seed: number): { stage: Stage; onNats: Heard[]; inLog: () => Heard
   return { stage, onNats, inLog };
 }
 
-describe.each([1, 2, 3, 4, 5, 6])('under seed %i', (seed) => {
+describe.each(seedsOf({ large: 6, small: 3 }))('under seed %i', (seed) => {
   test('events have the same names and contents on NATS and on a read replica', async () => {
     const { stage, onNats, inLog } = play(seed);
     stage.join({

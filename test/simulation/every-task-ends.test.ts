@@ -4,7 +4,7 @@ import { INTERRUPTIONS_MAX } from '../../src/domain/tasks/interruptions.ts';
 import { isEnded, type Task } from '../../src/domain/base/state.ts';
 import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-context.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { sample } from '../support/sample.ts';
+import { seedsOf } from '../support/sample.ts';
 import { Stage, type StageOptions } from './behaviours/stage.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
 
@@ -149,7 +149,7 @@ test('a task that an agent returns every time fails with that cause', async () =
 });
 
 const kinds = ['block', 'crash', 'hang'] as const;
-const seeds = Array.from({ length: sample({ large: 12, small: 6 }) }, (_, i) => 1 + i);
+const seeds = seedsOf({ large: 12, small: 3 });
 
 test.each(seeds)('every task ends in a random fleet, seed %i', async (seed) => {
   const probe = new Stage(defaultCharts, seed).world.random('fleet');

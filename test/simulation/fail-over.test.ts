@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
+import { sample } from '../support/sample.ts';
 
-const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+const COUNT = sample({ large: 40, small: 8 });
+/** Spread evenly up to 40, because the seed also sets the length of the fail-over. */
+const seeds = Array.from({ length: COUNT }, (_, i) => ((i + 1) * 40) / COUNT);
 
 test.each(seeds)('the leader keeps its term during a JetStream fail-over (seed %i)', async (seed) => {
   const stage = new Stage(defaultCharts, seed, { world: { ledgerReplicas: 3 } });

@@ -4,6 +4,7 @@ import type { Handler } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage, type StageOptions } from './support/workflow-stage.ts';
 import { read, remaining } from './support/output.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const keptBytesMax = 1_200_000;
 const settings = { keptBytesMax, coldAfterMs: 0, entryBytesMax: 100_000, payloadBytesMax: 50_000 };
@@ -124,7 +125,7 @@ describe('a full fleet drains', () => {
     },
   );
 
-  test.each([1, 2, 3])(
+  test.each(seedsOf({ large: 3, small: 1 }))(
     'a mixture of all workloads ends although agents and leaders die (seed %i)',
     async (seed) => {
       const { grow } = stepCounter();

@@ -5,14 +5,18 @@ import { WAITER_GRACE_MS } from '../../src/runtime/leader/dispatch/awaited-resul
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 
-const keptBytesMax = 6_000_000;
-const page = 'x'.repeat(100_000);
+const keptBytesMax = 1_500_000;
+const page = 'x'.repeat(25_000);
+/** A quarter of the defaults, so that an entry and a message hold four and ten pages. */
+const limits = { keptBytesMax, entryBytesMax: 112_500, payloadBytesMax: 65_536 };
+const world = { payloadBytesMax: 262_144 };
 
-/** Ended tasks have 2 MB, which is 20 pages. `peak.bytes`: the most that the ledger has kept. */
+/** Ended tasks have 500 KB, which is 20 pages. `peak.bytes`: the most that the ledger has kept. */
 async function fleetWith(settings: Partial<Settings> = {}) {
   const peak = { bytes: 0 };
   const stage: Stage = new Stage(defaultCharts, 1, {
-    settings: { keptBytesMax, ...settings },
+    settings: { ...limits, ...settings },
+    world,
     onEntry: () => void (peak.bytes = Math.max(peak.bytes, stage.ledger.bytes.kept)),
   });
   const fail = (): never => {

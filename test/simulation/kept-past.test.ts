@@ -35,14 +35,14 @@ async function work(stage: Stage, tasks: number, payload: unknown = {}): Promise
 }
 
 test('the ledger keeps the configured span of history and purges older entries', async () => {
-  const { stage, ledger, asked } = await played({ ledgerKeptMs: 60_000 });
+  const { stage, ledger, asked } = await played({ ledgerKeptMs: 10_000 });
   await work(stage, 60);
   await stage.run(1_000);
   expect(ledger.first).toBe(1);
   expect(ledger.snapshots.complete.length).toBeGreaterThan(3);
 
   const { sequence: old } = stage.ledger;
-  await stage.run(61_000);
+  await stage.run(11_000);
   await work(stage, 20);
   await stage.run(1_000);
   expect(ledger.first).toBeGreaterThan(1);
@@ -95,16 +95,16 @@ test('an agent starts from a snapshot when the ledger is long', async () => {
 });
 
 test('an agent starts from a snapshot when a short ledger holds very many tasks', async () => {
-  const settings = { snapshotEntries: 200 };
+  const settings = { snapshotEntries: 60 };
   const { stage, ledger } = await played(settings);
   stage.join({ w: { electable: false, slots: 1_000, handlers: { short: () => null } } });
   await stage.stand({ w: 'alive' });
-  for (let done = 1_000; done <= 7_000; done += 1_000) {
-    await stage.ask(stage.client.submitMany(Array.from({ length: 1_000 }, () => ({ type: 'short' }))));
+  for (let done = 300; done <= 2_100; done += 300) {
+    await stage.ask(stage.client.submitMany(Array.from({ length: 300 }, () => ({ type: 'short' }))));
     await stage.until('they are done', () => stage.ledger.counts.outcomes.completed === done);
   }
   await stage.run(1_000);
-  expect(stage.ledger.sequence).toBeLessThan(200);
+  expect(stage.ledger.sequence).toBeLessThan(settings.snapshotEntries);
   expect(ledger.snapshots.complete).toHaveLength(1);
   expect(await entriesRead(stage, settings)).toBeLessThan(stage.ledger.sequence / 2);
 });

@@ -70,11 +70,15 @@ test('a task with many long errors can be read and listed', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const message = '語'.repeat(8_000);
   const tasks = { fail: () => Promise.reject(new Error(message)) };
-  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks, settings: { retryBackoffMs: 1 } });
+  const { fleet } = await simulation.joinFleet({
+    id: 'ada',
+    tasks,
+    settings: { retryBackoffMs: 1, retryBackoffMsMax: 1 },
+  });
   const handle = await fleet.submit({ type: 'fail', payload: 'p'.repeat(250_000), maxRetries: 33 });
-  await simulation.pass(20 * 60_000);
+  await simulation.pass(5_000);
   const task = await fleet.task(handle.id);
-  expect(task).toMatchObject({ isShortened: true, error: { message } });
+  expect(task).toMatchObject({ attempt: 34, isShortened: true, error: { message } });
   expect(task.attempts[0]?.error).toEqual({ message: `${message.slice(0, 100)}…` });
   expect((await fleet.tasks()).tasks).toEqual([task]);
 });

@@ -1,8 +1,11 @@
 /** An entry that NATS does not take would end its leader's term, and the next one's when the request is repeated. */
 import { expect, test } from 'vitest';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
+import { defaultConstants } from '../../src/simulation/engine/laws.ts';
 import type { Fleet, TaskInput } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
+import { sample } from '../support/sample.ts';
 
 const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
 const longName = (i: number): string => String(i).padEnd(63, 'n');
@@ -69,13 +72,22 @@ test('approvals are refused if their combined voters exceed one entry', async ()
   expect((await fleet.status()).agents.total).toBe(41);
 });
 
-/** Agents with 8,000 tasks each. */
+const TASKS_EACH = sample({ large: 8_000, small: 2_000 });
+/** With the default limits it takes 8,000 tasks to overflow an entry. Fewer tasks meet limits that are smaller in proportion. */
+const scaled = (limit: number): number => (limit * TASKS_EACH) / 8_000;
+
+/** Agents with `TASKS_EACH` tasks each. */
 async function loaded(count: number) {
-  const simulation = simulateFleet({ seed: 1 });
-  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
-  const agents = many(count, (i) => foreignAgent(simulation.world, `busy${i}`, { slots: 8_000 }));
+  const simulation = simulateFleet({ seed: 1, payloadBytesMax: scaled(defaultConstants.payloadBytesMax) });
+  const settings = {
+    entryBytesMax: scaled(defaultSettings.entryBytesMax),
+    entryEventsMax: scaled(defaultSettings.entryEventsMax),
+    payloadBytesMax: scaled(defaultSettings.payloadBytesMax),
+  };
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, settings });
+  const agents = many(count, (i) => foreignAgent(simulation.world, `busy${i}`, { slots: TASKS_EACH }));
   await simulation.pass(1_500);
-  for (let i = 0; i < 8 * count; i++) await fleet.submitMany(many(1_000, () => ({ type: 'work' })));
+  for (let i = 0; i < 8 * count; i++) await fleet.submitMany(many(TASKS_EACH / 8, () => ({ type: 'work' })));
   await simulation.pass(500);
   return { simulation, fleet, agents };
 }
@@ -85,7 +97,7 @@ test('an agent that forgets thousands of tasks at once loses them, and the leade
   for (const agent of agents) agent.isForgetful = true;
   await simulation.pass(3_000);
   const { term, recovery } = await fleet.status();
-  expect([term, recovery.reassigned]).toEqual([1, 8_000]);
+  expect([term, recovery.reassigned]).toEqual([1, TASKS_EACH]);
 });
 
 test('the leader survives falsely dead agents returning together with thousands of attempts', async () => {
@@ -107,7 +119,7 @@ test('thousands of reports in one message are recorded, and the leader stays', a
     agent.report(agent.running.map((each, i) => ({ kind: 'failed', ...each, error, isFinal: i % 2 === 0 })));
   await simulation.pass(500);
   const { term, tasks } = await fleet.status();
-  expect([term, tasks.byStatus.failed]).toEqual([1, 4_000]);
+  expect([term, tasks.byStatus.failed]).toEqual([1, TASKS_EACH / 2]);
 });
 
 test('the simultaneous deaths of idle agents are split across entries', async () => {

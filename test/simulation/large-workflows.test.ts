@@ -8,6 +8,7 @@ import { defineMachine, named } from '../../src/machines/index.ts';
 import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { MINUTE, SECOND, textOf, valueFleet } from './support/value-fleet.ts';
+import { seedsOf } from '../support/sample.ts';
 
 /** Above the size of a saved value that stays in the ledger. */
 const huge = textOf(280_000, 'huge');
@@ -109,7 +110,7 @@ describe('a workflow', () => {
   });
 });
 
-test.each([1, 2, 3])(
+test.each(seedsOf({ large: 3, small: 1 }))(
   'every value reads back while leaders die and the stream is compacted (seed %i)',
   async (seed) => {
     const flow: Handler = async ({ payload }, { step, receive, call, sleep }) => {

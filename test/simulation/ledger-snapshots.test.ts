@@ -4,6 +4,7 @@ import type { LedgerConnection, SaveOutcome, StoredSnapshot } from '../../src/po
 import { SimulatedWorld, type FaultRates } from '../../src/simulation/index.ts';
 import { noise } from '../conformance/waiting.ts';
 import { connect, setUp, words } from './support/ledger-writer.ts';
+import { seedsOf } from '../support/sample.ts';
 
 /** Seven chunks and their manifest. */
 const SEVEN = 100_001;
@@ -171,9 +172,13 @@ describe('any seed', () => {
     bytesLinger: 0.5,
   };
 
+  /** Seven chunks again, but short ones, because every byte is generated, hashed and copied. */
+  const CHUNK_BYTES = 1_024;
+  const SNAPSHOT_BYTES = 6 * CHUNK_BYTES + 100;
+
   /** Three snapshotters save, list, and drop all but the newest two, while hosts crash. */
   const run = (seed: number): { readonly saves: number; readonly hash: string } => {
-    const world = new SimulatedWorld({ seed });
+    const world = new SimulatedWorld({ seed, snapshotChunkBytes: CHUNK_BYTES });
     const { snapshots } = world.ledger('f');
     const random = world.random('keepers');
     const hosts = ['a', 'b', 'c'];
@@ -187,21 +192,24 @@ describe('any seed', () => {
         if (opened.kind !== 'opened') return again();
         const { connection } = opened;
         const mine = (sequence += 1);
-        return connection.snapshots.saveSnapshot({ sequence: mine, data: noise(SEVEN, mine) }, (outcome) => {
-          if (outcome.kind === 'saved') {
-            saves += 1;
-            said.add(outcome.name);
-          }
-          connection.snapshots.listSnapshots((listed) => {
-            const old = listed.kind === 'snapshots' ? listed.snapshots.slice(0, -2) : [];
-            for (const { name } of old) {
-              dropped.add(name);
-              connection.snapshots.dropSnapshot(name, () => undefined);
+        return connection.snapshots.saveSnapshot(
+          { sequence: mine, data: noise(SNAPSHOT_BYTES, mine) },
+          (outcome) => {
+            if (outcome.kind === 'saved') {
+              saves += 1;
+              said.add(outcome.name);
             }
-            clock.setTimeout(() => connection.close(), 2_500);
-            again();
-          });
-        });
+            connection.snapshots.listSnapshots((listed) => {
+              const old = listed.kind === 'snapshots' ? listed.snapshots.slice(0, -2) : [];
+              for (const { name } of old) {
+                dropped.add(name);
+                connection.snapshots.dropSnapshot(name, () => undefined);
+              }
+              clock.setTimeout(() => connection.close(), 2_500);
+              again();
+            });
+          },
+        );
       });
     };
     world.setFaults(faults);
@@ -211,7 +219,7 @@ describe('any seed', () => {
       const id = hosts[random.below(hosts.length)] ?? 'a';
       world.host(id).restart();
       keep(id);
-      expect(snapshots.bytes).toBeLessThan(40 * SEVEN);
+      expect(snapshots.bytes).toBeLessThan(40 * SNAPSHOT_BYTES);
     }
     world.heal();
     world.runFor(70_000);
@@ -226,8 +234,9 @@ describe('any seed', () => {
 
   it('keeps every saved snapshot until it is dropped, and lists no incomplete one', () => {
     let total = 0;
-    for (let seed = 1; seed <= 20; seed += 1) total += run(seed).saves;
-    expect(total).toBeGreaterThan(200);
+    const seeds = seedsOf({ large: 20, small: 6 });
+    for (const seed of seeds) total += run(seed).saves;
+    expect(total).toBeGreaterThan(10 * seeds.length);
   });
 
   it('is deterministic', () => {

@@ -4,6 +4,7 @@ import { KEYED_MESSAGES_KEPT } from '../../src/domain/base/workflow-bounds.ts';
 import { DoNotRetry } from '../../src/index.ts';
 import { counter, HOUR, idle, MINUTE, parent, SECOND } from './support/waiters.ts';
 import { dataOf, numbersOf, waitingFleet, type Waiter } from './support/waiting-fleet.ts';
+import { sample } from '../support/sample.ts';
 
 describe('starts', () => {
   const starter: Waiter = (attempt, { payload }) => {
@@ -94,19 +95,20 @@ describe('successors', () => {
       },
       { ids: ['ada', 'bo'], settings: { endedTasksMax: 10, endedTasksMs: MINUTE } },
     );
-    const task = await fleet.submit({ type: 'loop', payload: 1_200 });
+    const successors = sample({ large: 1_200, small: 120 });
+    const task = await fleet.submit({ type: 'loop', payload: successors });
     await pass(HOUR);
     await killLeader();
     const ids = events('task.submitted').map((each) => each.task.id);
-    expect(new Set(ids).size).toBe(1_201);
+    expect(new Set(ids).size).toBe(successors + 1);
     expect((await fleet.tasks()).tasks).toHaveLength(1);
-    expect((await fleet.send(ids[600]!, 'hello')).id).toBe(ids.at(-1));
+    expect((await fleet.send(ids[successors / 2]!, 'hello')).id).toBe(ids.at(-1));
     expect((await fleet.task(task.id)).id).toBe(ids.at(-1));
     await expect(task.output().next()).rejects.toMatchObject({ code: 'NOT_FOUND' });
     await task.cancel();
     expect(await fleet.handle(ids[7]!).outcome()).toMatchObject({ status: 'cancelled' });
     await pass(HOUR);
-    await expect(fleet.send(ids[600]!, 'hello')).rejects.toThrow('has ended and was dropped');
+    await expect(fleet.send(ids[successors / 2]!, 'hello')).rejects.toThrow('has ended and was dropped');
   });
 
   test('report only the last end to a parent, whose cancellation reaches the latest one', async () => {

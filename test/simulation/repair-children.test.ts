@@ -5,6 +5,7 @@ import { defineTask, type Fleet, type Handler } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { SeededRandom } from '../../src/simulation/index.ts';
 import { MINUTE, stage } from './support/workflow-stage.ts';
+import { seedsOf } from '../support/sample.ts';
 
 /** `top` calls `middle`, which calls a list of `pay`. Odd payments fail during the outage. */
 async function outage(count: number, options: (i: number) => object = () => ({})) {
@@ -66,7 +67,7 @@ test.each(orders.flatMap((order) => Object.keys(ways).map((way) => [order.join('
   },
 );
 
-test.each([1, 2, 3, 4])(
+test.each(seedsOf({ large: 4, small: 2 }))(
   'retries at random moments of an outage complete every child once (seed %i)',
   async (seed) => {
     const { fleet, bank, id, pass, report } = await outage(6);

@@ -29,8 +29,11 @@ import { soundAnswers, soundEvents, soundReplies } from '../support/reply-sample
 import { fuzzBody } from '../support/wire-fuzz.ts';
 import { Harness } from '../unit/harness.ts';
 import { SEED } from '../support/seed.ts';
+import { sample } from '../support/sample.ts';
 
-const MESSAGES = Math.ceil(Number(process.env['FUZZ_MESSAGES'] ?? 10_000) / 10);
+const MESSAGES = Math.ceil(
+  Number(process.env['FUZZ_MESSAGES'] ?? sample({ large: 10_000, small: 3_000 })) / 10,
+);
 const AT_ONCE = 50;
 const subjects = subjectsOf('default');
 

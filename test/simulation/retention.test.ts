@@ -15,6 +15,7 @@ import { defaultCharts } from '../../src/runtime/node.ts';
 import { decodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
 import { Stage } from './behaviours/stage.ts';
+import { sample } from '../support/sample.ts';
 
 const settings = {
   tasksMax: 80,
@@ -23,7 +24,7 @@ const settings = {
   failedTasksMax: 1,
   maxRetries: 50,
 } as const;
-const TASKS = 200;
+const TASKS = sample({ large: 200, small: 100 });
 
 /** What has ended and what was dropped, by the events alone. */
 class Bookkeeper {

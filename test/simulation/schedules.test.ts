@@ -98,18 +98,18 @@ describe('setting a schedule', () => {
 test('each tick has one task when the leader is killed at each tick', async () => {
   const { fleet, pass, hostOf, join, world } = await start(['ada', 'bob', 'cyd']);
   const setAt = world.now;
-  const [first = 0] = (await fleet.schedule('s', { everyMs: 20_000, overlap: true, task })).next;
+  const [first = 0] = (await fleet.schedule('s', { everyMs: 6_000, overlap: true, task })).next;
   for (let i = 1; i <= 12; i++) {
     const leader = (await fleet.status()).leader!;
     // From before the tick is decided, over its append, to after its task has run.
-    await pass(setAt + i * 20_000 + (i - 3) - world.now);
+    await pass(setAt + i * 6_000 + (i - 3) - world.now);
     hostOf(leader).crash();
     await join(leader);
   }
-  await pass(10_000);
+  await pass(5_000);
   const { tasks } = await fleet.tasks({ schedule: 's' });
   expect(tasks.map(({ tick, status }) => [tick?.at, status])).toEqual(
-    series(first, 20_000, 12).map((at) => [at, 'completed']),
+    series(first, 6_000, 12).map((at) => [at, 'completed']),
   );
 });
 

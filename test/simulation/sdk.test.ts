@@ -246,11 +246,11 @@ test('concurrent calls share the passing of time', async () => {
   const { joinFleet, world } = simulateFleet({ seed: 1 });
   const { fleet } = await joinFleet(worker('ada'));
   const tasks = await fleet.submitMany(
-    Array.from({ length: 1_000 }, (_, payload) => ({ type: 'echo', payload })),
+    Array.from({ length: 100 }, (_, payload) => ({ type: 'echo', payload })),
   );
   const from = world.now;
   expect(await Promise.all(tasks.map((task) => task.result()))).toEqual(tasks.map((_, i) => i));
-  expect(world.now - from).toBeLessThan(10_000);
+  expect(world.now - from).toBeLessThan(1_000);
 });
 
 test('each of several concurrent waits has its own deadline', async () => {

@@ -5,6 +5,7 @@ import { defineTask, type Fleet, type JoinOptions, type TaskInput } from '../../
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heardBy } from './support/bus-fixture.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const subject = subjectsOf('default').api('submit');
 
@@ -96,7 +97,7 @@ test('when the fleet lacks room for all tasks, it stores as many as fit', async 
 });
 
 test('each task is stored once despite lost replies and a full fleet', async () => {
-  for (let seed = 1; seed <= 20; seed += 1) {
+  for (const seed of seedsOf({ large: 20, small: 8 })) {
     const simulation = simulateFleet({ seed, faults: { drop: 0.1, ackLost: 0.2 } });
     await simulation.joinFleet({ id: 'ada', tasks: {}, settings: { tasksMax: 30, endedTasksMax: 5 } });
     const fleet = await simulation.connectFleet();

@@ -9,6 +9,7 @@ import { decodeManifest, encodeManifest } from '../../src/snapshots/manifest.ts'
 import { Stage } from './behaviours/stage.ts';
 import { snapshotterOf } from './support/snapshotters.ts';
 import { watchPurges, type AskedPurge } from './support/purges.ts';
+import { seedsOf } from '../support/sample.ts';
 
 /** It begins when it is told to. */
 const patient = settingsFrom({ snapshotEntries: 1_000, snapshotLookMs: 200, ledgerKeptMs: 0 });
@@ -81,7 +82,7 @@ test('purges only entries that the older of two snapshots covers', async () => {
   expect(first - 1).toBeLessThanOrEqual(older ?? 0);
 });
 
-test.each([1, 2, 3, 4, 5])(
+test.each(seedsOf({ large: 5, small: 2 }))(
   'two snapshotters that save the same sequence at once leave two snapshots, urgent or not: seed %i',
   async (seed) => {
     const stage = new Stage(defaultCharts, seed, { settings: patient });

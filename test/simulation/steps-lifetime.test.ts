@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Cancelled, defineTask, type Handler } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage } from './support/workflow-stage.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const inbox: Handler = (_, { receive }) => receive('first');
 
@@ -204,7 +205,7 @@ test('the retry of an expired parent starts its cancelled child again', async ()
   expect(await fleet.handle(id).result()).toBe('second');
 });
 
-test.each([1, 2, 3, 4])(
+test.each(seedsOf({ large: 4, small: 1 }))(
   'under crashes, no message is lost or repeated, and all that was created is destroyed (seed %i)',
   async (seed) => {
     const effects: unknown[] = [];

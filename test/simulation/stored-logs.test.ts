@@ -56,7 +56,8 @@ async function start(settings: JoinOptions['settings'] = {}) {
 
 test('a busy instance keeps its latest 10,000 events, in few writes and little memory', async () => {
   const { flip, history, stored, id, events, instance } = await start({ valueStreamBytesMax: 20_000_000 });
-  for (const round of range(30)) await flip(range(500, 1 + 500 * round));
+  // The client sends the events of a round in one request only if they fit into one of this fleet's small entries.
+  for (const round of range(150)) await flip(range(100, 1 + 100 * round));
   await instance.request({ type: 'last' });
   const entries = await history();
   const first = entries[0]?.number ?? 0;

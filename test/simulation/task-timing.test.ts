@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { RetryLater, type Fleet, type Handler, type JoinOptions, type TaskInput } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { skipIdleTime } from './support/idle.ts';
 
 const MINUTE = 60_000;
 
@@ -50,6 +51,7 @@ describe('RetryLater', () => {
       },
       { slots: 4 },
     );
+    skipIdleTime(simulation);
     const tasks = await fleet.submitMany(Array.from({ length: 1_000 }, () => ({ type: 'work' })));
     await pass(60 * MINUTE);
     isLimited = false;

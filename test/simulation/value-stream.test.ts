@@ -1,8 +1,10 @@
 /** Collection of the value stream, and what happens when it is absent, full, missing or damaged. */
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { MINUTE, SECOND, STREAM_BYTES, textOf, valueFleet } from './support/value-fleet.ts';
 import type { ValueContents } from '../../src/simulation/broker/value-shelf.ts';
 import type { ConclaveError, TaskHandle } from '../../src/index.ts';
+import { sample } from '../support/sample.ts';
 
 const big = textOf(100_000);
 const HOUR = 60 * MINUTE;
@@ -179,7 +181,8 @@ describe('failures', () => {
       expect(await reasons()).toContain(`the value stream CONCLAVE-VALUES_default ${text}`);
       await expect(fleet.submit({ type: 'echo', payload: big })).rejects.toThrow(text);
       expect(await (await fleet.submit({ type: 'echo', payload: 1 })).result()).toBe(1);
-      expect(shelf.contents).toEqual(before);
+      // `toEqual` would compare the messages byte by byte.
+      expect(isDeepStrictEqual(shelf.contents, before)).toBe(true);
       shelf.restore(backup);
       expect(await task.result()).toBe(big.length);
       expect(await reasons()).toBe('');
@@ -281,7 +284,7 @@ describe('failures', () => {
 });
 
 describe('under all faults, with compaction running', () => {
-  const seeds = Number(process.env['CONCLAVE_VALUE_SEEDS'] ?? 3);
+  const seeds = Number(process.env['CONCLAVE_VALUE_SEEDS'] ?? sample({ large: 3, small: 1 }));
   test.each(Array.from({ length: seeds }, (_, i) => i + 1))(
     'no reference dangles, values read back as written, and the stream empties: seed %i',
     async (seed) => {
@@ -338,6 +341,5 @@ describe('under all faults, with compaction running', () => {
       expect(events('values.moved')).not.toEqual([]);
       expect([state.values.size, shelf.bytes]).toEqual([0, 0]);
     },
-    120_000,
   );
 });

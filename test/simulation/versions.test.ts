@@ -5,6 +5,7 @@ import { simulateFleet } from '../../src/simulation/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { deployedFleet } from './support/deployed-fleet.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const [v1, v2, v3] = [
   defineTask('work'),
@@ -328,7 +329,7 @@ describe('after a rollback', () => {
   });
 });
 
-test.each([1, 2, 3])(
+test.each(seedsOf({ large: 3, small: 1 }))(
   'under crashes and elections, versions never fall and startVersion never changes (seed %i)',
   async (seed) => {
     const { joinFleet, connectFleet, report } = simulateFleet({ seed, crashes: 0.1 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { defineTask, DoNotRetry, type ConclaveError } from '../../src/index.ts';
 import { dataOf, numbersOf, waitingFleet, type Waiter } from './support/waiting-fleet.ts';
+import { seedsOf } from '../support/sample.ts';
 
 /** Collects its messages until one is `stop`. */
 const collect: Waiter = (attempt) => {
@@ -196,7 +197,7 @@ describe('suspending', () => {
     );
   });
 
-  test.each([1, 2, 3, 4])(
+  test.each(seedsOf({ large: 4, small: 2 }))(
     'each child is submitted once, whenever the leader and its agent die (seed %i)',
     async (seed) => {
       const { fleet, pass, killLeader, events } = await waitingFleet(

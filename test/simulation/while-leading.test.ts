@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { JoinOptions, LeaderContext, WhileLeading } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const untilAborted: WhileLeading = ({ signal }) =>
   new Promise((resolve) => signal.addEventListener('abort', resolve));
@@ -176,7 +177,7 @@ test('a call that ignores its signal delays leaving by at most leaveGraceMs', as
   expect(await (await join('c')).fleet.election()).toMatchObject({ cause: 'handover' });
 });
 
-test.each([1, 2, 3])(
+test.each(seedsOf({ large: 3, small: 1 }))(
   'under random faults calls alternate, and one runs at the end (seed %i)',
   async (seed) => {
     const { join, pass, trouble, stepsOf } = recorded(seed);

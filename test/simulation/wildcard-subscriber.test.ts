@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
+import { seedsOf } from '../support/sample.ts';
 
 async function stageOf(seed: number, isWatched: boolean): Promise<Stage> {
   const stage = new Stage(defaultCharts, seed);
@@ -29,7 +30,7 @@ async function failOverMs(seed: number, isWatched: boolean): Promise<number> {
 
 /** With the watcher it takes at most 0.3 s more than without. */
 async function expectAsSoon(measure: (seed: number, isWatched: boolean) => Promise<number>): Promise<void> {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (const seed of seedsOf({ large: 10, small: 3 })) {
     const [alone, watched] = [await measure(seed, false), await measure(seed, true)];
     expect(watched - alone, `seed ${seed}`).toBeLessThanOrEqual(300);
   }

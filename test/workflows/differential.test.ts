@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
 import { play, type Played } from './support/on-conclave.ts';
 import { reference } from './support/reference.ts';
+import { seedsOf } from '../support/sample.ts';
 
 const FIXED_SEEDS = 40;
 /** A crash after a step's last try, waits that are due just before a cancellation, and a wait that is withdrawn after a failure. */
@@ -19,7 +20,7 @@ const seeds = SEED
   ? [Number(SEED)]
   : FURTHER_SEEDS
     ? range(FIXED_SEEDS + 1, Number(FURTHER_SEEDS))
-    : [...range(1, FIXED_SEEDS), ...RARE_SEEDS];
+    : [...seedsOf({ large: FIXED_SEEDS, small: 10 }), ...RARE_SEEDS];
 
 async function compare(played: Played, hasFaults: boolean): Promise<void> {
   const { program, status, effects } = played;

@@ -2,7 +2,7 @@
  * The Bus port of one process, over its link to the simulated broker. Like src/nats/bus/bus.ts, it rejects messages while
  * offline, reconnects and resubscribes by itself, and keeps pending requests across a reconnect.
  */
-import { assert } from '../../lib/assert.ts';
+import { InvariantBroken } from '../../lib/assert.ts';
 import type {
   Bus,
   BusStatus,
@@ -243,5 +243,6 @@ function bytesOf(headers: Headers): number {
 }
 
 function assertSubject(subject: string): void {
-  assert(subject !== '' && !/\s/.test(subject), `not a subject: ${JSON.stringify(subject)}`);
+  if (subject === '' || /\s/.test(subject))
+    throw new InvariantBroken(`not a subject: ${JSON.stringify(subject)}`);
 }

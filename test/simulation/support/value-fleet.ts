@@ -14,6 +14,7 @@ import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import type { FleetState } from '../../../src/domain/base/state.ts';
 import { encodeSteps, readSnapshot } from '../../../src/runtime/ledger/snapshot-loader.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
+import { fewProbes } from './idle.ts';
 
 export const [SECOND, MINUTE] = [1_000, 60_000];
 /** With this `max_payload`, a record has 32 KiB. */
@@ -78,7 +79,7 @@ export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...option
     },
     gone: () => undefined,
   });
-  const settings = { ...smallSettings, ...options.settings };
+  const settings = { ...smallSettings, ...fewProbes, ...options.settings };
   const tasks = Object.entries({ ...handlers, ...options.tasks })
     .map(([type, handler]) => defineTask(type).handle(handler))
     .concat(options.machines ?? []);

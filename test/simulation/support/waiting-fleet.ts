@@ -11,6 +11,7 @@ import { workflowOf, type WorkflowAttempt } from '../../../src/runtime/agent/wor
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
+import { fewProbes } from './idle.ts';
 
 export type Waiter = (attempt: WorkflowAttempt, task: RunningTask) => unknown;
 
@@ -31,7 +32,8 @@ export async function waitingFleet(waiters: Readonly<Record<string, Waiter>>, op
     (task, context) =>
       run(workflowOf(context), task);
   const tasks = Object.fromEntries(Object.entries(waiters).map(([type, run]) => [type, handlerOf(run)]));
-  const join = (id: string) => simulation.joinFleet({ id, slots, tasks, settings });
+  const join = (id: string) =>
+    simulation.joinFleet({ id, slots, tasks, settings: { ...fewProbes, ...settings } });
   const entries: Entry[] = [];
   const sizes: number[] = [];
   ledger.stream.consume(1, {
