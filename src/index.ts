@@ -7,7 +7,8 @@ export {
   type GivenPublicSettings as GivenSettings,
   type PublicSettings as Settings,
 } from './compat/settings.ts';
-export { DoNotRetry, type RunningTask } from './runtime/agent/attempts/attempts.ts';
+export { DoNotRetry } from './runtime/agent/attempts/do-not-retry.ts';
+export type { RunningTask } from './runtime/agent/attempts/running-task.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
 export type { AssignedTask } from './runtime/agent/attempts/running-task.ts';
 export type { Handler, HandlerContext, WorkflowContext, WorkflowHandler } from './sdk/tasks/handler.ts';

@@ -2,7 +2,7 @@
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
-import { DoNotRetry } from '../runtime/agent/attempts/attempts.ts';
+import { DoNotRetry } from '../runtime/agent/attempts/do-not-retry.ts';
 import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
 import { digestOf } from '../wire/encoding/digest.ts';
 import { anyMessage, isCondition } from './conditions.ts';

@@ -3,7 +3,7 @@ import { unknownToCode } from './known.ts';
 import type { AnyActor, AnyActorLogic, AnyEventObject, Snapshot } from 'xstate';
 import { isRecord } from '../domain/base/fields.ts';
 import { present } from '../lib/assert.ts';
-import { DoNotRetry } from '../runtime/agent/attempts/attempts.ts';
+import { DoNotRetry } from '../runtime/agent/attempts/do-not-retry.ts';
 import { RetryLater } from '../runtime/agent/attempts/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
 import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';

@@ -13,7 +13,8 @@ import type { AgentId } from '../domain/base/ids.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { FleetNode } from '../runtime/node.ts';
 import { silentLog } from '../runtime/messaging/log.ts';
-import { startAgent, type Agent } from '../sdk/agent/agent.ts';
+import type { Agent } from '../sdk/agent/agent.ts';
+import { startAgent } from '../sdk/agent/start-agent.ts';
 import { Fleet } from '../sdk/fleet.ts';
 import {
   connectNames,

@@ -2,10 +2,6 @@
  * The admin commands that act on one agent or on a class of work. Each row defines the NATS endpoint, the HTTP routes and the CLI
  * command. Repeating a command succeeds and changes nothing.
  */
-import { decideDrain, decideRemove } from '../domain/members/decide-members.ts';
-import type { DecisionContext, Verdict } from '../domain/base/decision.ts';
-import type { AgentId } from '../domain/base/ids.ts';
-import { decidePause, decideUnpause } from '../domain/fleet/decide-pauses.ts';
 
 export interface AdminCommand {
   /** Help text for the command and the routes. */
@@ -16,7 +12,6 @@ export interface AdminCommand {
   readonly state: string;
   readonly example: string;
   readonly routes: readonly AdminRoute[];
-  decide(context: DecisionContext, id: AgentId): Verdict<null>;
 }
 
 export interface AdminRoute {
@@ -33,7 +28,6 @@ export const adminCommands = {
     state: 'paused',
     example: "pause type:scan --reason 'a new rule set'",
     routes: [{ method: 'PUT', path: 'pauses/:name', operationId: 'pauseWork' }],
-    decide: decidePause,
   },
   drain: {
     does: 'stop assigning tasks to an agent; it finishes its running tasks',
@@ -41,7 +35,6 @@ export const adminCommands = {
     state: 'draining',
     example: 'drain agent_3',
     routes: [{ method: 'POST', path: 'agents/:agent_id/drain', operationId: 'drainAgent' }],
-    decide: decideDrain,
   },
   resume: {
     does: 'resume paused work or a drained agent',
@@ -52,7 +45,6 @@ export const adminCommands = {
       { method: 'POST', path: 'agents/:agent_id/resume', operationId: 'resumeAgent' },
       { method: 'DELETE', path: 'pauses/:name', operationId: 'resumeWork' },
     ],
-    decide: decideUnpause,
   },
   remove: {
     does: 'remove an agent immediately; its tasks are reassigned and its process exits',
@@ -60,7 +52,6 @@ export const adminCommands = {
     state: 'removed',
     example: 'remove agent_3',
     routes: [{ method: 'DELETE', path: 'agents/:agent_id', operationId: 'removeAgent' }],
-    decide: decideRemove,
   },
 } as const satisfies Record<string, AdminCommand>;
 

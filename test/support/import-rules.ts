@@ -44,9 +44,12 @@ const command = [
     (name) => `src/sdk/${name}.ts`,
   ),
   // For the same reason: `DoNotRetry`, and the texts of events.
-  ...['agent/attempts/attempts', 'agent/attempts/retry-later', 'reads/events/event-lines'].map(
-    (name) => `src/runtime/${name}.ts`,
-  ),
+  ...[
+    'agent/attempts/do-not-retry',
+    'agent/attempts/running-task',
+    'agent/attempts/retry-later',
+    'reads/events/event-lines',
+  ].map((name) => `src/runtime/${name}.ts`),
 ];
 
 /** Rows for the folders of `root`, from the top down: each may import those after it. Folders in one list may not import each other. */

@@ -129,6 +129,9 @@ export interface TaskError extends ErrorCause {
   readonly stack?: string;
 }
 
+/** The `name` of the error of a task that failed because its children did. */
+export const CHILD_FAILED = 'ChildFailed';
+
 /** What made an attempt fail, as its agent reported. Format 4. */
 export interface Blame {
   /** The step or wait that threw. */

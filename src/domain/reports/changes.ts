@@ -46,8 +46,9 @@ import type { Address } from '../base/request-fields.ts';
 import { refusalOfEdits, type ValueEdits } from './edits.ts';
 import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
-import { refusalOfUploads, valuesOfMessage, VALUE_UPLOAD_FIELD } from '../values/decide-values.ts';
+import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
 import { fullBytes } from '../values/references.ts';
+import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
 
 export interface ChildRequest {
   readonly key: string;

@@ -1,6 +1,5 @@
 /** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
 import { namesAndRest } from '../../lib/name-list.ts';
-import { CHILD_FAILED } from '../workflows/apply-workflow.ts';
 import type { ChildMessage, StoredValue } from '../workflows/workflow-state.ts';
 import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
 import { forgottenBy, isForgottenKey, stepNamesOf } from '../workflows/forgetting.ts';
@@ -9,7 +8,7 @@ import { requireFormat } from '../formats/format.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import { invalid } from '../base/errors.ts';
-import type { Blame, Discards } from '../base/events.ts';
+import { CHILD_FAILED, type Blame, type Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';

@@ -5,19 +5,13 @@ import { isUploaded, type UploadedValue, heldForm } from './references.ts';
 import { mismatchOf, type StreamFacts } from './stream-room.ts';
 import type { Move, ValueState } from './values-model.ts';
 import { bytesInEntry } from '../base/sizes.ts';
-
-/** The field that a refusal names if the sender must upload its values again. */
-export const UPLOAD_FIELD = 'upload';
+import { RESULT_UPLOAD_FIELD, UPLOAD_FIELD } from './upload-fields.ts';
 
 export const uploadGone: Refusal = refused(
   'NOT_FOUND',
   'the leader does not have this upload, or no longer: upload the value again',
   [{ field: UPLOAD_FIELD, message: 'must be repeated' }],
 );
-
-/** The fields that a refusal names if an agent should upload its saved values, or its result. */
-export const VALUE_UPLOAD_FIELD = 'valueUpload';
-export const RESULT_UPLOAD_FIELD = 'resultUpload';
 
 /** For a report with `mayUpload`. */
 export const uploadWanted: Refusal = refused(

@@ -2,11 +2,11 @@
 import { present } from '../../lib/assert.ts';
 import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
-import type { Discards, EventOf, TaskError } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
+import { CHILD_FAILED, type Discards, type EventOf, type TaskError } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
-import { changeWorkflow, CHILD_FAILED, giveUp } from './apply-workflow.ts';
+import { changeWorkflow, giveUp } from './apply-workflow.ts';
 import { tellParent } from './apply-relations.ts';
 import { OPEN_CHILDREN_MAX } from '../base/workflow-bounds.ts';
 import {

@@ -146,9 +146,6 @@ export function endSuspension(state: FleetState, task: Task): void {
   if (task.durable !== undefined) task.durable.wake = task.durable.note = null;
 }
 
-/** The `name` of the error of a task that failed because its children did. */
-export const CHILD_FAILED = 'ChildFailed';
-
 /** Leaves the task's open children and votes for the leader to cancel. */
 export function abandonChildren(state: FleetState, task: Task): void {
   if (task.durable === undefined || task.durable.open === 0) return;

@@ -4,7 +4,7 @@
  */
 import { hash as hashOf } from 'node:crypto';
 import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
-import { UPLOAD_FIELD } from '../../domain/values/decide-values.ts';
+import { UPLOAD_FIELD } from '../../domain/values/upload-fields.ts';
 import { VALUE_BYTES_MAX, type LargeValue } from '../../domain/values/references.ts';
 import type { Headers, RequestOutcome } from '../../ports.ts';
 import { answerTo, type Coroutine, run } from '../../coroutine.ts';

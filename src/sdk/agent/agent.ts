@@ -2,26 +2,15 @@
  * The public handle of a fleet member. It depends only on ports, so it also runs in the simulation; `joinFleet` connects it to
  * NATS.
  */
-import { versionsOfHandlers } from '../tasks/handler-version.ts';
-import { DEFAULT_FLEET } from '../options/defaults.ts';
-import { errorOf, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
-import type { Profile } from '../../domain/base/events.ts';
-import type { AgentId } from '../../domain/base/ids.ts';
-import type { Settings } from '../../domain/settings/settings.ts';
+import { errorOf, type Problem } from '../../domain/base/errors.ts';
 import { shareOf } from '../../domain/base/share.ts';
-import type { Clock, Ports } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
-import { FleetNode } from '../../runtime/node.ts';
+import type { FleetNode } from '../../runtime/node.ts';
 import { plain } from '../../wire/encoding/plain.ts';
-import { subjectsOf } from '../../wire/subjects.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
-import { Fleet } from '../fleet.ts';
-import { fleetOptionsOf, handlersOf, profileFrom, type JoinOptions } from '../options/options.ts';
-import { withSteps } from '../steps/with-steps.ts';
-import { traced, untraced } from '../tasks/tracing.ts';
-import { VERSION } from '../version.ts';
-import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
-import { loweredLimitText } from '../../domain/capacity/ledger-size.ts';
+import type { Fleet } from '../fleet.ts';
+import { profileFrom, type JoinOptions } from '../options/options.ts';
+import type { Awaiter } from '../requests/awaiter.ts';
 
 /** Properties that a running agent can change. Omitted ones keep their value. */
 export type AgentChanges = Pick<JoinOptions, 'capabilities' | 'priority' | 'slots' | 'labels'>;
@@ -118,104 +107,4 @@ export class Agent {
     if (used !== value) this.#log.warn({ [what]: value, used }, `${what} must be between 0 and 1`);
     return used;
   }
-}
-
-export interface AgentParts {
-  readonly ports: Ports;
-  /** Already validated. */
-  readonly profile: Profile;
-  readonly settings: Settings;
-  readonly log: Log;
-  readonly wait?: Awaiter;
-  /** Called after the agent is constructed and before it joins. */
-  readonly onMade?: (agent: Agent, node: FleetNode) => void;
-  /** Releases the agent's resources. Called once, when the agent has ended. */
-  readonly release: () => Promise<void>;
-}
-
-/** Starts an agent and resolves when its membership is committed. Throws the join errors listed at `joinFleet`. */
-export async function startAgent(options: JoinOptions, parts: AgentParts): Promise<Agent> {
-  const { ports, profile, settings, log, wait = plainAwait } = parts;
-  const { arePrefixesPinned = false, openTelemetry, vote = null, whileLeading, joinTimeoutMs } = options;
-  const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET, { arePrefixesPinned });
-  const joined = deferred();
-  const ended = deferred();
-  let why: Problem | null = null;
-  const whyEnded = (): Problem | null => why;
-  const end = async (problem: Problem | null): Promise<void> => {
-    why = problem ?? problemWith('CLOSED', `agent ${node.id} has left fleet ${subjects.fleet}`);
-    joined.reject(errorOf(why));
-    // Log the reason: a program that does not await `ended` would otherwise get no sign that its agent stopped.
-    if (problem !== null && node.hasJoined) log.warn({ code: problem.code }, `ended: ${problem.message}`);
-    await fleet.close();
-    await inTime(ports.clock, node.leavesBy, parts.release());
-    const tasks = node.worker.attempts.list().map(({ id }) => id);
-    if (tasks.length > 0)
-      log.warn(
-        { tasks },
-        'handlers are still running after their agent ended; other agents will run these tasks again',
-      );
-    if (problem === null) ended.resolve();
-    else ended.reject(errorOf(problem));
-  };
-  const plainHandlers = handlersOf(options.tasks);
-  const handlers = withSteps(plainHandlers);
-  const node = new FleetNode({
-    ports,
-    subjects,
-    settings,
-    id: options.id as AgentId,
-    profile,
-    handlers: openTelemetry === undefined ? handlers : traced(handlers, openTelemetry),
-    versions: versionsOfHandlers(plainHandlers),
-    vote: vote && ((proposal) => untraced(openTelemetry, () => vote(proposal))),
-    whileLeading:
-      whileLeading && ((term): unknown => untraced(openTelemetry, () => whileLeading({ ...term, fleet }))),
-    inspect: options.inspect,
-    version: VERSION,
-    ...(joinTimeoutMs === undefined ? {} : { joinTimeoutMs }),
-    log,
-    onJoined: joined.resolve,
-    onEnded: (problem) => void end(problem),
-  });
-  const fleet = new Fleet(node.ports, subjects.fleet, {
-    ...fleetOptionsOf(options),
-    log,
-    wait,
-    whyClosed: whyEnded,
-  });
-  const agent = new Agent({ node, fleet, ended: ended.promise, whyEnded, log, wait });
-  parts.onMade?.(agent, node);
-  node.start();
-  await wait(joined.promise);
-  const lowered = profile.electable ? loweredLimitText(settings, node.ports.ledger.broker?.bytesMax) : null;
-  if (lowered !== null) log.warn({ setting: 'keptBytesMax' }, lowered);
-  return agent;
-}
-
-interface Deferred {
-  readonly promise: Promise<void>;
-  readonly resolve: () => void;
-  readonly reject: (error: Error) => void;
-}
-
-function deferred(): Deferred {
-  let resolve!: () => void;
-  let reject!: (error: Error) => void;
-  const promise = new Promise<void>((yes, no) => {
-    resolve = yes;
-    reject = no;
-  });
-  // Avoid an unhandled rejection if nobody awaits the promise.
-  promise.catch(() => undefined);
-  return { promise, resolve, reject };
-}
-
-/** Waits for `work`, at most until the monotonic time `by`. */
-async function inTime(clock: Clock, by: number | null, work: Promise<void>): Promise<void> {
-  if (by === null) return work;
-  const late = deferred();
-  const timer = clock.setTimeout(late.resolve, by - clock.now());
-  await Promise.race([work, late.promise]);
-  clock.clearTimeout(timer);
 }

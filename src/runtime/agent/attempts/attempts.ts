@@ -25,6 +25,7 @@ import {
   keyOf,
   stop,
 } from './running-attempt.ts';
+import { DoNotRetry } from './do-not-retry.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
@@ -34,11 +35,6 @@ import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload } from '../payloads/large-values.ts';
 
 export type { RunningTask };
-
-/** Throw this from a handler to fail the task at once, even if it has retries left. */
-export class DoNotRetry extends Error {
-  override readonly name: string = 'DoNotRetry';
-}
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;

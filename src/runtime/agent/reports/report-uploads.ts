@@ -6,7 +6,7 @@ import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { SMALL_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
-import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../../domain/values/decide-values.ts';
+import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../../domain/values/upload-fields.ts';
 import type { Random } from '../../../ports.ts';
 import { run, type Coroutine } from '../../../coroutine.ts';
 import { fromJsonText } from '../../../wire/encoding/json-text.ts';

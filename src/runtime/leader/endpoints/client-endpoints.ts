@@ -5,7 +5,7 @@
 import { lowerVersion } from './lower-version.ts';
 import { withFormat1ProposalKey } from '../../../compat/format-1/keys.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
-import { noAgent } from '../../../domain/members/decide-members.ts';
+import { decideDrain, decideRemove, noAgent } from '../../../domain/members/decide-members.ts';
 import {
   decideBallot,
   decidePropose,
@@ -51,6 +51,7 @@ import { runSchedule, setSchedule, unschedule } from './schedule-requests.ts';
 import { send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { unlessUnreadable } from '../values/places.ts';
+import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -212,11 +213,18 @@ function isAdminCommand(operation: OperationName): operation is AdminCommandName
   return operation in adminCommands;
 }
 
+const adminDecisions: Record<AdminCommandName, (context: DecisionContext, id: AgentId) => Verdict<null>> = {
+  pause: decidePause,
+  drain: decideDrain,
+  resume: decideUnpause,
+  remove: decideRemove,
+};
+
 function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, message: Incoming): void {
   const { id } = body;
   const why = body.reason === undefined ? {} : { reason: body.reason };
   const decide = (context: DecisionContext): Verdict<null> =>
-    adminCommands[operation].decide({ ...context, asked: { ...context.asked, ...why } }, id as AgentId);
+    adminDecisions[operation]({ ...context, asked: { ...context.asked, ...why } }, id as AgentId);
   // Without a key a retry is decided again. Most admin commands are idempotent.
   if (body.key === undefined) leader.requestQueue.decide(message, { decide, view: () => ({ id }) });
   else change(leader, message, body, { tasks: [], decide, again: () => null });

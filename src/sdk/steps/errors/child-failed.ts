@@ -1,6 +1,6 @@
-import { CHILD_FAILED } from '../../../domain/workflows/apply-workflow.ts';
+import { CHILD_FAILED } from '../../../domain/base/events.ts';
 import { errorText } from '../../../domain/base/error-text.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { ChildOutcome } from '../steps.ts';
 
 /**

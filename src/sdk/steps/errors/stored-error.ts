@@ -2,7 +2,7 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import { Cancelled } from './cancelled.ts';
 import { ChildFailed } from './child-failed.ts';
 import type { ErrorClass } from '../steps.ts';

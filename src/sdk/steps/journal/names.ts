@@ -2,7 +2,7 @@
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../../domain/base/errors.ts';
 import { recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Operation } from './operation.ts';
 

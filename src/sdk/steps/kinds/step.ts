@@ -5,7 +5,7 @@ import { defaultSettings } from '../../../domain/settings/settings.ts';
 import { backoffMs } from '../../../lib/backoff.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { duration } from '../../../lib/duration.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/attempts.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
