@@ -195,7 +195,7 @@ dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sou
 	$(build) console
 	@touch $@
 
-dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/programs.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
+dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/lazy-modules.ts infra/programs.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
 	$(build) library
 	rm -rf dist/examples dist/bench dist/src dist/actors dist/test
 	$(bin)/rolldown -c infra/programs.config.ts >/dev/null

@@ -15,10 +15,12 @@ const server = defineConfig({
     machines: 'src/machines/index.ts',
     ai: 'src/ai/index.ts',
     command: 'src/cli/main.ts',
+    // `index` requires it when a program first uses a chart.
+    charts: 'src/sdk/protocol-charts.ts',
     // Runs in a thread of its own.
     past: 'src/http/past/thread.ts',
   },
-  plugins: [...lean.plugins, apiPage(), licences()],
+  plugins: [...lean.plugins, lazyModules(), apiPage(), licences()],
   output: {
     ...lean.output,
     dir: 'dist/lib',
@@ -45,6 +47,18 @@ const browser = (['esm', 'cjs'] as const).map((format) =>
 );
 
 export default [server, ...browser];
+
+/** Puts `infra/lazy-modules.ts` in the place of the two files that it replaces, and leaves its `require` for run time. */
+function lazyModules(): Plugin {
+  return {
+    name: 'lazy-modules',
+    resolveId: {
+      filter: { id: /(^\.\/sdk\/protocol-charts\.ts|\/load-pino\.ts|^\.\/charts\.cjs)$/ },
+      handler: (id) =>
+        id === './charts.cjs' ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),
+    },
+  };
+}
 
 /** The page at `/docs` reads its files from a folder beside its code. */
 function apiPage(): Plugin {

@@ -2,8 +2,8 @@ import { configDefaults, defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { longFiles } from './test/long.ts';
 
-/** These run alone: one measures a process under full load, the other processor time, which a busy neighbouring core stretches. */
-const alone = ['test/integration/floods.test.ts', 'test/package/start.test.ts'];
+/** Runs alone, because it measures a process under full load. */
+const alone = ['test/integration/floods.test.ts'];
 /** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
 const choice = process.env['TESTS'];
 const left = choice === 'quick' ? longFiles : [];

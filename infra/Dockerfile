@@ -7,6 +7,7 @@ COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
 COPY tsconfig.json rolldown.config.ts vite.config.ts ./
 COPY infra/lean.ts infra/lean.ts
+COPY infra/lazy-modules.ts infra/lazy-modules.ts
 COPY infra/scripts/build.mjs infra/scripts/build.mjs
 COPY actors actors
 COPY src src

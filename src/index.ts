@@ -44,8 +44,10 @@ export {
   type PrivateServerOptions,
 } from './nats/server/private-server.ts';
 export { connectFleet } from './sdk/connect.ts';
-export { replayLedger, type Replayed, type ReplayOptions } from './sdk/archive/replay.ts';
-export { verifyLedger, type VerifyOptions } from './sdk/archive/verify.ts';
+export { replayLedger } from './sdk/archive/replay.ts';
+export type { Replayed, ReplayOptions } from './sdk/archive/replay-archive.ts';
+export { verifyLedger } from './sdk/archive/verify.ts';
+export type { VerifyOptions } from './sdk/archive/verify-archive.ts';
 export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { Tick } from './domain/base/request-fields.ts';

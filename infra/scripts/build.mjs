@@ -48,7 +48,7 @@ const sharedInputs = [
  */
 const steps = {
   library: {
-    inputs: ['rolldown.config.ts', 'infra/lean.ts'],
+    inputs: ['rolldown.config.ts', 'infra/lean.ts', 'infra/lazy-modules.ts'],
     output: command,
     run() {
       remove('dist/lib', 'dist/schemas', 'dist/code-cache');

@@ -30,7 +30,7 @@ export function onFleet<Args extends unknown[]>(act: (connected: Connected, ...a
 export async function withFleet<T>(command: Command, use: (connected: Connected) => Promise<T>): Promise<T> {
   const shared = sharedOptionsOf(command);
   const { connectFleet } = await import('../sdk/connect.ts');
-  const fleet = await connectFleet(await connectOptionsOf(shared, 'conclave'));
+  const fleet = await connectFleet(await connectOptionsOf(shared, 'conclave', { isLogLazy: true }));
   try {
     const source: NameSource = {
       tasks: (query) => fleet.tasks(query),
@@ -52,11 +52,13 @@ export async function withFleet<T>(command: Command, use: (connected: Connected)
 export async function connectOptionsOf(
   shared: SharedOptions,
   id: string,
+  { isLogLazy = false } = {},
 ): Promise<ConnectOptions & { readonly log: Log }> {
-  const { loggerOf } = await import('./output/logger.ts');
+  const { lazyLoggerOf, loggerOf } = await import('./output/logger.ts');
   const { servers, fleet, timeoutMs, login, sync, settings } = shared;
   await checkLogin(shared);
-  return { servers, fleet, timeoutMs, settings, ...login, ...sync, log: loggerOf(shared, id) };
+  const log = isLogLazy ? lazyLoggerOf(shared, id) : loggerOf(shared, id);
+  return { servers, fleet, timeoutMs, settings, ...login, ...sync, log };
 }
 
 /** Validates the credentials, adding to each error the source of the bad value. */

@@ -8,7 +8,7 @@ import { realRandom } from '../nats/random.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { Rejections } from '../runtime/messaging/rejections.ts';
 import type { OutputOptions, OutputPiece } from '../runtime/output/pieces.ts';
-import { ReadReplica } from '../runtime/reads/read-replica.ts';
+import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { subjectsOf, type Subjects } from '../wire/subjects.ts';
 import { Caller } from './requests/caller.ts';
 import { addressOf } from './connect.ts';
@@ -82,6 +82,8 @@ export async function openClient(options: ClientOptions, timeoutMs: number): Pro
 /** Connects without creating any stream. `role` names the connection and its reply subjects. Throws as `openClient` does. */
 export async function openObserver(options: ClientOptions, role: string): Promise<Observer> {
   const settings = effectiveSettings(options.settings);
+  // The other clients of this file keep no replica, which needs the whole core.
+  const { ReadReplica } = await import('../runtime/reads/read-replica.ts');
   const { ports, subjects } = await connectAs(role, options);
   const readReplica = new ReadReplica({ ...ports, subjects, settings, log: options.log });
   return {

@@ -1,4 +1,4 @@
-/** Joins a fleet on NATS. */
+/** Joins a fleet on NATS. Clients load this file too, so it imports the agent's code only when an agent starts. */
 import { DEFAULT_FLEET } from './options/defaults.ts';
 import { invalidField } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
@@ -10,7 +10,6 @@ import { durableVersions } from '../nats/server/server-version.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import type { Agent } from './agent/agent.ts';
-import { startAgent } from './agent/start-agent.ts';
 import { addressOf } from './connect.ts';
 import { defaultLog } from './options/log.ts';
 import { checkJoin, checkLedgerWay, profileFrom, settingsOf, type JoinOptions } from './options/options.ts';
@@ -51,12 +50,15 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
     ...given({ replicas: options.replicas, ledgerBytesMax: options.ledgerBytesMax }),
     ...(options.ledgerPlacement === undefined ? {} : { placement: given(options.ledgerPlacement) }),
   });
+  let startAgent;
   try {
     checkBroker(ports, settings, log);
     const wrongDomain = profile.electable ? await ports.checkLedgerDomain() : null;
     if (wrongDomain !== null) throw wrongDomain;
     if (options.fsync === 'lazy')
       log.warn({}, 'this NATS server may lose acknowledged entries in a power failure');
+    // Loading blocks the thread. During the dial or the request above, it would use up their timeouts.
+    ({ startAgent } = await import('./agent/start-agent.ts'));
   } catch (error) {
     await ports.close();
     throw error;

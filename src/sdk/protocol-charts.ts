@@ -1,4 +1,4 @@
-/** Conclave's own statecharts, for XState's tools. */
+/** Conclave's own statecharts, for XState's tools. The built package loads this file on first use: see `infra/lazy-modules.ts`. */
 import { agentMachine as agent } from '../../actors/agent.ts';
 import { coordinatorMachine as coordinator } from '../../actors/coordinator.ts';
 import { electionMachine as election } from '../../actors/election.ts';

@@ -102,7 +102,7 @@ export const limits: readonly Mutant[] = [
     rule: '7, durability',
     breaksAlso: [15],
     breaks: 'the private server does not sync every write',
-    file: 'src/nats/server/private-server.ts',
+    file: 'src/nats/server/server-process.ts',
     find: "...(options.syncAlways === false ? [] : ['  sync_interval: always']),",
     replace: '',
     tests: of(

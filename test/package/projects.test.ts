@@ -91,7 +91,11 @@ test('it declares the packages that users may audit, patch and share, and of nat
 });
 
 test('it loads those packages from the project, and has no copies of them', async () => {
-  const script = "require('conclave'); console.log(Object.keys(require.cache).join('\\n'))";
+  // A chart needs XState, and a client makes its logger before it connects.
+  const script = `
+    const { connectFleet, taskMachine } = require('conclave');
+    connectFleet({ connect: () => Promise.reject(new Error('no server')) }).catch(() => {});
+    console.log(taskMachine.id, Object.keys(require.cache).join('\\n'));`;
   const { stdout: loaded } = await execa(process.execPath, ['--eval', script], { cwd: installed });
   const bundled = readFileSync(join(installed, 'node_modules/conclave/dist/lib/LICENSES.txt'), 'utf8');
   for (const name of ['msgpackr', 'nats', 'pino', 'xstate']) {

@@ -40,9 +40,15 @@ const command = [
     'npm:',
   ],
   // The public functions one by one, because loading all of src/index.ts would slow down every command.
-  ...['connect', 'join', 'archive/replay', 'archive/verify', 'agent/signals'].map(
-    (name) => `src/sdk/${name}.ts`,
-  ),
+  ...[
+    'connect',
+    'join',
+    'archive/replay',
+    'archive/replay-archive',
+    'archive/verify',
+    'agent/signals',
+    'options/load-pino',
+  ].map((name) => `src/sdk/${name}.ts`),
   // For the same reason: `DoNotRetry`, and the texts of events.
   ...[
     'agent/attempts/do-not-retry',

@@ -149,7 +149,7 @@ function agentText(agent: AgentView): Printable {
 }
 
 async function showEntries(shared: SharedOptions, span: Span, subject: Subject | null): Promise<void> {
-  const { readEntries } = await import('../../sdk/archive/replay.ts');
+  const { readEntries } = await import('../../sdk/archive/replay-archive.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...span };
   const onEntry = (entry: Entry, sequence: number): void => {
     const events =

@@ -1,11 +1,34 @@
 /** Logs of the command's processes: readable lines on standard error, or pino's JSON lines with --json. */
 import { timeOfDayText } from './time-of-day.ts';
-import pino from 'pino';
+import type { Log } from '../../runtime/messaging/log.ts';
+import { loadPino } from '../../sdk/options/load-pino.ts';
+import { logLevels } from '../config/keys.ts';
 import { hasColors } from '../input/environment.ts';
 import type { SharedOptions } from '../input/shared-options.ts';
 import { colors, rendered, compose, type Paint, type Printable } from './styled.ts';
 
-export function loggerOf(shared: Pick<SharedOptions, 'isJson' | 'logLevel'>, id: string): pino.Logger {
+type LogOptions = Pick<SharedOptions, 'isJson' | 'logLevel'>;
+
+/**
+ * A logger that loads pino only for its first line: most commands write none. Agents and servers use `loggerOf`, because they must
+ * be able to log when no further file can be opened.
+ */
+export function lazyLoggerOf(shared: LogOptions, id: string): Log {
+  let logger: Log | undefined;
+  const writerAt = (level: keyof Log): Log[keyof Log] => {
+    if (logLevels.indexOf(level) < logLevels.indexOf(shared.logLevel)) return () => undefined;
+    return (fields, message) => (logger ??= loggerOf(shared, id))[level](fields, message);
+  };
+  return {
+    debug: writerAt('debug'),
+    info: writerAt('info'),
+    warn: writerAt('warn'),
+    error: writerAt('error'),
+  };
+}
+
+export function loggerOf(shared: LogOptions, id: string): Log {
+  const pino = loadPino();
   const { isJson, logLevel } = shared;
   const describe = logLevel === 'debug' ? pino.stdSerializers.err : plainError;
   const options = { level: logLevel, base: { agent: id }, serializers: { err: describe } };
@@ -34,7 +57,7 @@ const paints: Readonly<Record<string, Paint>> = {
 
 /** `[12:00:00] WARN: agent_1: message {"field":1}`, followed by the indented stack of the error if it has one. */
 export function logText({ level, time, agent = '', msg = '', ...fields }: LogRecord): Printable {
-  const name = pino.levels.labels[level] ?? String(level);
+  const name = loadPino().levels.labels[level] ?? String(level);
   const label = (paints[name] ?? colors.dim)(name.toUpperCase());
   const stack = typeof fields.err?.stack === 'string' ? fields.err.stack.split('\n') : [];
   const shown = stack.length === 0 ? fields : { ...fields, err: { ...fields.err, stack: undefined } };

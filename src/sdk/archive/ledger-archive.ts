@@ -1,7 +1,7 @@
 /** Opens a fleet's ledger on NATS for replay and verification. Creates no stream. */
 import { openNatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';
-import { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
+import type { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
 import { addressOf } from '../connect.ts';
 import { defaultLog } from '../options/log.ts';
 import { checkLedgerWay, type ConnectOptions } from '../options/options.ts';
@@ -18,11 +18,14 @@ export async function withArchive<T>(
     mayCreate: false,
     acceptsSuperseded: true,
   });
-  const source = new LedgerSource(ports.ledger, log);
+  let source: LedgerSource | undefined;
   try {
+    // Clients load this file too, and need no reader of the ledger.
+    const { LedgerSource } = await import('../../runtime/reads/past/ledger-source.ts');
+    source = new LedgerSource(ports.ledger, log);
     return await use((await source.exists()) ? source : null);
   } finally {
-    source.close();
+    source?.close();
     await ports.close();
   }
 }

@@ -34,8 +34,6 @@ import type { Cancellation } from '../../../wire/messages/workflows.ts';
 import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload } from '../payloads/large-values.ts';
 
-export type { RunningTask };
-
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;
 /** Minimum interval between scans of the running attempts. */

@@ -1,0 +1,43 @@
+/**
+ * Replaces two source files in the built package, so that pino, XState and the charts load only when a program uses them. Their
+ * users are synchronous and cannot wait for `import()`. That leaves `require`, which the sources lack because they are ES modules.
+ */
+import type Pino from 'pino';
+import type * as Charts from '../src/sdk/protocol-charts.ts';
+
+declare function require(name: 'pino'): typeof Pino;
+declare function require(file: './charts.cjs'): Record<keyof typeof Charts, object>;
+
+// In place of `src/sdk/options/load-pino.ts`.
+export function loadPino(): typeof Pino {
+  return require('pino');
+}
+
+// In place of `src/sdk/protocol-charts.ts`.
+export const agentMachine = lazyChart('agentMachine');
+export const coordinatorMachine = lazyChart('coordinatorMachine');
+export const electionMachine = lazyChart('electionMachine');
+export const memberMachine = lazyChart('memberMachine');
+export const proposalMachine = lazyChart('proposalMachine');
+export const taskMachine = lazyChart('taskMachine');
+
+/**
+ * An object that takes the prototype and the properties of the chart when it is first used in any way. A getter on the exports
+ * would not do: to `import` a CommonJS module, Node reads all of its exports.
+ */
+function lazyChart(name: keyof typeof Charts): object {
+  // `console.log` bypasses a proxy, but asks its target for this method.
+  const target = Object.create({ [Symbol.for('nodejs.util.inspect.custom')]: () => fill() }) as object;
+  let isFilled = false;
+  const fill = (): object => {
+    if (isFilled) return target;
+    const chart = require('./charts.cjs')[name];
+    Object.setPrototypeOf(target, Reflect.getPrototypeOf(chart));
+    Object.defineProperties(target, Object.getOwnPropertyDescriptors(chart));
+    isFilled = true;
+    return target;
+  };
+  // Every operation on a proxy first looks up its trap in the handler. This handler has none, so the operation goes to the target.
+  const handler = new Proxy({}, { get: () => void fill() });
+  return new Proxy(target, handler);
+}

@@ -1,0 +1,200 @@
+/**
+ * Read-only replay: reconstructs the state at any retained entry from the nearest earlier snapshot and the entries after it. Also
+ * reads raw entries.
+ */
+import { DEFAULT_FLEET } from '../options/defaults.ts';
+import { charts } from '../../../actors/table.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { Entry } from '../../domain/base/events.ts';
+import { HistoryChecker } from '../../domain/checks/history.ts';
+import type { Restored } from '../../domain/fleet/snapshot.ts';
+import { isEnded, type FleetState } from '../../domain/base/state.ts';
+import { newestBase, oldestBase } from '../../runtime/reads/past/base-states.ts';
+import { Chronicle } from '../../runtime/reads/past/chronicle.ts';
+import { Milestones } from '../../runtime/reads/past/milestones.ts';
+import type { EventHistoryQuery } from '../../runtime/reads/past/select-moments.ts';
+import type { EventHistoryView } from '../../wire/views/history.ts';
+import type { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
+import { unshortened } from '../../runtime/reads/past/source.ts';
+import type { Queries } from '../../runtime/reads/queries.ts';
+import { pastStateQueries } from '../../runtime/reads/past-state-queries.ts';
+import { recordOf } from '../../wire/encoding/entry.ts';
+import type { AgentView, ProposalView, StatusView, TaskView } from '../../wire/views/views.ts';
+import { given } from '../../domain/base/fields.ts';
+import type { StatechartView } from '../../wire/views/statecharts.ts';
+import type { StatechartFilter } from '../fleet/statecharts.ts';
+import { withArchive } from './ledger-archive.ts';
+import { callback, wholeNumber } from '../options/option-values.ts';
+import { connectNames, checkConnect, type ConnectOptions } from '../options/options.ts';
+import { uncovered } from './verify-archive.ts';
+
+export interface ReplayOptions extends ConnectOptions {
+  /** The last sequence to apply. Default: the end of the ledger. */
+  readonly at?: number | undefined;
+  /** Stops before the first entry later than this ledger time, in Unix milliseconds. */
+  readonly untilMs?: number | undefined;
+  /** Stops before the first entry that does not continue the hash chain, such as one of another ledger. Default false. */
+  readonly stopAtDamage?: boolean | undefined;
+  /** Called after each entry with the number read and the total. */
+  readonly onProgress?: ((read: number, total: number) => void) | undefined;
+}
+
+export interface Replayed {
+  /** Sequence of the last entry that was applied. */
+  readonly sequence: number;
+  readonly term: number;
+  /** Ledger time of that entry, in Unix milliseconds. */
+  readonly at: number;
+  /** Descriptions of any inconsistencies found in the entries that were read. */
+  readonly problems: readonly string[];
+  /** The status at that entry. Health and load are unknown, because heartbeats are not stored. */
+  readonly status: StatusView;
+  /** `task`, `proposal` and `agent` return null for an id that did not exist yet or had been dropped. */
+  task(id: string): TaskView | null;
+  proposal(id: string): ProposalView | null;
+  agent(id: string): AgentView | null;
+  /** As `fleet.statecharts` would have answered. */
+  statecharts(filter?: StatechartFilter): StatechartView[];
+  /** The tasks that had not ended, oldest first. */
+  openTasks(): TaskView[];
+}
+
+/** `archive` is null if the fleet has no ledger yet. */
+export async function replayArchive(archive: LedgerSource | null, options: ReplayOptions): Promise<Replayed> {
+  if (archive === null) throw noLedger(options);
+  return unshortened(() => replay(archive, options));
+}
+
+export interface EntriesOptions extends ConnectOptions {
+  /** Default: the first retained entry. */
+  readonly from?: number | undefined;
+  /** Default: the current last entry. */
+  readonly to?: number | undefined;
+  readonly onEntry: (entry: Entry, sequence: number) => void;
+}
+
+/** Reads entries as they were written. Throws as `replayLedger` does. */
+export async function readEntries(options: EntriesOptions): Promise<void> {
+  checkConnect(options, { ...connectNames, from: wholeNumber, to: wholeNumber, onEntry: callback });
+  return withArchive(options, async (archive) => {
+    if (archive === null) throw noLedger(options);
+    const { first, last } = await archive.ends();
+    const { from = first, to = last } = options;
+    if (from < first) throw notFound(`entry ${from} was purged: the oldest retained entry is ${first}`);
+    if (Math.max(from, to) > last) throw notYet(Math.max(from, to), last);
+    const unknown: { error: Error | null } = { error: null };
+    await archive.read({ from, to }, (sequence, data) => {
+      const { entry, newerFormat } = recordOf(sequence, data);
+      if (entry === null) unknown.error = newerFormat ?? broken(`entry ${sequence} has an unknown version`);
+      else options.onEntry(entry, sequence);
+      return entry === null ? 'enough' : 'more';
+    });
+    if (unknown.error !== null) throw unknown.error;
+  });
+}
+
+/** Searches the whole retained ledger. Throws as `replayLedger` does. */
+export function readEventHistory(
+  options: ConnectOptions,
+  query: EventHistoryQuery,
+): Promise<EventHistoryView> {
+  return withArchive(options, async (archive) => {
+    if (archive === null) throw noLedger(options);
+    // No historical state is queried, so save no checkpoints.
+    return new Chronicle(archive, new Milestones(Infinity)).events(query, { isExhaustive: true });
+  });
+}
+
+async function replay(archive: LedgerSource, options: ReplayOptions): Promise<Replayed> {
+  const { first, last } = await archive.ends();
+  const { at = last, untilMs = Infinity, onProgress } = options;
+  if (at > last) throw notYet(at, last);
+  const checker = new HistoryChecker(charts);
+  const start = await newestBase(archive, { first, last: at }, { untilMs });
+  if (start === null && first > 1) throw purged(await oldestBase(archive, first), { first, at, untilMs });
+  if (start !== null) checker.begin(start);
+  const from = checker.state.sequence + 1;
+  const later: { at: number | null } = { at: null };
+  let previous = start?.lastHash ?? '';
+  await archive.read({ from, to: at }, (sequence, data) => {
+    const record = recordOf(sequence, data);
+    if (options.stopAtDamage === true && record.entry?.previous !== previous) return 'enough';
+    previous = record.hash;
+    onProgress?.(record.sequence - from + 1, at - from + 1);
+    if (record.entry !== null && record.entry.at > untilMs) {
+      later.at = record.entry.at;
+      return 'enough';
+    }
+    checker.add(record);
+    return 'more';
+  });
+  if (checker.newerFormat !== null) throw checker.newerFormat;
+  const { state } = checker;
+  const { problems } = checker.report();
+  if (later.at === null && state.sequence !== at && options.stopAtDamage !== true)
+    throw broken(problems.at(-1) ?? `entry ${at} cannot be applied`);
+  if (state.sequence === 0) throw notFound(beforeTheFirst(untilMs, later.at));
+  return replayedOf(state, pastStateQueries(state, options.fleet ?? DEFAULT_FLEET), problems);
+}
+
+interface Wanted {
+  /** The first entry that the ledger keeps. */
+  readonly first: number;
+  readonly at: number;
+  readonly untilMs: number;
+}
+
+/** The error for a point before the oldest usable snapshot. */
+function purged(oldest: Restored | null, { first, at, untilMs }: Wanted): ConclaveError {
+  if (oldest === null) return uncovered(first);
+  const { state } = oldest;
+  const what = state.sequence > at ? `entry ${at}` : `the state at ${iso(untilMs)}`;
+  return notFound(
+    `${what} was purged: the oldest available state is at entry ${state.sequence} (${iso(state.at)})`,
+  );
+}
+
+function replayedOf(state: FleetState, queries: Queries, problems: readonly string[]): Replayed {
+  const { sequence, term, at } = state;
+  return {
+    sequence,
+    term,
+    at,
+    problems,
+    status: queries.status(),
+    task: (id) => queries.task(id),
+    proposal: (id) => queries.proposal(id),
+    agent: (id) => queries.agent(id),
+    statecharts: (filter = {}) => queries.statecharts(given(filter)),
+    openTasks: () =>
+      [...state.tasks.values()]
+        .filter((task) => !isEnded(task))
+        .sort((a, b) => a.ordinal - b.ordinal)
+        .flatMap(({ spec }) => queries.task(spec.id) ?? []),
+  };
+}
+
+function iso(ms: number): string {
+  return new Date(ms).toISOString();
+}
+
+function beforeTheFirst(untilMs: number, firstAt: number | null): string {
+  if (firstAt === null) return 'the ledger is empty';
+  return `the ledger was empty at ${iso(untilMs)}: its first entry is from ${iso(firstAt)}`;
+}
+
+function noLedger({ fleet = DEFAULT_FLEET }: ConnectOptions): ConclaveError {
+  return notFound(`fleet ${fleet} has no ledger yet: nobody has led it`);
+}
+
+function notYet(sequence: number, last: number): ConclaveError {
+  return notFound(`entry ${sequence} does not exist yet: the ledger ends at ${last}`);
+}
+
+function notFound(message: string): ConclaveError {
+  return new ConclaveError('NOT_FOUND', message);
+}
+
+function broken(message: string): ConclaveError {
+  return new ConclaveError('LEDGER_BROKEN', `${message}; \`conclave verify\` lists every problem`);
+}
