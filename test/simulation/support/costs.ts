@@ -1,0 +1,144 @@
+/** Measures what one operation costs in a simulated fleet. docs/internals/costs.md explains the method. */
+import assert from 'node:assert/strict';
+import { assign, createMachine } from 'xstate';
+import { defineTask, type Fleet, type GivenSettings, type JoinOptions } from '../../../src/index.ts';
+import { defineMachine } from '../../../src/machines/index.ts';
+import { simulateFleet } from '../../../src/simulation/index.ts';
+import { meter, noCounts, type Counts } from './cost-meter.ts';
+
+const FLEET = 'costs';
+/** An operation is charged with everything that happens within this time of its start, which includes a move to cold storage. */
+const WINDOW_MS = 3_000;
+
+/** Periodic traffic is so rare that none is due before a measurement has ended. */
+const quiet: GivenSettings = {
+  heartbeatIntervalMs: 60_000,
+  probeIntervalMs: 60_000,
+  leaderSilenceMs: 120_000,
+  snapshotLookMs: 60_000,
+};
+
+const plain = defineTask('plain');
+const workflow = defineTask<number>('workflow');
+const counter = defineMachine(
+  'counter',
+  createMachine({
+    types: {} as { input: { bytes: number; index: number }; context: { text: string; count: number } },
+    context: ({ input }) => ({ text: textOf(input.bytes, input.index), count: 0 }),
+    initial: 'even',
+    states: {
+      even: { on: { add: 'odd' }, exit: assign({ count: ({ context }) => context.count + 1 }) },
+      odd: { on: { add: 'even' }, exit: assign({ count: ({ context }) => context.count + 1 }) },
+    },
+  }),
+);
+
+const tasks = [
+  plain.handle(() => 'done'),
+  workflow.handle(async ({ payload: steps }, { step }) => {
+    let sum = 0;
+    for (let i = 0; i < steps; i += 1) sum += await step(`step${i}`, () => 1);
+    return sum;
+  }),
+  counter.handle(),
+];
+
+/** Does the operation once, and throws unless it had the right result. `index` tells apart those of one round, and rounds count from 1. */
+export type Operation = (
+  fleet: Fleet,
+  at: { readonly index: number; readonly round: number },
+) => Promise<void>;
+
+export function task(payloadBytes: number): Operation {
+  return async (fleet, { index, round }) => {
+    const handle = await fleet.submit(plain, textOf(payloadBytes, 1_000 * round + index));
+    assert.equal(await handle.result(), 'done');
+  };
+}
+
+export function workflowOf(steps: number): Operation {
+  return async (fleet) => assert.equal(await (await fleet.submit(workflow, steps)).result(), steps);
+}
+
+export function request(contextBytes: number): Operation {
+  return async (fleet, { index, round }) => {
+    const start = round === 1 ? { orStart: { bytes: contextBytes, index } } : {};
+    const { context } = await fleet.named(counter, nameOf(index)).request({ type: 'add' }, start);
+    assert.equal(context.count, round);
+  };
+}
+
+export function event(contextBytes: number): Operation {
+  return async (fleet, { index, round }) => {
+    const start = round === 1 ? { orStart: { bytes: contextBytes, index } } : {};
+    const instance = fleet.named(counter, nameOf(index));
+    await instance.send({ type: 'add' }, start);
+    await instance.waitFor(round % 2 === 1 ? 'odd' : 'even');
+  };
+}
+
+const three: readonly JoinOptions[] = [{ id: 'ada' }, { id: 'bob', tasks }, { id: 'eve' }];
+
+/** The first agent of each leads, and the others are standbys. Only one has handlers, so placement has no choice. */
+const fleets = {
+  young: { agents: three, settings: quiet },
+  cold: { agents: three, settings: { ...quiet, warmBytes: 1, coldAfterMs: 500 } },
+  single: { agents: [{ id: 'ada', tasks }], settings: quiet },
+} satisfies Record<string, { agents: readonly JoinOptions[]; settings: GivenSettings }>;
+
+export type FleetKind = keyof typeof fleets;
+
+export interface Conditions {
+  readonly kind: FleetKind;
+  /** The number of operations that start together. */
+  readonly atOnce: number;
+  readonly seed?: number;
+  /** The time of one crossing. Nothing else takes time. */
+  readonly crossingMs?: number;
+}
+
+/** Of all operations together. `crossings` is of the slowest. */
+export type Cost = Counts & { crossings: number };
+
+export async function costOf(operation: Operation, conditions: Conditions): Promise<Cost> {
+  const { kind, atOnce, seed = 1, crossingMs = 0.25 } = conditions;
+  const { world, joinFleet, connectFleet, pass, settled } = simulateFleet({
+    seed,
+    latencyMs: { min: crossingMs, max: crossingMs },
+    commitMs: { min: 0, max: 0 },
+    skipsIdleTime: false,
+  });
+  const takeCounts = meter(world, FLEET);
+  const { agents, settings } = fleets[kind];
+  for (const agent of agents) await joinFleet({ ...agent, fleet: FLEET, settings, slots: atOnce });
+  const fleet = await connectFleet({ fleet: FLEET });
+
+  const run = async (round: number): Promise<Cost> => {
+    const startedAt = world.now;
+    await settled(
+      Promise.all(Array.from({ length: atOnce }, (_, index) => operation(fleet, { index, round }))),
+    );
+    const tookMs = world.now - startedAt;
+    await pass(WINDOW_MS - tookMs);
+    return { ...takeCounts(), crossings: tookMs / crossingMs };
+  };
+  // The first round starts the instances, and pays for what a fleet does only once, such as creating the value stream.
+  await run(1);
+  const cost = await run(2);
+  await pass(WINDOW_MS);
+  assert.deepEqual(
+    takeCounts(),
+    noCounts,
+    'the fleet is not silent after the operation, so its counts are incomplete or include idle traffic',
+  );
+  return cost;
+}
+
+function nameOf(index: number): string {
+  return String(index).padStart(3, '0');
+}
+
+/** Distinct for each number, so that no two values can be stored as one. */
+function textOf(bytes: number, number: number): string {
+  return String(number).padEnd(bytes, 'x');
+}

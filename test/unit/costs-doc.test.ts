@@ -1,0 +1,107 @@
+/** The tables of docs/internals/costs.md match what the operations cost in the simulation. `make docs` rewrites them. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { noCounts } from '../simulation/support/cost-meter.ts';
+import {
+  costOf,
+  event,
+  request,
+  task,
+  workflowOf,
+  type Conditions,
+  type Cost,
+  type FleetKind,
+  type Operation,
+} from '../simulation/support/costs.ts';
+import { blocksByHeading, root, textOf } from '../support/docs.ts';
+
+const path = 'docs/internals/costs.md';
+
+interface Row {
+  readonly name: string;
+  readonly operation: Operation;
+  /** The row shows how much more `operation` costs than this one. */
+  readonly beyond?: Operation;
+}
+
+const fiveSteps = workflowOf(5);
+
+const rows: readonly Row[] = [
+  { name: 'task', operation: task(10) },
+  { name: 'task, 10 KB', operation: task(10_000) },
+  { name: 'workflow, 5 steps', operation: fiveSteps },
+  { name: 'one more step', operation: workflowOf(6), beyond: fiveSteps },
+  { name: 'request', operation: request(200) },
+  { name: 'event', operation: event(200) },
+  { name: 'event, 10 KB', operation: event(10_000) },
+];
+
+const headings: Readonly<Record<keyof Cost, string>> = {
+  crossings: 'crossings',
+  messages: 'messages',
+  entries: 'entries',
+  events: 'events',
+  ledgerBytes: 'ledger bytes',
+  valueBytesWritten: 'value bytes written',
+  valueBytesRead: 'read',
+};
+const columns = Object.keys(headings) as (keyof Cost)[];
+
+const tables = [
+  { heading: 'Alone', atOnce: 1, kinds: ['young', 'cold', 'single'] },
+  { heading: 'In bulk', atOnce: 50, kinds: ['young', 'cold'] },
+] as const;
+
+test.each(tables)(
+  'the costs under $heading are those of the simulation',
+  async ({ heading, atOnce, kinds }) => {
+    const table = await tableOf(kinds, { atOnce });
+    if (process.env['UPDATE_DOCS'] !== undefined) {
+      const block = new RegExp('(^## ' + heading + '\\n[\\s\\S]*?^```text\\n)[\\s\\S]*?(^```$)', 'm');
+      writeFileSync(join(root, path), textOf(path).replace(block, `$1${table}$2`));
+    }
+    expect(table, `a cost has changed: if that is intended, \`make docs\` updates ${path}`).toBe(
+      tableUnder(heading),
+    );
+  },
+);
+
+// A timer on an operation's path would count as a different number of crossings here.
+test('the costs of lone operations depend neither on the seed nor on the time of a crossing', async () => {
+  const [{ heading, atOnce, kinds }] = tables;
+  expect(await tableOf(kinds, { atOnce, seed: 2, crossingMs: 0.5 })).toBe(tableUnder(heading));
+});
+
+test.each(tables[0].kinds)('a %s fleet that is given nothing to do costs nothing', async (kind) => {
+  expect(await costOf(() => Promise.resolve(), { kind, atOnce: 1 })).toEqual({ ...noCounts, crossings: 0 });
+});
+
+function tableUnder(heading: string): string | undefined {
+  return blocksByHeading(textOf(path), 'text').get(heading)?.[0];
+}
+
+/** Columns have fixed widths, so that a change of one cost changes one line. */
+async function tableOf(kinds: readonly FleetKind[], conditions: Omit<Conditions, 'kind'>): Promise<string> {
+  const { atOnce } = conditions;
+  // Operations that run at once wait for each other, so only a lone one has a path of its own.
+  const shown = columns.filter((column) => atOnce === 1 || column !== 'crossings');
+  const lineOf = (name: string, kind: string, cellOf: (column: keyof Cost) => string): string => {
+    const cells = shown.map((column) => cellOf(column).padStart(Math.max(headings[column].length, 7) + 2));
+    return `${name.padEnd(19)}${kind.padEnd(6)}${cells.join('')}\n`;
+  };
+  const measured = new Map<FleetKind, Map<Operation, Cost>>(kinds.map((kind) => [kind, new Map()]));
+  let table = lineOf('operation', 'fleet', (column) => headings[column]);
+  for (const { name, operation, beyond } of rows) {
+    for (const [kind, costs] of measured) {
+      const cost = await costOf(operation, { ...conditions, kind });
+      costs.set(operation, cost);
+      const base = beyond && costs.get(beyond);
+      table += lineOf(name, kind, (column) => {
+        const each = (cost[column] - (base?.[column] ?? 0)) / atOnce;
+        return atOnce === 1 ? String(each) : each.toFixed(column.includes('Bytes') ? 0 : 2);
+      });
+    }
+  }
+  return table;
+}
