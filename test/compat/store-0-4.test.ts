@@ -100,10 +100,12 @@ describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (nam
     await expect(fleet.task(id('deleted'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
     expect((await fleet.tasks({ name: 'deleted' })).total).toBe(0);
     // It has a `keepMs` of an hour.
-    await expect.poll(() => fleet.task(id('brief')).catch(({ code }) => code)).toBe('NOT_FOUND');
-    expect(await screenOf(fleet.handle(id('secret')))).not.toContainEqual(
-      expect.objectContaining({ kind: 'value' }),
-    );
+    await expect
+      .poll(() => fleet.task(id('brief')).catch((error: unknown) => error))
+      .toMatchObject({ code: 'NOT_FOUND' });
+    // Both have written output, and only the first has `keepOutput: false`.
+    expect(await fleet.task(id('secret'))).not.toHaveProperty('storedOutput');
+    expect(await fleet.task(id('early'))).toHaveProperty('storedOutput');
   });
 
   test('knows its names, message keys and cursors', async () => {
@@ -130,7 +132,7 @@ describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (nam
 
   test('does not repeat a start or a send', async () => {
     const started = (await resultAfter('starter', GO)) as string;
-    const summoned = (await fleet.named('waiter', 'summoned').current())!.id;
+    const summoned = (await fleet.named('waiter', 'summoned').current()).id;
     for (const [task, payload] of [
       [started, 'started'],
       [summoned, large('summoned')],
