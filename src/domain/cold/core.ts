@@ -16,7 +16,7 @@ import {
   setPast,
   setValue,
   type Child,
-  type StoredValue,
+  type SavedValue,
 } from '../workflows/workflow-state.ts';
 import { isCachedAfter } from '../workflows/cached-values.ts';
 
@@ -26,7 +26,7 @@ export type Piece =
   | { readonly attempt: Attempt }
   | { readonly output: NonNullable<Task['output']>[number] }
   | { readonly child: Child }
-  | { readonly value: StoredValue };
+  | { readonly value: SavedValue };
 
 /** A shorter value takes less memory than its stub. */
 const MOVED_LENGTH_MIN = 64;

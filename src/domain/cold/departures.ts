@@ -8,7 +8,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { isMoved, storedBytes, valueBytes } from '../base/value-bytes.ts';
 import { logKinds, logLimits, tailOf } from '../values/logs.ts';
 import { segmentBytes, segmentsOf, type LogKind, type Segment, type Tail } from '../values/segments.ts';
-import type { StoredValue, WorkflowState } from '../workflows/workflow-state.ts';
+import type { SavedValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { isAt } from './cold-feature.ts';
 import type { Departure, PartMove } from './cold-model.ts';
 import { isMovable, piecesOf, type Piece } from './core.ts';
@@ -18,7 +18,7 @@ export interface Plan {
   /** The lowest segment id that is free. */
   readonly nextId: number;
   /** The values for a new `saved` segment. Those that are stubs are taken over from a small or sparse segment. */
-  readonly values: readonly StoredValue[];
+  readonly values: readonly SavedValue[];
   readonly logs: readonly LogPlan[];
   /** Null unless the task is to go cold. */
   readonly pieces: readonly Piece[] | null;
@@ -103,9 +103,9 @@ function mergedWith(task: Task, kind: LogKind): Segment[] {
 }
 
 /** The oldest values first. `isAll` if no others need to move. */
-function valuesToMove(task: Task, limits: PlanLimits): { values: StoredValue[]; isAll: boolean } {
+function valuesToMove(task: Task, limits: PlanLimits): { values: SavedValue[]; isAll: boolean } {
   const { durable, cold } = task;
-  const values: StoredValue[] = [];
+  const values: SavedValue[] = [];
   if (durable === undefined || cold !== undefined) return { values, isAll: true };
   // `apply` and the snapshots of instances read the two that stay.
   const movable = [...durable.saved.values()].filter(
@@ -133,7 +133,7 @@ function valuesToMove(task: Task, limits: PlanLimits): { values: StoredValue[]; 
   return { values, isAll: true };
 }
 
-function stubsIn({ saved }: WorkflowState, { id }: Segment): StoredValue[] {
+function stubsIn({ saved }: WorkflowState, { id }: Segment): SavedValue[] {
   return [...saved.values()].filter(({ value }) => isMoved(value) && value.segment === id);
 }
 

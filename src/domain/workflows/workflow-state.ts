@@ -15,7 +15,7 @@ import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows
 import type { Cleanup } from './lifetime-model.ts';
 import { isLargeValue, type LargeValue } from '../values/references.ts';
 
-export interface StoredValue extends NamedValue {
+export interface SavedValue extends NamedValue {
   /** Ledger time at which it was saved. */
   readonly at: number;
 }
@@ -114,7 +114,7 @@ interface LargeUse {
 
 /** The records in the collections are immutable. */
 export interface WorkflowState extends Totals {
-  readonly saved: Map<string, StoredValue>;
+  readonly saved: Map<string, SavedValue>;
   /** Unread messages by number, in ledger order. */
   readonly mailbox: Map<number, StoredMessage>;
   /** By key: the children and votes that are open, or whose end is unread. */
@@ -209,14 +209,14 @@ export function contentBytes(message: StoredMessage): number {
   return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
 }
 
-export function setValue(durable: WorkflowState, value: StoredValue): void {
+export function setValue(durable: WorkflowState, value: SavedValue): void {
   const before = durable.saved.get(value.name);
   if (before !== undefined) countValue(durable, before, -1);
   durable.saved.set(value.name, value);
   countValue(durable, value, 1);
 }
 
-export function removeValue(durable: WorkflowState, value: StoredValue): void {
+export function removeValue(durable: WorkflowState, value: SavedValue): void {
   durable.saved.delete(value.name);
   countValue(durable, value, -1);
 }
@@ -306,7 +306,7 @@ export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState,
 
 type Sign = 1 | -1;
 
-function countValue(totals: Totals, { name, value, journal }: StoredValue, sign: Sign): void {
+function countValue(totals: Totals, { name, value, journal }: SavedValue, sign: Sign): void {
   totals.savedBytes += sign * storedBytes(value);
   if (isMoved(value)) totals.movedBytes += sign * value.bytes;
   totals.otherBytes += sign * (bytesInSnapshot.savedValue + valueBytes(name) + journalBytes(journal));

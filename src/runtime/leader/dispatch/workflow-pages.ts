@@ -7,7 +7,7 @@ import {
   contentBytes,
   journalBytes,
   type WorkflowState,
-  type StoredValue,
+  type SavedValue,
   type StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
 import { isMoved, storedBytes, valueBytes } from '../../../domain/base/value-bytes.ts';
@@ -24,7 +24,7 @@ export interface PageOptions {
   /** The page starts after the saved values, which the agent has. */
   readonly skipsSaved?: boolean;
   /** Returns a saved value that is in the value stream. Without it, the page ends before the first of those. */
-  readonly read?: (value: StoredValue) => unknown;
+  readonly read?: (value: SavedValue) => unknown;
 }
 
 export function pageOf(
@@ -81,7 +81,7 @@ export function newsOf(
   return page;
 }
 
-type Item = StoredValue | StoredMessage | string;
+type Item = SavedValue | StoredMessage | string;
 
 /** The saved values, the messages that the attempt is shown, and the keys of the children whose end it is not shown. */
 function* itemsOf({ saved, mailbox, children, shown }: WorkflowState, skipsSaved: boolean): Iterable<Item> {
