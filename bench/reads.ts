@@ -27,7 +27,7 @@ function* historyOf(tasks: number): Iterable<LedgerEvent> {
     yield submitted(id, i);
     if (i % 10 === 0) continue;
     yield { type: 'task.assigned', id, agent: `agent_${i % 7 < 4 ? 0 : i % 4}` as AgentId, attempt: 1 };
-    yield { type: 'task.completed', id, attempt: 1, result: { found: i } };
+    yield { type: 'task.completed', id, attempt: 1, result: `{"found":${i}}` };
   }
 }
 
@@ -37,7 +37,13 @@ function joined(id: AgentId, slots: number): LedgerEvent {
 }
 
 function submitted(id: TaskId, i: number): LedgerEvent {
-  const rest = { maxRetries: 3, runTimeoutMs: null, notBefore: null, proposal: null, payload: { depth: i } };
+  const rest = {
+    maxRetries: 3,
+    runTimeoutMs: null,
+    notBefore: null,
+    proposal: null,
+    payload: `{"depth":${i}}`,
+  };
   const requiredCapabilities = i % 8 === 0 ? [] : ['x'];
   const spec = {
     id,

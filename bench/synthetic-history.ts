@@ -75,7 +75,7 @@ export class SyntheticHistory {
     const events: LedgerEvent[] = ending.map(({ id }, i) =>
       (this.#made + i) % FAILED_OF === 0
         ? { type: 'task.failed', id, end: 'failed', error: { message: 'no route to host' }, lingers: false }
-        : { type: 'task.completed', id, attempt: 1, result: { clean: true } },
+        : { type: 'task.completed', id, attempt: 1, result: '{"clean":true}' },
     );
     events.push(
       ...this.#submitted(
@@ -179,12 +179,12 @@ function profileOf(i: number, slots: number): Profile {
   return { capabilities: [name], priority: 0, slots, electable: true, labels, handles: types };
 }
 
-function specOf(id: TaskId, kind: number, i: number): TaskSpec {
+function specOf(id: TaskId, kind: number, i: number): TaskSpec<string> {
   const { name, types } = kinds[kind] ?? kinds[0];
   return {
     id,
     type: types[i % types.length] ?? '',
-    payload: { depth: i % 9 },
+    payload: `{"depth":${i % 9}}`,
     priority: 5,
     requiredCapabilities: [name],
     target: `host_${i}`,

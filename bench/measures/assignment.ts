@@ -56,7 +56,7 @@ export function assigningFleet(agents: number): () => number {
         placed.push(id);
         emit({ type: 'task.assigned', id, agent, attempt });
       });
-      for (const id of placed) emit({ type: 'task.completed', id, attempt: 1, result: null });
+      for (const id of placed) emit({ type: 'task.completed', id, attempt: 1, result: 'null' });
     }
     emit({ type: 'tasks.dropped', ids });
     return ((performance.now() - startedAt) * 1_000) / BATCH;
@@ -95,7 +95,7 @@ export function placingFleet(of: {
       });
       ms += performance.now() - startedAt;
       for (const id of ids) {
-        emit({ type: 'task.completed', id, attempt: 1, result: null });
+        emit({ type: 'task.completed', id, attempt: 1, result: 'null' });
         submit();
       }
       emit({ type: 'tasks.dropped', ids });
@@ -104,7 +104,7 @@ export function placingFleet(of: {
   };
 }
 
-function specOf(id: TaskId): TaskSpec {
+function specOf(id: TaskId): TaskSpec<string> {
   const limits = { priority: 5, requiredCapabilities: [], maxRetries: 3, runTimeoutMs: null };
-  return { id, type: 'work', payload: null, target: null, notBefore: null, proposal: null, ...limits };
+  return { id, type: 'work', payload: 'null', target: null, notBefore: null, proposal: null, ...limits };
 }

@@ -10,9 +10,8 @@ const quoted = [...reservedKeys].map((key) => `"${key}":`);
 /** From this length on, it is faster to search for each key first: such a search skips from quote to quote. */
 const SEARCHED_LENGTH_MIN = 1_024;
 
-/** Whether the text, as `JSON.stringify` writes it, has a reserved key at any depth. False for anything but a string. */
-export function hasReservedKey(json: unknown): boolean {
-  if (typeof json !== 'string') return false;
+/** Whether the text, as `JSON.stringify` writes it, has a reserved key at any depth. */
+export function hasReservedKey(json: string): boolean {
   if (json.length >= SEARCHED_LENGTH_MIN && !quoted.some((key) => json.includes(key))) return false;
   return inJson.test(json);
 }

@@ -25,7 +25,6 @@ import type { TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt } from '../sdk/tasks/task.ts';
 import { untilAborted } from '../sdk/requests/awaiter.ts';
 import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
-import { fromJsonText } from '../wire/encoding/json-text.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
 import type { CompiledChart } from './chart.ts';
@@ -36,6 +35,7 @@ import { listeningMark, storedIn, untilInState } from './state-watch.ts';
 import { MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
 import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
+import { receivedValue } from '../wire/encoding/json-text.ts';
 
 /** An instance as the ledger has it. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -217,7 +217,7 @@ export function instanceOf(
       const { id, status, totals } = view;
       const hasOutcome = status === 'completed' || status === 'failed';
       const [outcome] = hasOutcome ? (await session.caller.call('outcomes', { ids: [id] })).outcomes : [];
-      const end = given({ result: fromJsonText(outcome?.result), error: outcome?.error });
+      const end = given({ result: receivedValue(outcome?.result), error: outcome?.error });
       return snapshotOf(chart, {
         id,
         status,

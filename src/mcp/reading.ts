@@ -6,13 +6,13 @@ import { AgentsSchema } from '../wire/messages/members.ts';
 import { ByIdSchema, NothingSchema } from '../wire/messages/fields.ts';
 import { ProposalsSchema } from '../wire/messages/votes.ts';
 import { TasksSchema } from '../wire/messages/tasks.ts';
-import { fromJsonText } from '../wire/encoding/json-text.ts';
 import { Closed, type OutcomeView } from '../wire/views/views.ts';
 import { pick, toolOf, type Ask, type ToolContext } from './tool.ts';
 import { shapes } from './views.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../wire/validation/unmatched-names.ts';
 import { pageWithinBudget } from './budget.ts';
 import { latestTask, outlineOf } from './workflows.ts';
+import { receivedValue } from '../wire/encoding/json-text.ts';
 
 /** Below the one-minute timeout that clients apply to a tool call. */
 const WAIT_MS = 50_000;
@@ -141,6 +141,6 @@ async function outcomeOf({ ask }: ToolContext, id: string, signal: AbortSignal):
     if (outcome === null) throw new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id)));
     // The leader sends results to Conclave's own processes as JSON text, their stored form.
     if (outcome !== undefined)
-      return 'result' in outcome ? { ...outcome, result: fromJsonText(outcome.result) } : outcome;
+      return 'result' in outcome ? { ...outcome, result: receivedValue(outcome.result) } : outcome;
   }
 }

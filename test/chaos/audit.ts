@@ -11,7 +11,7 @@ import type { EndStatus } from '../../src/domain/base/state.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Executions } from './executions.ts';
 import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
-import { isLargeValue } from '../../src/domain/values/references.ts';
+import { isLargeValue } from '../../src/domain/base/stored-value.ts';
 import { Workflows } from './workflows.ts';
 import { Finding, type Check } from './finding.ts';
 

@@ -1,6 +1,6 @@
 /** Checks the ledger's record of the workflows that `test/support/agent-process.mjs` runs. A workflow is forgotten when it ends. */
 import type { EventOf, LedgerEvent } from '../../src/domain/base/events.ts';
-import { isLargeValue } from '../../src/domain/values/references.ts';
+import { isLargeValue } from '../../src/domain/base/stored-value.ts';
 import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
 import { Finding, type Check } from './finding.ts';
 

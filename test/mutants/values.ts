@@ -177,8 +177,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'an agent that cannot fetch a large payload gets null',
     file: 'src/domain/formats/agent-features.ts',
-    find: "[...features, 'largeValues']",
-    replace: 'features',
+    find: "return 'largeValues';",
+    replace: 'return null;',
     tests: large('an agent that has not announced the feature gets no large payload'),
   },
 ];

@@ -52,6 +52,7 @@ import type { Timing } from '../../src/domain/base/schedule-time.ts';
 import { cronCalendar } from '../../src/runtime/reads/views/cron-calendar.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
+import { toJsonText } from '../../src/wire/encoding/json-text.ts';
 
 /** A task and its scripted outcome. */
 export interface Work {
@@ -372,7 +373,9 @@ export class LedgerWriter {
     const isDone = message === undefined;
     say(
       at + START_MS + takes,
-      isDone ? { kind: 'completed', result } : { kind: 'failed', error: { message }, isFinal: false },
+      isDone
+        ? { kind: 'completed', result: toJsonText(result) }
+        : { kind: 'failed', error: { message }, isFinal: false },
     );
   }
 
@@ -394,7 +397,7 @@ export class LedgerWriter {
 
 type Said =
   | { readonly kind: 'started' }
-  | { readonly kind: 'completed'; readonly result: unknown }
+  | { readonly kind: 'completed'; readonly result: string }
   | { readonly kind: 'failed'; readonly error: { readonly message: string }; readonly isFinal: boolean };
 
 function taken<T>(verdict: Verdict<T>): T {
@@ -407,7 +410,7 @@ function requestOf(work: Work, approval: ProposalRequest | null): TaskRequest {
   return {
     type,
     target,
-    payload,
+    payload: toJsonText(payload),
     priority,
     requiredCapabilities: needs,
     maxRetries: null,

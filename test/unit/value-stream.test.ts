@@ -12,7 +12,8 @@ import {
   refusalOfUpload,
   storeValue,
 } from '../../src/domain/values/decide-values.ts';
-import { uploadedBytes, type UploadedValue } from '../../src/domain/values/references.ts';
+import type { UploadedValue } from '../../src/domain/base/stored-value.ts';
+import { uploadedBytes } from '../../src/domain/values/references.ts';
 import { liveRecords, planCompaction, roundBytesOf } from '../../src/domain/values/stream-room.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 

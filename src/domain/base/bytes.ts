@@ -7,7 +7,8 @@
 import { sumOf } from '../../lib/sum.ts';
 import { bytesInPage, bytesInSnapshot } from './sizes.ts';
 import type { Attempt, FleetState, Remembered, Task } from './state.ts';
-import { isMoved, valueBytes } from './value-bytes.ts';
+import { valueBytes } from './value-bytes.ts';
+import { segmentNeededBy } from './stored-value.ts';
 
 export { valueBytes };
 
@@ -45,9 +46,10 @@ function savedByCompression({ spec, attempts, result, durable }: Task): number {
   const last = attempts.at(-1);
   let bytes = task - bytesInPage.task + spec.type.length;
   if (last !== undefined) bytes += attempt + last.agent.length;
-  for (const stored of [spec.payload, result]) if (isMoved(stored)) bytes += valueBytes(stored);
+  for (const stored of [spec.payload, result])
+    if (segmentNeededBy(stored) !== undefined) bytes += valueBytes(stored);
   if (durable === undefined) return bytes;
-  if (isMoved(durable.saved.get('machine')?.value)) bytes += savedValue;
+  if (segmentNeededBy(durable.saved.get('machine')?.value) !== undefined) bytes += savedValue;
   if (durable.enteredAt !== undefined) bytes += bytesInSnapshot.enteredAt;
   const { wake, note, states, visited } = durable;
   return bytes + workflow + Math.min(bytesInPage.shared, sumOf([wake, note, states, visited], valueBytes));

@@ -11,6 +11,7 @@ import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { Asked, MessageReceipt, RequestKey, Tick } from './request-fields.ts';
 import type { attemptEnds, electionCauses, handoverReasons, losses } from './statuses.ts';
+import type { LedgerValue, StoredValue } from './stored-value.ts';
 
 export type { Asked, RequestKey };
 export type {
@@ -55,11 +56,11 @@ export type ElectionCause = (typeof electionCauses)[number];
 
 export type HandoverReason = (typeof handoverReasons)[number];
 
-export interface TaskSpec {
+export interface TaskSpec<Payload = StoredValue | null> {
   readonly id: TaskId;
   readonly type: string;
-  /** In its stored form (`src/wire/encoding/json-text.ts`), which the domain treats as opaque. */
-  readonly payload: unknown;
+  /** Null only in an event with `isRestart`, whose task takes its payload from a message. */
+  readonly payload: Payload;
   /** 1–10, 10 first. */
   readonly priority: number;
   readonly requiredCapabilities: readonly string[];
@@ -196,7 +197,7 @@ interface EventFields extends FeatureEventFields {
     readonly receipts?: readonly MessageReceipt[];
   };
   'task.submitted': Naming & {
-    readonly task: TaskSpec;
+    readonly task: TaskSpec<LedgerValue | null>;
     readonly key?: RequestKey;
     readonly by?: string;
     /** It takes the place of this task, which has just completed. Format 4. */
@@ -217,7 +218,7 @@ interface EventFields extends FeatureEventFields {
     readonly since?: number;
   };
   'task.completed': OfAttempt & {
-    readonly result: unknown;
+    readonly result: LedgerValue;
     /** The task continues under this id, which the next event submits. Format 4. */
     readonly successor?: TaskId;
   };

@@ -3,6 +3,7 @@
  * naming the field and the record.
  */
 import { ConclaveError } from './errors.ts';
+import type { StoredValue } from './stored-value.ts';
 
 export function broken(what: string): ConclaveError {
   return new ConclaveError('LEDGER_BROKEN', `the snapshot cannot be read: ${what}`);
@@ -36,6 +37,11 @@ export class Fields {
 
   any(): unknown {
     return this.#values[this.#next++];
+  }
+
+  /** Not checked: replay takes the values of events as they are, so a check here could refuse a snapshot of a state that replay accepts. */
+  storedValue(): StoredValue {
+    return this.any() as StoredValue;
   }
 
   text(): string {

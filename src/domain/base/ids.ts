@@ -4,7 +4,7 @@
  */
 
 declare const brand: unique symbol;
-type Brand<T, Name extends string> = T & { readonly [brand]: Name };
+export type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 
 /** 1–63 of `A-Za-z0-9_-`: legal as a NATS token, a key and a connection name. */
 export type AgentId = Brand<string, 'AgentId'>;

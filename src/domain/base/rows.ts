@@ -3,6 +3,7 @@
  * must name every field of the record, so a field without a column does not compile.
  */
 import { Fields } from './fields.ts';
+import type { StoredValue, NoValue, JsonText, LargeValue, Stub } from './stored-value.ts';
 
 /** How one value is written to a snapshot and read back. `read` consumes one field, and throws `LEDGER_BROKEN` on a mismatch. */
 export interface Column<T> {
@@ -55,6 +56,14 @@ function plain<T>(read: Column<T>['read']): Column<T> {
   return { write: (value) => value ?? null, read };
 }
 
+/**
+ * A stored value in a snapshot, and so in a compressed task. These forms are JSON data that every reader of a format with such a value
+ * understands, so each is written as it is.
+ */
+export function storedValueField(stored: StoredValue | NoValue): unknown {
+  return (stored satisfies JsonText | LargeValue | Stub | NoValue) ?? null;
+}
+
 export const column = {
   text: <T extends string = string>(): Column<T> => plain((fields) => fields.text() as T),
   textOrNull: <T extends string = string>(): Column<T | null> =>
@@ -66,7 +75,11 @@ export const column = {
   numberOrNull: plain((fields) => fields.numberOrNull()),
   count: plain((fields) => fields.count()),
   flag: plain((fields) => fields.flag()),
-  /** A user's value, or other immutable data that the domain does not look into. */
+  storedValue: {
+    write: storedValueField,
+    read: (fields) => fields.storedValue(),
+  } satisfies Column<StoredValue>,
+  /** Immutable data that the domain does not look into. */
   opaque: <T = unknown>(): Column<T> => plain((fields) => fields.any() as T),
   /**
    * An optional, immutable field of a later format. Those that are present share one object at the end of the row, so a record

@@ -31,6 +31,7 @@ import type { MessageReceipt } from './request-fields.ts';
 import type { LogKind, Segment, Tail } from '../values/segments.ts';
 import type { Cold } from '../cold/cold-model.ts';
 import type { Tasks } from './task-store.ts';
+import type { StoredValue, NoValue } from './stored-value.ts';
 
 export type { Pause } from '../pauses/pauses-model.ts';
 export type { Ballot, Proposal, ProposalStatus } from './proposal.ts';
@@ -112,7 +113,7 @@ export interface Task {
   output?: readonly OutputRecord[];
   /** Only of a task that has stored output. Replaced, never changed in place. Format 4. */
   storedOutput?: StoredOutput;
-  result: unknown;
+  result: StoredValue | NoValue;
   /** Bytes of payload, stored options and result, as `bytes.ts` measures them. */
   valueBytes: number;
   error: TaskError | null;

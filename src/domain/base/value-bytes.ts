@@ -34,20 +34,3 @@ function textBytes(text: string): number {
 /** Appended to every `TOO_LARGE` message that is about the size of a value. */
 export const LARGE_VALUE_HINT =
   'split the data, or keep it elsewhere and send its name (docs/guides/large-values.md)';
-
-/** Stands in for a payload, result or saved value that is in a segment. */
-export interface Stub {
-  readonly segment: number;
-  readonly bytes: number;
-  /** Only of a payload. Placement needs it. */
-  readonly hasReservedKey?: true;
-}
-
-export function isMoved(stored: unknown): stored is Stub {
-  return typeof stored === 'object' && stored !== null && 'segment' in stored;
-}
-
-/** Like `valueBytes`, for a value that may have moved. */
-export function storedBytes(stored: unknown): number {
-  return isMoved(stored) ? stored.bytes : valueBytes(stored);
-}

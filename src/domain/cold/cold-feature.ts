@@ -7,10 +7,11 @@ import type { EventOf, LedgerEvent } from '../base/events.ts';
 import type { Feature, InvariantCheck } from '../base/feature.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
-import { isMoved, storedBytes, valueBytes, type Stub } from '../base/value-bytes.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { segmentNeededBy, stub, type Reference } from '../base/stored-value.ts';
+import { storedBytes } from '../base/stored-bytes.ts';
 import { refer } from '../values/apply-values.ts';
 import { logKinds, tailOf } from '../values/logs.ts';
-import type { Reference } from '../values/references.ts';
 import { countParts, segmentsOf, type LogKind, type Segment } from '../values/segments.ts';
 import { setValue } from '../workflows/workflow-state.ts';
 import type { Departure, PartMove } from './cold-model.ts';
@@ -82,7 +83,7 @@ function depart(state: FleetState, task: Task, { add, drop, stubs }: Departure):
     assert(core === undefined && stubs.length === 0, 'the saved values of a cold task move');
     return;
   }
-  const used = new Set(stubsOf(task).map(({ segment }) => segment));
+  const used = new Set(segmentsNeededBy(task));
   removeSegments(state, task, ({ kind, id }) => kind === 'saved' && !used.has(id));
   if (core !== undefined) removeCore(task, core.id);
 }
@@ -91,7 +92,7 @@ function stubValues(task: Task, { id: segment }: Segment, names: readonly string
   const durable = present(task.durable, 'state of task ', task.spec.id);
   for (const name of names) {
     const stored = present(durable.saved.get(name), 'saved value ', name);
-    setValue(durable, { ...stored, value: { segment, bytes: storedBytes(stored.value) } satisfies Stub });
+    setValue(durable, { ...stored, value: stub({ segment, bytes: storedBytes(stored.value) }) });
   }
 }
 
@@ -146,9 +147,10 @@ function removeSegments(state: FleetState, task: Task, isRemoved: (segment: Segm
   if (task.segments.length === 0) delete task.segments;
 }
 
-function stubsOf({ spec, result, durable }: Task): Stub[] {
+/** The ids of the segments that the values of the task are in. */
+function segmentsNeededBy({ spec, result, durable }: Task): number[] {
   const saved = Array.from(durable?.saved.values() ?? [], ({ value }) => value);
-  return [spec.payload, result, ...saved].filter(isMoved);
+  return [spec.payload, result, ...saved].map(segmentNeededBy).filter((id) => id !== undefined);
 }
 
 function checkTask({ packs, valueStream }: FleetState, task: Task, check: InvariantCheck): void {
@@ -158,7 +160,7 @@ function checkTask({ packs, valueStream }: FleetState, task: Task, check: Invari
   check(ids.size === segments.length, `${what}: two segments have one id`);
   check(segmentsOf(task, 'core').length === (cold === undefined ? 0 : 1), `${what}: its core is misplaced`);
   check(cold === undefined || status !== 'running', `${what}: runs without its core`);
-  for (const { segment } of stubsOf(task)) check(ids.has(segment), `${what}: has no segment ${segment}`);
+  for (const segment of segmentsNeededBy(task)) check(ids.has(segment), `${what}: has no segment ${segment}`);
   const { released = 0, last = 0 } = valueStream ?? {};
   for (const { sequence } of segments.flatMap(({ parts }) => parts))
     check(

@@ -3,7 +3,7 @@ import { counted } from '../../lib/counted.ts';
 import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
-import type { Reference } from '../values/references.ts';
+import type { Reference } from '../base/stored-value.ts';
 import type { Segment } from '../values/segments.ts';
 import { internal } from '../values/values-model.ts';
 

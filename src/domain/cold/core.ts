@@ -6,10 +6,18 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { utf8Length } from '../../lib/utf8-length.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { currentAttempt, type Attempt, type Task } from '../base/state.ts';
-import { valueBytes, type Stub } from '../base/value-bytes.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
 import { given } from '../base/fields.ts';
-import { isLargeValue } from '../values/references.ts';
+import {
+  isLargeValue,
+  stub,
+  type JsonText,
+  type LargeValue,
+  type NoValue,
+  type StoredValue,
+  type Stub,
+} from '../base/stored-value.ts';
 import {
   copyOfWorkflow,
   removeValue,
@@ -21,8 +29,8 @@ import {
 import { isCachedAfter } from '../workflows/cached-values.ts';
 
 export type Piece =
-  | { readonly payload: string }
-  | { readonly result: string }
+  | { readonly payload: JsonText }
+  | { readonly result: JsonText }
   | { readonly attempt: Attempt }
   | { readonly output: NonNullable<Task['output']>[number] }
   | { readonly child: Child }
@@ -31,8 +39,11 @@ export type Piece =
 /** A shorter value takes less memory than its stub. */
 const MOVED_LENGTH_MIN = 64;
 
-export function isMovable(stored: unknown): stored is string {
-  return typeof stored === 'string' && stored.length >= MOVED_LENGTH_MIN;
+/** Whether a stub is to replace the value when its task goes cold. */
+export function isMovable(stored: StoredValue | NoValue): stored is JsonText {
+  if (typeof stored === 'string') return stored.length >= MOVED_LENGTH_MIN;
+  stored satisfies LargeValue | Stub | NoValue;
+  return false;
 }
 
 /** Attempts, records of output and children come latest first, because each is put before those that the task has. */
@@ -73,7 +84,7 @@ function movablePastOf({ durable }: Task): readonly Child[] {
 /** Removes what `piecesOf` returns. Large values stay, since the task holds them, and so does a stub of a machine's state. */
 export function removeCore(task: Task, segment: number): void {
   const { spec, result, durable } = task;
-  const stubOf = (text: string): Stub => ({ segment, bytes: utf8Length(text) });
+  const stubOf = (text: JsonText): Stub => stub({ segment, bytes: utf8Length(text) });
   if (isMovable(spec.payload)) {
     const keys = given({ hasReservedKey: hasReservedKey(spec.payload) || undefined });
     task.spec = { ...spec, payload: Object.assign(stubOf(spec.payload), keys) };
@@ -92,8 +103,9 @@ export function removeCore(task: Task, segment: number): void {
   if (movablePastOf(task).length > 0) setPast(durable, []);
   for (const each of durable.saved.values()) {
     if (isLargeValue(each.value)) continue;
+    each.value satisfies JsonText | Stub;
     if (each.kind !== 'machine') removeValue(durable, each);
-    else setValue(durable, { ...each, value: { segment, bytes: valueBytes(each.value) } satisfies Stub });
+    else setValue(durable, { ...each, value: stub({ segment, bytes: valueBytes(each.value) }) });
   }
 }
 

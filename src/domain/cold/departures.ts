@@ -5,7 +5,9 @@ import type { DecisionContext } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
-import { isMoved, storedBytes, valueBytes } from '../base/value-bytes.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { segmentNeededBy } from '../base/stored-value.ts';
+import { storedBytes } from '../base/stored-bytes.ts';
 import { logKinds, logLimits, tailOf } from '../values/logs.ts';
 import { segmentBytes, segmentsOf, type LogKind, type Segment, type Tail } from '../values/segments.ts';
 import type { SavedValue, WorkflowState } from '../workflows/workflow-state.ts';
@@ -134,7 +136,7 @@ function valuesToMove(task: Task, limits: PlanLimits): { values: SavedValue[]; i
 }
 
 function stubsIn({ saved }: WorkflowState, { id }: Segment): SavedValue[] {
-  return [...saved.values()].filter(({ value }) => isMoved(value) && value.segment === id);
+  return [...saved.values()].filter(({ value }) => segmentNeededBy(value) === id);
 }
 
 /** Records what is still true of the plans. The rest of what was written is garbage. */

@@ -18,7 +18,7 @@ import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { Attempt, Leadership, Member, Remembered, Removed, Task, Term } from '../base/state.ts';
 import { memberStates, taskStatuses } from '../base/statuses.ts';
-import { column, rowOf } from '../base/rows.ts';
+import { column, rowOf, storedValueField } from '../base/rows.ts';
 import type { Tick, MessageReceipt } from '../base/request-fields.ts';
 import { outputRow } from '../output/records.ts';
 import { workflowRow, parentRow } from '../workflows/workflow-rows.ts';
@@ -35,7 +35,7 @@ export function taskRow(task: Task, format: number): Row {
   const row = [
     spec.id,
     spec.type,
-    spec.payload ?? null,
+    storedValueField(spec.payload),
     spec.priority,
     spec.requiredCapabilities,
     spec.target,
@@ -50,7 +50,7 @@ export function taskRow(task: Task, format: number): Row {
     task.attempt,
     task.failures,
     task.attempts.map((attempt) => attemptRow(attempt, format)),
-    task.result ?? null,
+    storedValueField(task.result),
     task.error,
     task.endedAt,
     task.changed,
@@ -105,7 +105,7 @@ export function taskIn(row: unknown, format: number): Task {
     spec: {
       id: fields.text() as TaskId,
       type: fields.text(),
-      payload: fields.any(),
+      payload: fields.storedValue(),
       priority: fields.number(),
       requiredCapabilities: fields.texts(),
       target: fields.textOrNull(),
@@ -123,7 +123,7 @@ export function taskIn(row: unknown, format: number): Task {
     interruptions: 0,
     falseDeaths: 0,
     attempts: fields.list((attempt) => attemptIn(attempt, format)),
-    result: fields.any(),
+    result: fields.storedValue(),
     valueBytes: 0,
     error: fields.orNull(errorIn),
     endedAt: fields.numberOrNull(),

@@ -5,8 +5,14 @@
 import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import type { Member } from '../base/state.ts';
-import { isLargeValue } from '../values/references.ts';
-import { isMoved } from '../base/value-bytes.ts';
+import {
+  isLargeValue,
+  isStub,
+  isUploaded,
+  type AnyValue,
+  type NoValue,
+  type StoredValue,
+} from '../base/stored-value.ts';
 
 /** What each feature lets an agent receive. */
 const descriptions = {
@@ -27,15 +33,20 @@ export const agentFeatures = Object.keys(descriptions) as readonly AgentFeature[
 /** The features that a member announced, or null before the first heartbeat of its process. */
 export type FeaturesOf = (member: Member) => readonly string[] | null;
 
-/** The features needed to receive a task or vote of this type, with this JSON text as its payload or data. */
-export function featuresFor(type: string, json: unknown): AgentFeature[] {
+/** The features needed to receive a task or vote of this type, with this payload or data. */
+export function featuresFor(type: string, stored: StoredValue | NoValue): AgentFeature[] {
   const features: AgentFeature[] = isIdName(type) ? [] : ['wideNames'];
-  if (isLargeValue(json)) return [...features, 'largeValues'];
-  return needsAnyKeys(json) ? [...features, 'anyKeys'] : features;
+  const feature = featureForValue(stored);
+  return feature === null ? features : [...features, feature];
 }
 
-export function needsAnyKeys(stored: unknown): boolean {
-  return isMoved(stored) ? stored.hasReservedKey === true : hasReservedKey(stored);
+/** The feature that an agent needs to receive this value, if any. */
+export function featureForValue(stored: AnyValue | NoValue): 'largeValues' | 'anyKeys' | null {
+  if (typeof stored === 'string') return hasReservedKey(stored) ? 'anyKeys' : null;
+  if (isStub(stored)) return stored.hasReservedKey === true ? 'anyKeys' : null;
+  if (isLargeValue(stored) || isUploaded(stored)) return 'largeValues';
+  stored satisfies NoValue;
+  return null;
 }
 
 /** Completes "an agent that accepts …". */

@@ -1,10 +1,12 @@
 /** Names and keys that an earlier release refuses. Most need format 3, because a 0.2.0 leader could not deliver work that has them. */
 import { isIdName } from '../../lib/parse/name.ts';
+import { featureForValue } from './agent-features.ts';
 import { hasReservedKey, reservedKeys } from '../../lib/reserved-keys.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { Profile, ProposalSpec } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
+import type { DecidedValue } from '../base/stored-value.ts';
 import { obstacleTo, requireFormat } from './format.ts';
 
 const RESERVED_KEY = 'a key named constructor, prototype or __proto__';
@@ -15,7 +17,7 @@ type ProposalInput = Pick<ProposalSpec, 'type' | 'proposer' | 'people' | 'data'>
 
 interface TaskInput {
   readonly type: string;
-  readonly payload: unknown;
+  readonly payload: DecidedValue;
   readonly requiredCapabilities: readonly string[];
   readonly approval: ProposalInput | null;
 }
@@ -26,7 +28,7 @@ export function requireFormatOfTasks(context: DecisionContext, tasks: readonly T
   for (const { type, payload, requiredCapabilities, approval } of tasks) {
     const wide =
       wideName([type, ...requiredCapabilities]) ??
-      (hasReservedKey(payload) ? RESERVED_KEY : null) ??
+      (featureForValue(payload) === 'anyKeys' ? RESERVED_KEY : null) ??
       (approval === null ? null : wideInProposal(approval));
     if (wide !== null) return requireFormat(context, formatFor.wideNames, wide);
   }

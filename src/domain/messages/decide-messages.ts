@@ -18,6 +18,7 @@ import { refused, type DecisionContext, type Refusal } from '../base/decision.ts
 import { given } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { largeValuesNeededBy, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
 import { createTask, type TaskRequest } from '../tasks/create-task.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import {
@@ -29,7 +30,6 @@ import {
 } from './messages-model.ts';
 import { backlogKeyOf, routeOf, type Route } from './routes.ts';
 import { storeMessage, valuesOfMessage } from '../values/decide-values.ts';
-import { isLargeValue } from '../values/references.ts';
 
 /** The messages of one report. */
 export interface Sending {
@@ -117,7 +117,7 @@ export function releaseFirst(context: DecisionContext, key: string): void {
     return;
   }
   const delivery = started(context, first, route);
-  const hasLarge = valuesOfMessage(first).some(isLargeValue);
+  const hasLarge = largeValuesNeededBy(valuesOfMessage(first)).length > 0;
   context.emit(hasLarge ? { ...release, recipient: delivery.recipient } : release);
   store(context, delivery);
 }
@@ -126,7 +126,12 @@ function canDelay(context: DecisionContext): boolean {
   return requireFormat(context, formatFor.messageBacklogs, 'a message that cannot be delivered') === null;
 }
 
-function messageOf(state: FleetState, sender: Task, outgoing: AddressedMessage, at: number): DelayedMessage {
+function messageOf(
+  state: FleetState,
+  sender: Task,
+  outgoing: AddressedMessage,
+  at: number,
+): DelayedMessage<RequestValue> {
   const { to, type, data, start, once } = outgoing;
   const minVersion = neededVersionOf(state, outgoing, sender);
   return {
@@ -142,18 +147,18 @@ function messageOf(state: FleetState, sender: Task, outgoing: AddressedMessage, 
 
 interface Delivery {
   readonly recipient: TaskId;
-  readonly message: DelayedMessage;
+  readonly message: DelayedMessage<DecidedValue>;
 }
 
 /** Starts the recipient if need be. A message starts at most one task, so it then loses its `start`. */
 function started(
   context: DecisionContext,
-  message: DelayedMessage,
+  message: DelayedMessage<DecidedValue>,
   route: Extract<Route, { readonly kind: 'store' | 'start' | 'room' }>,
 ): Delivery {
   if (route.kind !== 'start') return { recipient: route.task.spec.id, message };
   const { start, ...rest } = message;
-  return { recipient: createTask(context, start as TaskRequest), message: rest };
+  return { recipient: createTask(context, start as TaskRequest<DecidedValue>), message: rest };
 }
 
 function store(context: DecisionContext, { recipient, message }: Delivery): void {
@@ -162,11 +167,19 @@ function store(context: DecisionContext, { recipient, message }: Delivery): void
   emitMessage(context, recipient, { messageType, data, ...optional, from });
 }
 
-function delay(context: DecisionContext, { at: _, ...content }: DelayedMessage, cause: DelayCause): void {
+function delay(
+  context: DecisionContext,
+  { at: _, ...content }: DelayedMessage<DecidedValue>,
+  cause: DelayCause,
+): void {
   context.emit({ type: 'task.messageDelayed', ...storeMessage(context, content), cause });
 }
 
-function drop(context: DecisionContext, { id, to, messageType }: DelayedMessage, cause: DropCause): void {
+function drop(
+  context: DecisionContext,
+  { id, to, messageType }: DelayedMessage<DecidedValue>,
+  cause: DropCause,
+): void {
   const dropped = { id, to, messageType, cause };
   if (canDelay(context)) context.emit({ type: 'task.messageDropped', ...dropped });
   context.logDropped?.(dropped);

@@ -6,13 +6,13 @@ import { taskAt } from '../tasks/decide-send.ts';
 import type { Feature, InvariantCheck, TimerSource } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import { isEnded, type FleetState } from '../base/state.ts';
+import { largeValuesNeededBy } from '../base/stored-value.ts';
 import { releaseFirst } from './decide-messages.ts';
 import { addressText, delayedBytes, type Backlog, type DelayedMessage } from './messages-model.ts';
 import { backlogKeyOf, routeOf, takesMessages } from './routes.ts';
 import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { backlogHolder } from '../values/holders.ts';
-import { isLargeValue } from '../values/references.ts';
 
 /** The drop of a failed task does not tell its name, so its backlog is looked at this often. */
 const FAILED_RECHECK_MS = 60_000;
@@ -83,15 +83,12 @@ export const messagesFeature: Feature<'messages'> = {
 
 /** The large values of a message that has left its backlog go to its recipient, which the next event gives the message. */
 function handOver(state: FleetState, backlog: Backlog, message: DelayedMessage, recipient?: string): void {
-  const large = valuesOfMessage(message).filter(isLargeValue);
+  const large = largeValuesNeededBy(valuesOfMessage(message));
   if (large.length === 0) return;
   const delivered = message.once === true ? [message.data] : large;
   if (recipient !== undefined) for (const value of delivered) holdValue(state, value, recipient);
   const left = new Set(
-    backlog.messages
-      .flatMap(valuesOfMessage)
-      .filter(isLargeValue)
-      .map(({ hash }) => hash),
+    largeValuesNeededBy(backlog.messages.flatMap(valuesOfMessage)).map(({ hash }) => hash),
   );
   for (const value of large)
     if (!left.has(value.hash)) releaseValue(state, value, backlogHolder(backlog.key));

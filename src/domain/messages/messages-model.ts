@@ -7,6 +7,7 @@ import type { Start } from '../workflows/workflows-model.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Address } from '../base/request-fields.ts';
 import { valueBytes } from '../base/value-bytes.ts';
+import type { LedgerValue } from '../base/stored-value.ts';
 
 /** `ended`: the recipient has ended, and cannot be retried. `unheld`: no task held the name in time. */
 export type DropCause = (typeof dropCauses)[number];
@@ -22,16 +23,16 @@ interface Envelope {
   readonly messageType: string | null;
 }
 
-interface Content extends Envelope {
-  /** In its stored form. */
-  readonly data: unknown;
-  readonly start?: Start;
+interface Content<Value = LedgerValue> extends Envelope {
+  readonly data: Value;
+  readonly start?: Start<Value>;
   readonly once?: true;
   /** The version that the recipient needs for it, if that is above 1. */
   readonly minVersion?: number;
 }
 
-export interface DelayedMessage extends Content {
+/** A decision also routes a message in this shape, before its values are stored. */
+export interface DelayedMessage<Value = LedgerValue> extends Content<Value> {
   /** Ledger time at which it was sent. */
   readonly at: number;
 }

@@ -7,6 +7,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { wasNotApproved } from '../tasks/decide-retry.ts';
 import type { Address } from '../base/request-fields.ts';
+import type { DecidedValue } from '../base/stored-value.ts';
 import type { DelayedMessage, DropCause } from './messages-model.ts';
 
 export type Route =
@@ -18,7 +19,7 @@ export type Route =
   | { readonly kind: 'drop'; readonly cause: DropCause };
 
 /** Ignores the messages that are ahead of this one. `now` is a ledger time. */
-export function routeOf(state: FleetState, message: DelayedMessage, now: number): Route {
+export function routeOf(state: FleetState, message: DelayedMessage<DecidedValue>, now: number): Route {
   const { to, data, start, at } = message;
   const task = taskAt(state, message);
   if (task !== undefined) {

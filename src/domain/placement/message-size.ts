@@ -6,7 +6,7 @@ import { utf8Length } from '../../lib/utf8-length.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { bytesInMessage } from '../base/sizes.ts';
 import type { Member } from '../base/state.ts';
-import { isMoved } from '../base/value-bytes.ts';
+import { isStub, type LargeValue, type NoValue } from '../base/stored-value.ts';
 
 /** Every agent is assumed to receive this much, also before its first heartbeat has said how much. */
 export const RECEIVABLE_BYTES = 8_192;
@@ -25,13 +25,17 @@ export function maxPayloadFor({
   target,
   options,
 }: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options'>>): number {
-  if (typeof payload !== 'string' && !isMoved(payload)) return 0;
+  // A large value is fetched in parts.
+  if (typeof payload !== 'string' && !isStub(payload)) {
+    payload satisfies LargeValue | NoValue;
+    return 0;
+  }
   const otherBytes =
     bytesInMessage.loneAssignment +
     (options?.group?.length ?? 0) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
-  if (!isMoved(payload) && UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
-  const bytes = (isMoved(payload) ? payload.bytes : utf8Length(payload)) + otherBytes;
+  if (!isStub(payload) && UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
+  const bytes = (isStub(payload) ? payload.bytes : utf8Length(payload)) + otherBytes;
   return bytes <= RECEIVABLE_BYTES ? 0 : Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
 }

@@ -6,8 +6,7 @@ import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { maxPayloadFor } from './message-size.ts';
 import type { Attempt, FleetState, Pause, Task } from '../base/state.ts';
-import { featuresFor, needsAnyKeys, type AgentFeature } from '../formats/agent-features.ts';
-import { isLargeValue } from '../values/references.ts';
+import { featuresFor, featureForValue, type AgentFeature } from '../formats/agent-features.ts';
 
 /** What placement reads of a task's durable state. */
 type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large'> & Versioned['durable'];
@@ -96,9 +95,10 @@ export function signatureOf(
 ): string {
   const { spec } = task;
   const maxPayload = maxPayloadFor(spec);
-  const size = isLargeValue(spec.payload) ? 'large' : maxPayload;
+  const feature = featureForValue(spec.payload);
+  const size = feature === 'largeValues' ? 'large' : maxPayload;
   const sized = size === 0 ? spec.type : `${spec.type}>${size}`;
-  const keyed = needsAnyKeys(spec.payload) ? `${sized}>anyKeys` : sized;
+  const keyed = feature === 'anyKeys' ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;
   const featured = keyed + variantOf(task);
   const type = agent === undefined ? featured : `${featured}=${agent}`;

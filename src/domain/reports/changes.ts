@@ -43,11 +43,12 @@ import type { InstanceMove, NamedValue } from '../workflows/workflows-model.ts';
 import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import { reasonToWait } from '../messages/decide-messages.ts';
 import type { Address } from '../base/request-fields.ts';
+import type { RequestValue, AnyValue, NoValue } from '../base/stored-value.ts';
+import { fullBytes } from '../base/stored-bytes.ts';
 import { refusalOfEdits, type ValueEdits } from './edits.ts';
 import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
 import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
-import { fullBytes } from '../values/references.ts';
 import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
 
 export interface ChildRequest {
@@ -65,7 +66,7 @@ export interface ReportedMessage extends OutgoingMessage {
 
 /** Validated. No two values have the same name. */
 export interface TaskChanges {
-  readonly values: readonly NamedValue[];
+  readonly values: readonly NamedValue<RequestValue>[];
   /** Only with a suspension: the values that are logged as edits. */
   readonly edits?: ValueEdits;
   readonly read: readonly number[];
@@ -85,7 +86,7 @@ export interface TaskChanges {
   readonly states?: readonly string[];
   readonly moves?: readonly InstanceMove[];
   readonly chart?: ReportedChart;
-  readonly successor?: { readonly payload: unknown };
+  readonly successor?: { readonly payload: RequestValue };
   readonly cleanupMs?: number;
   readonly isCancelSeen?: true;
   /** Number of the latest message that the attempt has fetched. */
@@ -144,8 +145,14 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
 }
 
 /** Every value that may be an upload. */
-function valuesOf({ values, children, starts = [], sends, successor }: TaskChanges): unknown[] {
-  const all = values.map(({ value }) => value);
+function valuesOf({
+  values,
+  children,
+  starts = [],
+  sends,
+  successor,
+}: TaskChanges): (RequestValue | undefined)[] {
+  const all: (RequestValue | undefined)[] = values.map(({ value }) => value);
   for (const { task } of [...children, ...starts]) all.push(task.payload);
   for (const send of sends) all.push(...valuesOfMessage(send));
   if (successor !== undefined) all.push(successor.payload);
@@ -205,7 +212,7 @@ function savedGrowthOf(
   { durable = empty }: Task,
   { values }: TaskChanges,
   { read, cancelled }: Removals,
-  bytesOf: (stored: unknown) => number,
+  bytesOf: (stored: AnyValue | NoValue) => number,
 ): number {
   let bytes = 0;
   for (const { name, value } of values) bytes += bytesOf(value) - bytesOf(durable.saved.get(name)?.value);

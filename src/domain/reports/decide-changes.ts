@@ -6,6 +6,7 @@ import { formatFor } from '../base/format-table.ts';
 import type { EventOf } from '../base/events.ts';
 import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
+import { ledgerForm, type DecidedValue, type LedgerValue, type RequestValue } from '../base/stored-value.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
 import type { NamedValue } from '../workflows/workflows-model.ts';
@@ -27,7 +28,6 @@ import { sendFromInstance } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
 import { requireFormat } from '../formats/format.ts';
 import { storeValue } from '../values/decide-values.ts';
-import { isUploaded } from '../values/references.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -84,8 +84,13 @@ function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChan
   return requireFormat(context, formatFor.history, 'a history') === null ? moves : undefined;
 }
 
-function storeSaved(context: DecisionContext, saved: NamedValue): NamedValue {
-  return isUploaded(saved.value) ? { ...saved, value: storeValue(context, saved.value) } : saved;
+function storeSaved(context: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<LedgerValue> {
+  return isInLedgerForm(saved) ? saved : { ...saved, value: storeValue(context, saved.value) };
+}
+
+/** Most values are, and need no copy. */
+function isInLedgerForm(saved: NamedValue<DecidedValue>): saved is NamedValue<LedgerValue> {
+  return ledgerForm(saved.value) === saved.value;
 }
 
 /** Undefined unless the attempt has fetched further messages. */

@@ -20,12 +20,13 @@ import { roomWaitOf } from '../capacity/room-wait.ts';
 import { successorSpec } from '../versions/task-versions.ts';
 import { refusalOfUpload, storeValue, uploadWanted } from '../values/decide-values.ts';
 import { INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
+import { isUploaded, type JsonText, type RequestValue } from '../base/stored-value.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
   | {
       readonly kind: 'completed';
-      readonly result: unknown;
+      readonly result: RequestValue;
       readonly changes?: TaskChanges;
       readonly mayUpload?: true;
     }
@@ -180,10 +181,14 @@ function complete(context: DecisionContext, task: Task, report: ReportOf<'comple
 }
 
 /** No limit refuses a result, so only the value stream keeps a wide fan-out from filling the fleet's memory. */
-function refusalOfInlineResult({ state }: DecisionContext, { spec }: Task, result: unknown): Refusal | null {
-  if (spec.parent === undefined || typeof result !== 'string') return null;
+function refusalOfInlineResult(
+  { state }: DecisionContext,
+  { spec }: Task,
+  result: RequestValue,
+): Refusal | null {
+  if (spec.parent === undefined || isUploaded(result)) return null;
   const { endBytes = 0 } = state.tasks.get(spec.parent.id)?.durable ?? {};
-  return endBytes + result.length > INLINE_RESULTS_BYTES_MAX ? uploadWanted : null;
+  return endBytes + (result satisfies JsonText).length > INLINE_RESULTS_BYTES_MAX ? uploadWanted : null;
 }
 
 function resumeIfLate(context: DecisionContext, { spec, status, attempt }: Task): void {
@@ -238,11 +243,22 @@ function isRepeat({ end }: Attempt, { kind }: Report): boolean {
 // Ends a task and starts its successor in one entry.
 
 /** The successor replaces an open task, so no limit refuses it. It waits for no delay and no approval. */
-function endContinued(context: DecisionContext, task: Task, result: unknown, reported: unknown): void {
+function endContinued(
+  context: DecisionContext,
+  task: Task,
+  result: RequestValue,
+  reported: RequestValue,
+): void {
   const { spec, attempt } = task;
   const payload = storeValue(context, reported);
   const id = successorId(spec.id, context.at);
-  context.emit({ type: 'task.completed', id: spec.id, attempt, result, successor: id });
+  context.emit({
+    type: 'task.completed',
+    id: spec.id,
+    attempt,
+    result: storeValue(context, result),
+    successor: id,
+  });
   context.emit({
     type: 'task.submitted',
     task: { ...successorSpec(task), id, payload, notBefore: null, proposal: null },

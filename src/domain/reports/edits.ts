@@ -26,10 +26,10 @@ export function refusalOfEdits(state: FleetState, task: Task, edits: ValueEdits 
   return null;
 }
 
-export function loggedValues(
-  values: readonly NamedValue[],
+export function loggedValues<Value>(
+  values: readonly NamedValue<Value>[],
   edits: ValueEdits | undefined,
-): readonly LoggedValue[] {
+): readonly LoggedValue<Value>[] {
   if (edits === undefined) return values;
   return values.map((each) => {
     const edit = edits.get(each.name);

@@ -6,10 +6,10 @@ import type { TaskId } from '../base/ids.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { indexRun } from './open-runs.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
+import { largeValueNeededBy } from '../base/stored-value.ts';
 import { RECENT_MAX, SCHEDULE_PREFIX, type Schedule, type SkippedTicks } from './schedule.ts';
 import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { scheduleHolder } from '../values/holders.ts';
-import { isLargeValue } from '../values/references.ts';
 
 const unused = { openTask: null, lastTask: null, busyUntil: 0, ticks: 0, skipped: 0, runs: [], skips: [] };
 
@@ -17,10 +17,12 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
   'schedule.set': (state, { id: name, definition, nextAt, by = null }) => {
     const { schedules, serverClock, at } = state;
     const known = schedules.get(name);
-    const [before, after] = [known?.task.payload, definition.task.payload];
+    const [before, after] = [
+      largeValueNeededBy(known?.task.payload),
+      largeValueNeededBy(definition.task.payload),
+    ];
     holdValue(state, after, scheduleHolder(name));
-    if (isLargeValue(before) && !(isLargeValue(after) && after.hash === before.hash))
-      releaseValue(state, before, scheduleHolder(name));
+    if (before?.hash !== after?.hash) releaseValue(state, before, scheduleHolder(name));
     const now = timeFor(definition.timing, serverClock, at);
     // Times in one clock mean nothing in the other.
     const hasSameClock = known !== undefined && isCron(known.timing) === isCron(definition.timing);

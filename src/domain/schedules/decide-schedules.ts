@@ -22,6 +22,7 @@ import { tickAfter } from './calendar.ts';
 import { decideClock } from './decide-clock.ts';
 import { calendarOf, settleTicks, submitFor, taskOf } from './decide-ticks.ts';
 import { isCron, timeFor, type Timing } from '../base/schedule-time.ts';
+import type { RequestValue } from '../base/stored-value.ts';
 import { SCHEDULE_PREFIX, SCHEDULES_MAX, type Schedule, type ScheduleDefinition } from './schedule.ts';
 import { refusalOfUpload, storePayload } from '../values/decide-values.ts';
 
@@ -36,7 +37,7 @@ export function noSchedule(name: string): string {
 export function isUnchanged(
   { state }: DecisionContext,
   name: string,
-  definition: ScheduleDefinition | null,
+  definition: ScheduleDefinition<RequestValue> | null,
 ): boolean {
   return state.schedules.get(name)?.digest === definition?.digest;
 }
@@ -45,7 +46,7 @@ export function isUnchanged(
 export function decideSchedule(
   context: DecisionContext,
   name: string,
-  definition: ScheduleDefinition | null,
+  definition: ScheduleDefinition<RequestValue> | null,
 ): Verdict<null> {
   const { state, at } = context;
   if (isUnchanged(context, name, definition)) return accepted(null);
@@ -167,7 +168,7 @@ function invalidTiming(context: DecisionContext, timing: Timing, before: Timing 
 function limitOf(
   { state, settings }: DecisionContext,
   name: string,
-  { bytes }: ScheduleDefinition,
+  { bytes }: ScheduleDefinition<RequestValue>,
 ): Refusal | null {
   if (state.schedules.size >= SCHEDULES_MAX && !state.schedules.has(name))
     return refusedLastingly(`the fleet has reached its limit of ${SCHEDULES_MAX} schedules: remove one`);

@@ -7,7 +7,13 @@ import type { FleetState } from '../base/state.ts';
 import { refusalOfTask, submitTick, type TaskRequest } from '../tasks/decide-tasks.ts';
 import { tickAfter, ticksFrom, type Calendar } from './calendar.ts';
 import { isClockCurrent } from './decide-clock.ts';
-import { isBlocked, SCHEDULE_PREFIX, type Schedule, type SkipCause } from './schedule.ts';
+import {
+  isBlocked,
+  SCHEDULE_PREFIX,
+  type Schedule,
+  type ScheduleDefinition,
+  type SkipCause,
+} from './schedule.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
 import type { Tick } from '../base/request-fields.ts';
 
@@ -79,8 +85,8 @@ export function submitFor(context: DecisionContext, schedule: Schedule, tick: Ti
   return submitTick(context, task, tick);
 }
 
-export function taskOf({ task }: Pick<Schedule, 'task'>): TaskRequest {
-  return task as TaskRequest;
+export function taskOf<Payload>({ task }: ScheduleDefinition<Payload>): TaskRequest<Payload> {
+  return task as TaskRequest<Payload>;
 }
 
 export function calendarOf({ calendar }: DecisionContext): Calendar {

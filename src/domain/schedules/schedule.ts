@@ -9,6 +9,7 @@ import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { endStatuses } from '../base/statuses.ts';
 import { type Timing, isCron } from '../base/schedule-time.ts';
+import type { LedgerValue } from '../base/stored-value.ts';
 
 export const SCHEDULES_MAX = 1_000;
 export const EVERY_MS_MIN = 1_000;
@@ -20,12 +21,12 @@ export const SCHEDULE_PREFIX = 'schedule:';
 /** Task options that name one task or one moment, and so cannot apply to every tick. */
 export const singleUseOptions = ['idempotencyKey', 'runAt', 'name', 'replaces', 'maxDelayMs'] as const;
 
-export interface ScheduleDefinition {
+export interface ScheduleDefinition<Payload = LedgerValue> {
   readonly timing: Timing;
   readonly overlap: boolean;
   readonly lateMs: number | null;
   /** A `TaskRequest`. Only decisions read its other fields. */
-  readonly task: { readonly type: string; readonly payload?: unknown; readonly options?: StoredOptions };
+  readonly task: { readonly type: string; readonly payload: Payload; readonly options?: StoredOptions };
   /** Size of `task`. */
   readonly bytes: number;
   /** Equal for equal definitions. */

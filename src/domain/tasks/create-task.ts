@@ -3,12 +3,16 @@ import { rememberedKey } from '../keys/request-keys.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { EventOf, Naming, TaskSpec } from '../base/events.ts';
 import { timeOrderedId, type TaskId } from '../base/ids.ts';
+import type { RequestValue, LedgerValue, DecidedValue } from '../base/stored-value.ts';
 import { openProposal, type ProposalRequest } from '../votes/decide-proposals.ts';
 import { storableOptions } from './stored-options.ts';
 import { storeValue } from '../values/decide-values.ts';
 
 /** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */
-export interface TaskRequest extends Omit<TaskSpec, 'id' | 'maxRetries' | 'notBefore' | 'proposal'> {
+export interface TaskRequest<Payload = RequestValue> extends Omit<
+  TaskSpec<Payload>,
+  'id' | 'maxRetries' | 'notBefore' | 'proposal'
+> {
   readonly maxRetries: number | null;
   readonly delayMs: number | null;
   /** Instead of `delayMs`: a ledger time, which may have passed. */
@@ -24,16 +28,20 @@ export function tasksLimitOf({ state, settings }: DecisionContext, count: number
   return `the fleet has reached its limit of ${settings.tasksMax} tasks (tasksMax)`;
 }
 
-export function createTask(context: DecisionContext, request: TaskRequest, naming?: Naming): TaskId {
+export function createTask(
+  context: DecisionContext,
+  request: TaskRequest<DecidedValue | null>,
+  naming?: Naming,
+): TaskId {
   const { state, settings, at } = context;
   const { idempotencyKey: key, digest } = request;
   const { genesis, tasksCreated: ordinal } = state;
   const id = timeOrderedId({ kind: 'task', at, genesis, ordinal }) as TaskId;
   const approval = request.approval === null ? null : openProposal(context, request.approval, id);
-  const spec: { -readonly [Field in keyof TaskSpec]: TaskSpec[Field] } = {
+  const spec: { -readonly [Field in keyof TaskSpec]: TaskSpec<LedgerValue | null>[Field] } = {
     id,
     type: request.type,
-    payload: storeValue(context, request.payload),
+    payload: request.payload === null ? null : storeValue(context, request.payload),
     priority: request.priority,
     requiredCapabilities: request.requiredCapabilities,
     target: request.target,
@@ -58,7 +66,10 @@ export function createTask(context: DecisionContext, request: TaskRequest, namin
 }
 
 /** The earliest start of a task that is submitted at ledger time `at`, or null if it may start at once. */
-export function notBeforeOf({ delayMs, runAt }: TaskRequest, at: number): number | null {
+export function notBeforeOf(
+  { delayMs, runAt }: Pick<TaskRequest, 'delayMs' | 'runAt'>,
+  at: number,
+): number | null {
   if (delayMs !== null) return at + delayMs;
   return runAt !== undefined && runAt > at ? runAt : null;
 }

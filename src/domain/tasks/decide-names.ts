@@ -2,23 +2,24 @@
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import type { DecidedValue } from '../base/stored-value.ts';
 import { createTask, notBeforeOf, type TaskRequest } from './create-task.ts';
 import { emitCancelled } from './end-task.ts';
 import { failedHolderText, holderOf, nameRecordOf } from '../workflows/names.ts';
 
 /** The open task that a submit returns instead of creating this one. */
-export function namesakeOf(state: FleetState, request: TaskRequest): Task | undefined {
+export function namesakeOf(state: FleetState, request: TaskRequest<DecidedValue>): Task | undefined {
   const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
   return holder === undefined || isEnded(holder) ? undefined : holder;
 }
 
-export function refusalOfName(state: FleetState, request: TaskRequest): Refusal | null {
+export function refusalOfName(state: FleetState, request: TaskRequest<DecidedValue>): Refusal | null {
   const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
   return holder?.status === 'failed' ? refused('CONFLICT', failedHolderText(holder)) : null;
 }
 
 /** Creates the task. An open holder of its name is cancelled if it has not begun, and otherwise awaited. */
-export function createReplacing(context: DecisionContext, request: TaskRequest): TaskId {
+export function createReplacing(context: DecisionContext, request: TaskRequest<DecidedValue>): TaskId {
   const { state, at } = context;
   const record = nameRecordOf(state, request);
   const holder = holderOf(state, request);
@@ -35,7 +36,7 @@ export function createReplacing(context: DecisionContext, request: TaskRequest):
 }
 
 /** Shortens the delay so that it ends at most `maxDelayMs` after `burstAt`. */
-function bounded(request: TaskRequest, at: number, burstAt: number): TaskRequest {
+function bounded(request: TaskRequest<DecidedValue>, at: number, burstAt: number): TaskRequest<DecidedValue> {
   const latest = burstAt + (request.options?.maxDelayMs ?? Infinity);
   return (notBeforeOf(request, at) ?? at) > latest ? { ...request, delayMs: null, runAt: latest } : request;
 }

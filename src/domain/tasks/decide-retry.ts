@@ -15,7 +15,7 @@ import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
 import { waitOf } from '../workflows/step-kinds.ts';
 import { given } from '../base/fields.ts';
-import { isMoved } from '../base/value-bytes.ts';
+import { needsRead } from '../base/stored-value.ts';
 
 export type RetryRequest = Omit<Discards, 'dropped'>;
 
@@ -81,7 +81,7 @@ export function lackedByRetry(task: Task, { from, fresh, skip }: RetryRequest): 
   const forgotten =
     fresh === true ? durable.saved : forgottenBy(durable.saved, { ...given({ from }), dropped });
   const lacked = [...durable.saved.values()].filter(
-    ({ name, value, journal }) => isMoved(value) && journal?.message !== undefined && forgotten.has(name),
+    ({ name, value, journal }) => needsRead(value) && journal?.message !== undefined && forgotten.has(name),
   );
   return lacked.length === 0 ? null : lacked;
 }

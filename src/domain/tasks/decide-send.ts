@@ -22,6 +22,7 @@ import { valueBytes } from '../base/value-bytes.ts';
 import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { noTask } from './missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
+import { ledgerForm, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
 import { requireFormatOfOptions } from './decide-tasks.ts';
 import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
 import { wakesFor } from '../workflows/workflow-state.ts';
@@ -37,13 +38,12 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { hasChildTasks } from '../capacity/reserve.ts';
 import { refusalOfUploads, storeMessage, valuesOfMessage } from '../values/decide-values.ts';
-import { heldForm } from '../values/references.ts';
+import type { Start } from '../workflows/workflows-model.ts';
 
 /** A validated message. */
 export interface OutgoingMessage extends VersionFields {
   readonly type: string | null;
-  /** In its stored form. */
-  readonly data: unknown;
+  readonly data: RequestValue;
   /** The task to start if nothing holds the name, which is in its options. */
   readonly start: TaskRequest | null;
   /** `start` applies only if no task of the name is kept. */
@@ -129,8 +129,8 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
     }));
     delivery.count += 1;
     delivery.bytes +=
-      valueBytes(heldForm(outgoing.data)) +
-      valueBytes(outgoing.start && { ...outgoing.start, payload: heldForm(outgoing.start.payload) });
+      valueBytes(ledgerForm(outgoing.data)) +
+      valueBytes(outgoing.start && { ...outgoing.start, payload: ledgerForm(outgoing.start.payload) });
   }
   return accepted([...deliveries.values()]);
 }
@@ -225,7 +225,10 @@ export function store(
 export function emitMessage(
   context: DecisionContext,
   id: TaskId,
-  fields: Omit<EventOf<'task.messaged'>, 'type' | 'id' | 'number'>,
+  fields: Omit<EventOf<'task.messaged'>, 'type' | 'id' | 'number' | 'data' | 'start'> & {
+    readonly data: DecidedValue;
+    readonly start?: Start<DecidedValue>;
+  },
 ): number {
   const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
   context.emit({ type: 'task.messaged', id, number, ...storeMessage(context, fields) });

@@ -21,6 +21,7 @@ import { requireFormat } from '../formats/format.ts';
 import { formatNeededBy } from './stored-options.ts';
 import { requireFormatOfTasks } from '../formats/wide-input.ts';
 import type { Tick } from '../base/request-fields.ts';
+import type { LedgerValue } from '../base/stored-value.ts';
 import { newWorkLimitOf } from '../capacity/capacity.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { cancelDescendants, hasOpenDescendants } from '../workflows/descendants.ts';
@@ -73,14 +74,14 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
 }
 
 /** Why the fleet cannot take this task now, or null. For a task without a request key. */
-export function refusalOfTask(context: DecisionContext, task: TaskRequest): Refusal | null {
+export function refusalOfTask(context: DecisionContext, task: Pick<TaskRequest, 'approval'>): Refusal | null {
   const limit = newWorkLimitOf(context) ?? tasksLimitOf(context, 1);
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   return refusalOf(context, task.approval === null ? [] : [task.approval]);
 }
 
 /** Submits a schedule's task. Call `refusalOfTask` first. */
-export function submitTick(context: DecisionContext, task: TaskRequest, tick: Tick): TaskId {
+export function submitTick(context: DecisionContext, task: TaskRequest<LedgerValue>, tick: Tick): TaskId {
   return submitOne(context, { ...task, tick });
 }
 

@@ -4,6 +4,7 @@ import { holderOf } from '../workflows/names.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { EventOf } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
+import type { RequestValue, LedgerValue } from '../base/stored-value.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { createTask, type TaskRequest } from './create-task.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
@@ -11,7 +12,7 @@ import { storeValue } from '../values/decide-values.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 
-export function endCompleted(context: DecisionContext, task: Task, reported: unknown): void {
+export function endCompleted(context: DecisionContext, task: Task, reported: RequestValue): void {
   const result = storeValue(context, reported);
   context.emit({ type: 'task.completed', id: task.spec.id, attempt: task.attempt, result });
   if (task.durable !== undefined) restartForUnread(context, task);
@@ -46,5 +47,5 @@ export function emitCancelled(context: DecisionContext, { spec }: Task, how: Can
 function restartForUnread(context: DecisionContext, task: Task): void {
   const [first] = messagesToPassOn(task.durable);
   if (first === undefined || holderOf(context.state, task.spec) !== undefined) return;
-  createTask(context, { ...(first.start as TaskRequest), payload: null }, { isRestart: true });
+  createTask(context, { ...(first.start as TaskRequest<LedgerValue>), payload: null }, { isRestart: true });
 }

@@ -4,6 +4,7 @@ import { liveKey } from '../keys/key-lifetimes.ts';
 import { rememberedKey } from '../keys/request-keys.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
+import type { DecidedValue } from '../base/stored-value.ts';
 import { createTask, type TaskRequest } from './create-task.ts';
 
 /** The tasks that are in neither list are known by their key. */
@@ -39,7 +40,7 @@ export function keyedIn(tasks: readonly TaskRequest[]): number {
 }
 
 /** Submits a task that `planOf` has accepted, and returns its id or that of the task that it found. */
-export function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
+export function submitOne(context: DecisionContext, request: TaskRequest<DecidedValue>): TaskId {
   const { state, at } = context;
   const { idempotencyKey: key } = request;
   const remembered = key === null ? undefined : liveKey(state, key, at);

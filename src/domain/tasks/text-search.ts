@@ -1,8 +1,7 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
 import type { ErrorCause, TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
-import { isLargeValue } from '../values/references.ts';
-import { isMoved } from '../base/value-bytes.ts';
+import { isLargeValue, needsRead, type Stub } from '../base/stored-value.ts';
 import { segmentBytes, segmentsOf } from '../values/segments.ts';
 
 let cached = { text: '', pattern: /(?:)/ };
@@ -49,12 +48,14 @@ export function errorLength(task: Task): number {
 
 /** Characters that `taskContains` reads at most. A payload that has moved is read with its core. */
 export function taskLength(task: Task): number {
-  const [core] = isMoved(task.spec.payload) ? segmentsOf(task, 'core') : [];
+  const [core] = needsRead(task.spec.payload) ? segmentsOf(task, 'core') : [];
   const payloadLength = core === undefined ? payloadOf(task).length : segmentBytes(core);
   return (task.spec.target?.length ?? 0) + payloadLength + errorLength(task);
 }
 
 function payloadOf({ spec: { payload } }: Task): string {
+  if (typeof payload === 'string') return payload === 'null' ? '' : payload;
   if (isLargeValue(payload)) return payload.preview;
-  return typeof payload === 'string' && payload !== 'null' ? payload : '';
+  payload satisfies Stub | null;
+  return '';
 }

@@ -1,25 +1,27 @@
 /** Keeps the table of large values and its byte count. Nothing here reads the stream. */
 import { assert, present } from '../../lib/assert.ts';
-import { isLargeValue, type Reference } from './references.ts';
 import type { KnownStream, Move, HeldValue, SequenceRange, ValueEvents, ValueState } from './values-model.ts';
 import { taskBytes } from '../base/bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
 import type { FleetState, Task } from '../base/state.ts';
+import { largeValueNeededBy, type NoValue, type Reference, type StoredValue } from '../base/stored-value.ts';
 import { countParts } from './segments.ts';
 
 export function lengthOf(records: readonly Reference[]): number {
   return records.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** Does nothing unless the value is large. A value that changes hands must get its new holder before it loses the old one. */
-export function holdValue({ values }: ValueState, stored: unknown, holder: string): void {
-  if (isLargeValue(stored)) present(values.get(stored.hash), 'value ', stored.hash).holders.add(holder);
+/** Does nothing unless it needs a large value. A value that changes hands must get its new holder before it loses the old one. */
+export function holdValue({ values }: ValueState, stored: StoredValue | NoValue, holder: string): void {
+  const large = largeValueNeededBy(stored);
+  if (large !== undefined) present(values.get(large.hash), 'value ', large.hash).holders.add(holder);
 }
 
 /** Call when the holder has no further use of the value. */
-export function releaseValue(state: ValueState, stored: unknown, holder: string): void {
+export function releaseValue(state: ValueState, stored: StoredValue | NoValue, holder: string): void {
+  const large = largeValueNeededBy(stored);
   // A task's payload and result may be the same value.
-  const value = isLargeValue(stored) ? state.values.get(stored.hash) : undefined;
+  const value = large === undefined ? undefined : state.values.get(large.hash);
   if (value?.holders.delete(holder) !== true || value.holders.size > 0) return;
   setRecords(state, value, []);
   state.values.delete(value.hash);

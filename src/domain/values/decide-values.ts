@@ -1,10 +1,19 @@
 /** Decisions about the value stream. Its rules are in docs/internals/design.md. */
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
 import { lacksAny, lowestLive } from './apply-values.ts';
-import { isUploaded, type UploadedValue, heldForm } from './references.ts';
 import { mismatchOf, type StreamFacts } from './stream-room.ts';
 import type { Move, ValueState } from './values-model.ts';
 import { bytesInEntry } from '../base/sizes.ts';
+import {
+  isUploaded,
+  ledgerForm,
+  type DecidedValue,
+  type JsonText,
+  type LargeValue,
+  type LedgerValue,
+  type RequestValue,
+  type UploadedValue,
+} from '../base/stored-value.ts';
 import { RESULT_UPLOAD_FIELD, UPLOAD_FIELD } from './upload-fields.ts';
 
 export const uploadGone: Refusal = refused(
@@ -21,35 +30,44 @@ export const uploadWanted: Refusal = refused(
 );
 
 /** Call before `storeValue`. An upload that the seal has overtaken may be purged, so it must be repeated. */
-export function refusalOfUpload({ valueStream }: ValueState, stored: unknown): Refusal | null {
-  if (!isUploaded(stored)) return null;
+export function refusalOfUpload(
+  { valueStream }: ValueState,
+  stored: RequestValue | undefined,
+): Refusal | null {
+  if (!isUploaded(stored)) {
+    stored satisfies JsonText | undefined;
+    return null;
+  }
   const isUsable =
     valueStream?.id === stored.stream &&
     stored.records.every(({ sequence }) => sequence > valueStream.sealed);
   return isUsable ? null : uploadGone;
 }
 
-export function refusalOfUploads(state: ValueState, values: readonly unknown[]): Refusal | null {
+export function refusalOfUploads(
+  state: ValueState,
+  values: readonly (RequestValue | undefined)[],
+): Refusal | null {
   return values.some((each) => refusalOfUpload(state, each) !== null) ? uploadGone : null;
 }
 
-/** The fields of a message that may be uploads. */
-interface MessageValues {
-  readonly data: unknown;
-  readonly start?: { readonly payload: unknown } | null;
+/** The fields of a message that have values. */
+interface MessageValues<Value> {
+  readonly data: Value;
+  readonly start?: { readonly payload: Value } | null;
 }
 
-export function valuesOfMessage({ data, start }: MessageValues): unknown[] {
+export function valuesOfMessage<Value>({ data, start }: MessageValues<Value>): (Value | undefined)[] {
   return [data, start?.payload];
 }
 
 /** Like `storeValue`, for the values of a message. */
-export function storeMessage<Message extends MessageValues>(
+export function storeMessage<Message extends MessageValues<DecidedValue>>(
   context: DecisionContext,
   message: Message,
-): Message {
+): Message & MessageValues<LedgerValue> {
+  if (isInLedgerForm(message)) return message;
   const { data, start } = message;
-  if (!isUploaded(data) && !isUploaded(start?.payload)) return message;
   return {
     ...message,
     data: storeValue(context, data),
@@ -57,20 +75,29 @@ export function storeMessage<Message extends MessageValues>(
   };
 }
 
-/** Like `storeValue`, for the payload of a task. */
-export function storePayload<Task extends { readonly payload?: unknown }>(
-  context: DecisionContext,
-  task: Task,
-): Task {
-  return isUploaded(task.payload) ? { ...task, payload: storeValue(context, task.payload) } : task;
+/** Most messages are, and need no copy. */
+function isInLedgerForm(message: MessageValues<DecidedValue>): message is MessageValues<LedgerValue> {
+  const { data, start } = message;
+  return (
+    ledgerForm(data) === data &&
+    (start === undefined || start === null || ledgerForm(start.payload) === start.payload)
+  );
 }
 
-/** Returns the form in which a task holds this value. The caller must emit the event that holds it next. */
-export function storeValue(context: DecisionContext, stored: unknown): unknown {
-  if (!isUploaded(stored)) return stored;
+/** Like `storeValue`, for the payload of a task. */
+export function storePayload<Task extends { readonly payload: DecidedValue }>(
+  context: DecisionContext,
+  task: Task,
+): Task & { readonly payload: LedgerValue } {
+  return { ...task, payload: storeValue(context, task.payload) };
+}
+
+/** Returns the form in which an event has this value. The caller must emit the event that holds it next. */
+export function storeValue(context: DecisionContext, stored: DecidedValue): LedgerValue {
+  if (!isUploaded(stored)) return stored satisfies JsonText | LargeValue;
   const { hash, bytes, records } = stored;
   if (!isCurrent(context.state, stored)) context.emit({ type: 'value.stored', hash, bytes, records });
-  return heldForm(stored);
+  return ledgerForm(stored);
 }
 
 function isCurrent({ values }: ValueState, { hash, records }: UploadedValue): boolean {

@@ -1,8 +1,8 @@
 /** Who holds large values: tasks, schedules, and the backlogs of delayed messages. */
 import type { FleetState, Task } from '../base/state.ts';
+import { largeValuesNeededBy, type LargeValue } from '../base/stored-value.ts';
 import { holdValue, releaseValue } from './apply-values.ts';
 import { valuesOfMessage } from './decide-values.ts';
-import { isLargeValue, type LargeValue } from './references.ts';
 
 /** A task's id has no space, so these names are never mistaken for one. */
 export function scheduleHolder(name: string): string {
@@ -16,23 +16,23 @@ export function backlogHolder(key: string): string {
 /** Its payload, its result, and those among its saved values and messages. */
 export function largeValuesOf(task: Task | undefined): LargeValue[] {
   const kept = Array.from(task?.durable?.large?.values() ?? [], ({ value }) => value);
-  return [task?.spec.payload, task?.result, ...kept].filter(isLargeValue);
+  return largeValuesNeededBy([task?.spec.payload, task?.result, ...kept]);
 }
 
 /** The large values of the holders that are not tasks, by holder. */
 export function otherHoldings({ schedules, backlogs }: FleetState): Map<string, LargeValue[]> {
   const holdings = new Map<string, LargeValue[]>();
   for (const { name, task } of schedules.values())
-    holdings.set(scheduleHolder(name), [task.payload].filter(isLargeValue));
+    holdings.set(scheduleHolder(name), largeValuesNeededBy([task.payload]));
   for (const { key, messages } of backlogs.values())
-    holdings.set(backlogHolder(key), messages.flatMap(valuesOfMessage).filter(isLargeValue));
+    holdings.set(backlogHolder(key), largeValuesNeededBy(messages.flatMap(valuesOfMessage)));
   return holdings;
 }
 
 /** Call after the task's saved values or messages have changed. It then holds exactly the large values that it has. */
 export function settleHoldings(state: FleetState, { spec, result, durable }: Task): void {
   if (durable?.large === undefined) return;
-  const own = [spec.payload, result].filter(isLargeValue);
+  const own = largeValuesNeededBy([spec.payload, result]);
   for (const [hash, { value, uses }] of durable.large) {
     if (uses > 0) holdValue(state, value, spec.id);
     else {

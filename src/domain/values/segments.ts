@@ -4,8 +4,8 @@
  */
 import { present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
-import type { Reference } from './references.ts';
 import type { ValueState } from './values-model.ts';
+import type { Reference } from '../base/stored-value.ts';
 
 export type LogKind = 'history' | 'output';
 

@@ -1,7 +1,7 @@
 /** How the value stream's bytes are shared, whether it matches the ledger, and what compaction does next. */
 import { lowestLive } from './apply-values.ts';
-import type { Reference } from './references.ts';
 import type { Pack, SequenceRange, ValueState } from './values-model.ts';
+import type { Reference } from '../base/stored-value.ts';
 
 /**
  * Shares of the stream's size limit. Payloads stop early, so that running tasks can still store their results, and the last fifth is

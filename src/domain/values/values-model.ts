@@ -4,7 +4,7 @@ import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { counter, recordMap } from '../base/state-parts.ts';
 import type { Asked } from '../base/request-fields.ts';
-import type { Reference } from './references.ts';
+import type { Reference } from '../base/stored-value.ts';
 
 /** A value that is held. Equal values are stored once. */
 export interface HeldValue {

@@ -25,8 +25,15 @@ import {
 } from './workflow-state.ts';
 import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
 import { given } from '../base/fields.ts';
+import {
+  isLargeValue,
+  type JsonText,
+  type NoValue,
+  type StoredValue,
+  type Stub,
+} from '../base/stored-value.ts';
+import { fullBytes } from '../base/stored-bytes.ts';
 import { dropChain } from './chains.ts';
-import { fullBytes, isLargeValue } from '../values/references.ts';
 
 /** Length of a child's error message if its parent has no room for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
@@ -150,8 +157,10 @@ function endOfChild(
   // A task that is full can still learn of results as small as `null`.
   const totalRoom = Math.max(SHORT_ERROR_LENGTH, bytes - taskBytesOf(parent));
   const room = Math.min(totalRoom, Math.max(SHORT_ERROR_LENGTH, IN_MEMORY_BYTES_MAX - parent.endBytes));
-  const hasRoomFor = (value: unknown, moreBytes = 0): boolean =>
-    isLargeValue(value) ? value.bytes + moreBytes <= totalRoom : valueBytes(value) + moreBytes <= room;
+  const hasRoomFor = (value: StoredValue | NoValue, moreBytes = 0): boolean =>
+    isLargeValue(value)
+      ? value.bytes + moreBytes <= totalRoom
+      : valueBytes(value satisfies JsonText | Stub | NoValue) + moreBytes <= room;
   if (error !== null) {
     const thrown = runningRoleOf(spec) === undefined ? undefined : durable?.saved.get(ACTOR_ERROR)?.value;
     const fits = thrown !== undefined && hasRoomFor(thrown, valueBytes(error));

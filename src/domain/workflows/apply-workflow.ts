@@ -24,6 +24,7 @@ import { areSameStates } from './runs.ts';
 import { edited } from '../../lib/text-edit.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { measureWorkflow, workflowGrowth } from '../base/bytes.ts';
+import { textIn, type LedgerValue } from '../base/stored-value.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 
@@ -84,11 +85,11 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   });
 }
 
-function wholeValue({ saved }: WorkflowState, logged: LoggedValue): NamedValue {
+function wholeValue({ saved }: WorkflowState, logged: LoggedValue): NamedValue<LedgerValue> {
   if (logged.copies === undefined) return logged;
   const { copies, ...named } = logged;
-  const before = saved.get(named.name)?.value;
-  const value = typeof before === 'string' ? edited(before, { text: named.value as string, copies }) : null;
+  const before = textIn(saved.get(named.name)?.value);
+  const value = before === undefined ? null : edited(before, { text: named.value, copies });
   assert(value !== null, 'an edit does not apply to the saved value');
   return Object.assign(named, { value });
 }

@@ -4,7 +4,7 @@
  */
 import type { Attempt, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { fullBytes } from '../values/references.ts';
+import { fullBytes } from '../base/stored-bytes.ts';
 import { taskBytesOf } from './workflow-state.ts';
 
 /** Sending less costs less than the extra round trip after an eviction. */

@@ -2,8 +2,14 @@
 import type { ErrorCause } from '../base/events.ts';
 import { given } from '../base/fields.ts';
 import type { FleetState, Task } from '../base/state.ts';
+import {
+  isLargeValue,
+  type JsonText,
+  type NoValue,
+  type StoredValue,
+  type Stub,
+} from '../base/stored-value.ts';
 import { appendToLog } from '../values/logs.ts';
-import { isLargeValue } from '../values/references.ts';
 import type { StoredMessage, WorkflowState } from './workflow-state.ts';
 import type { InstanceMove, MoveKind } from './workflows-model.ts';
 
@@ -38,23 +44,40 @@ export function appendMoves(state: FleetState, task: Task, moves: readonly Insta
     const { kind = 'event', at = message?.at ?? state.at, from = states, to = null } = move;
     const type = move.type ?? (message?.kind === 'sent' ? message.type : null) ?? '';
     const stored = message === undefined ? move.data : dataOf(message);
-    const details = detailsOf(move, message, stored);
+    const details = detailsOf(move, message, fullSizeOf(stored) ?? move.bytes);
     const head: Head = details === null ? [at, kind, type, from, to] : [at, kind, type, from, to, details];
-    const data = isLargeValue(stored) ? stored.preview : typeof stored === 'string' ? stored : 'null';
-    appendToLog(state, task, 'history', `${JSON.stringify(head)}\n${data}`);
+    appendToLog(state, task, 'history', `${JSON.stringify(head)}\n${keptTextOf(stored)}`);
     states = to ?? from;
   }
 }
 
-function dataOf(message: StoredMessage): unknown {
+function dataOf(message: StoredMessage): StoredValue | NoValue {
   if (message.kind === 'sent') return message.data;
   if (message.kind === 'vote') return JSON.stringify({ id: message.id, status: message.status });
   return message.kind === 'child' && message.status === 'completed' ? message.result : undefined;
 }
 
-function detailsOf(move: InstanceMove, message: StoredMessage | undefined, stored: unknown): Details | null {
+/** What an item keeps of its data. */
+function keptTextOf(stored: StoredValue | NoValue): string {
+  if (typeof stored === 'string') return stored;
+  if (isLargeValue(stored)) return stored.preview;
+  stored satisfies Stub | NoValue;
+  return 'null';
+}
+
+/** The size of the whole text, if an item keeps only its start. */
+function fullSizeOf(stored: StoredValue | NoValue): number | undefined {
+  if (isLargeValue(stored)) return stored.bytes;
+  stored satisfies JsonText | Stub | NoValue;
+  return undefined;
+}
+
+function detailsOf(
+  move: InstanceMove,
+  message: StoredMessage | undefined,
+  bytes: number | undefined,
+): Details | null {
   const { isIgnored, isWrapped } = move;
-  const bytes = isLargeValue(stored) ? stored.bytes : move.bytes;
   const cause: ErrorCause | undefined = message?.kind === 'child' ? message.error : undefined;
   if ((isIgnored ?? isWrapped ?? bytes ?? cause ?? move.error) === undefined) return null;
   const text = move.error ?? cause?.message;

@@ -22,7 +22,7 @@ export const parentRow = rowOf<Parent>('a parent', {
 
 const valueRow = rowOf<SavedValue>('a saved value', {
   name: column.text(),
-  value: column.opaque(),
+  value: column.storedValue,
   kind: column.optionalText,
   tookMs: { write: (ms) => ms ?? null, read: (fields) => fields.numberOrNull() ?? undefined },
   at: column.number,

@@ -7,15 +7,16 @@ import type { TaskError } from '../base/events.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import type { endStatuses } from '../base/statuses.ts';
-import { isMoved, storedBytes, valueBytes } from '../base/value-bytes.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 import type { ProposalOutcome } from '../base/proposal.ts';
 import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
+import { largeValueNeededBy, type LargeValue, type NoValue, type StoredValue } from '../base/stored-value.ts';
+import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
-import { isLargeValue, type LargeValue } from '../values/references.ts';
 
-export interface SavedValue extends NamedValue {
+export interface SavedValue extends NamedValue<StoredValue> {
   /** Ledger time at which it was saved. */
   readonly at: number;
 }
@@ -30,7 +31,8 @@ interface Stored {
 export interface SentMessage extends Stored {
   readonly kind: 'sent';
   readonly type: string | null;
-  readonly data: unknown;
+  /** A retry makes a message of the saved value that has read it, after `lackedByRetry` has had a stub replaced. */
+  readonly data: StoredValue;
   readonly start?: Start;
   /** The sender's version of the task's type, if it is above 1. Format 4. */
   readonly version?: number;
@@ -41,7 +43,7 @@ export interface ChildMessage extends Stored {
   readonly key: string;
   readonly id: TaskId;
   readonly status: (typeof endStatuses)[number];
-  readonly result?: unknown;
+  readonly result?: StoredValue | NoValue;
   readonly error?: TaskError;
 }
 
@@ -308,14 +310,15 @@ type Sign = 1 | -1;
 
 function countValue(totals: Totals, { name, value, journal }: SavedValue, sign: Sign): void {
   totals.savedBytes += sign * storedBytes(value);
-  if (isMoved(value)) totals.movedBytes += sign * value.bytes;
+  totals.movedBytes += sign * movedBytes(value);
   totals.otherBytes += sign * (bytesInSnapshot.savedValue + valueBytes(name) + journalBytes(journal));
   if (journal !== undefined) totals.journaled += sign;
   countLarge(totals, value, sign, sign);
 }
 
-function countLarge(totals: Totals, value: unknown, sign: Sign, savedSign: Sign | 0): void {
-  if (!isLargeValue(value)) return;
+function countLarge(totals: Totals, stored: StoredValue | NoValue, sign: Sign, savedSign: Sign | 0): void {
+  const value = largeValueNeededBy(stored);
+  if (value === undefined) return;
   const large = (totals.large ??= new Map<string, LargeUse>());
   const { uses = 0, savedUses = 0 } = large.get(value.hash) ?? {};
   large.set(value.hash, { value, uses: uses + sign, savedUses: savedUses + savedSign });

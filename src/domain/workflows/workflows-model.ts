@@ -7,6 +7,7 @@ import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
+import type { LedgerValue } from '../base/stored-value.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -18,10 +19,9 @@ export interface WakeCondition {
   readonly children?: 'any' | 'all' | 'none';
 }
 
-export interface NamedValue {
+export interface NamedValue<Value> {
   readonly name: string;
-  /** In its stored form, which the domain treats as opaque. */
-  readonly value: unknown;
+  readonly value: Value;
   readonly kind?: string;
   readonly tookMs?: number;
   /** Format 4. */
@@ -29,9 +29,9 @@ export interface NamedValue {
 }
 
 /** A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4. */
-export interface LoggedValue extends NamedValue {
-  readonly copies?: readonly number[];
-}
+export type LoggedValue<Value = LedgerValue> =
+  | (NamedValue<Value> & { readonly copies?: undefined })
+  | (NamedValue<string> & { readonly copies: readonly number[] });
 
 /** A saved value's place in the history of its workflow, which replay and repair follow. */
 export interface JournalEntry {
@@ -93,8 +93,8 @@ export interface InstanceMove {
 }
 
 /** A `TaskRequest`, from which a message starts a task. Only its payload is read when events are applied. */
-export interface Start {
-  readonly payload: unknown;
+export interface Start<Payload = LedgerValue> {
+  readonly payload: Payload;
 }
 
 /** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. */
@@ -144,7 +144,7 @@ export interface WorkflowEvents {
     readonly id: TaskId;
     readonly number: number;
     readonly messageType: string | null;
-    readonly data: unknown;
+    readonly data: LedgerValue;
     /** If the task ends without reading the message, this starts its successor. */
     readonly start?: Start;
     /** The sender's version of the task's type, if it is above 1. Format 4. */

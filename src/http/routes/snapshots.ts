@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import type { InstanceAddress } from '../../runtime/reads/index.ts';
+import { encodedSnapshot, type InstanceAddress } from '../../runtime/reads/index.ts';
 import { decoded, withLargeState } from '../../sdk/client.ts';
 import { InstancePollSchema, instanceView, isLast } from '../../wire/messages/instances.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
@@ -16,7 +16,6 @@ import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { shapes, someOf } from '../schemas/schemas.ts';
 import type { Shutdown } from '../shutdown.ts';
-import { largeIn } from '../../wire/encoding/json-text.ts';
 
 interface SnapshotsRequest {
   readonly Params: { readonly task_id: string };
@@ -125,8 +124,11 @@ async function* snapshotEvents(
         await once(changes, 'change', { signal });
         continue;
       }
-      const shown = await queries.cold.completed(() => queries.instance(snapshot));
-      const bytes = (largeIn(shown.state)?.bytes ?? 0) + (largeIn(shown.result)?.bytes ?? 0);
+      const shown = encodedSnapshot(
+        'columns',
+        await queries.cold.completed(() => queries.instance(snapshot)),
+      );
+      const bytes = (shown.largeState?.bytes ?? 0) + (shown.largeResult?.bytes ?? 0);
       const release = largeBodies.hold(bytes);
       try {
         const whole = bytes === 0 ? shown : await withLargeState(values, shown).catch(unlessReplaced);

@@ -4,7 +4,7 @@
  */
 import { ConclaveError, errorOf, problem, problemOf, type Problem } from '../../domain/base/errors.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
-import { isMoved } from '../../domain/base/value-bytes.ts';
+import { isStub, type JsonText, type LargeValue, type StoredValue } from '../../domain/base/stored-value.ts';
 import { withCore, type Piece } from '../../domain/cold/core.ts';
 import { tailOf } from '../../domain/values/logs.ts';
 import { segmentsOf, type LogKind, type Segment } from '../../domain/values/segments.ts';
@@ -15,7 +15,7 @@ import { isReadable, type SegmentContent, type SegmentReader } from './segment-r
 export type ColdOutcome<T> = { readonly value: T } | { readonly problem: Problem };
 
 /** The items of a `saved` segment. */
-export type SavedItem = readonly [name: string, value: string];
+export type SavedItem = readonly [name: string, value: JsonText];
 
 interface Call {
   readonly read: Map<string, SegmentContent>;
@@ -85,8 +85,8 @@ export class ColdReader {
   }
 
   /** The stored form of one of the saved values of a `whole` task. Throws if it cannot be read. */
-  saved(task: Task, { name, value }: SavedValue): unknown {
-    if (!isMoved(value)) return value;
+  saved(task: Task, { name, value }: SavedValue): StoredValue {
+    if (!isStub(value)) return value satisfies JsonText | LargeValue;
     const segment = segmentsOf(task, 'saved').find(({ id }) => id === value.segment);
     const items = this.#items(task, segment) as readonly SavedItem[] | null;
     return items?.find(([each]) => each === name)?.[1] ?? value;

@@ -1,7 +1,7 @@
 /** Reads records from the value stream, for the leader and for `conclave verify`. */
-import type { Reference } from '../../domain/values/references.ts';
 import { liveRecords, mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
 import type { FleetState } from '../../domain/base/state.ts';
+import type { Reference } from '../../domain/base/stored-value.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
 import { answerTo, available, type Coroutine } from '../../coroutine.ts';

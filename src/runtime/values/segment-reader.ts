@@ -1,6 +1,6 @@
 /** Reads and decodes segments. Neighbouring tasks share a message, so the latest messages are kept. */
 import { problem, type Problem } from '../../domain/base/errors.ts';
-import type { Reference } from '../../domain/values/references.ts';
+import type { Reference } from '../../domain/base/stored-value.ts';
 import type { Segment } from '../../domain/values/segments.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
 import type { Unavailable } from '../../ports.ts';

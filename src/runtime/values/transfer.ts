@@ -4,8 +4,9 @@
  */
 import { hash as hashOf } from 'node:crypto';
 import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
+import type { LargeValue } from '../../domain/base/stored-value.ts';
 import { UPLOAD_FIELD } from '../../domain/values/upload-fields.ts';
-import { VALUE_BYTES_MAX, type LargeValue } from '../../domain/values/references.ts';
+import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 import type { Headers, RequestOutcome } from '../../ports.ts';
 import { answerTo, type Coroutine, run } from '../../coroutine.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';

@@ -15,7 +15,6 @@ import {
   type SnapshotBatch,
   type InstanceRecord,
 } from '../../wire/messages/instances.ts';
-import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import type { RequestBody, Sendable } from '../../wire/operations.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
@@ -23,6 +22,7 @@ import { isFinal } from './pending-results.ts';
 import { plainAwait } from './awaiter.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import { withLargeState, type ValueReader } from './large-values.ts';
+import { receivedValue } from '../../wire/encoding/json-text.ts';
 
 /** What a poll needs of a connection. */
 export interface Polling {
@@ -151,7 +151,7 @@ function isSame(last: InstanceRecord | undefined, next: InstanceRecord): boolean
 
 /** Parses the values of a snapshot that has them in their stored form. */
 export function decoded(snapshot: InstanceRecord): InstanceRecord {
-  return { ...snapshot, state: fromJsonText(snapshot.state), result: fromJsonText(snapshot.result) };
+  return { ...snapshot, state: receivedValue(snapshot.state), result: receivedValue(snapshot.result) };
 }
 
 /** One page of an instance's history. */

@@ -15,7 +15,7 @@ import {
   settled,
 } from '../../runtime/values/transfer.ts';
 import { contentTypes, decode, DEPTH_MAX } from '../../wire/encoding/codec.ts';
-import { largeIn, jsonTextToSend, fromJsonText } from '../../wire/encoding/json-text.ts';
+import { fromJsonText, jsonTextToSend, receivedValue } from '../../wire/encoding/json-text.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { InstanceRecord } from '../../wire/messages/instances.ts';
 import type { WorkflowView } from '../../wire/messages/send.ts';
@@ -71,7 +71,7 @@ function slotsIn(body: Record<string, unknown>): Slot[] {
 /** The request in these bytes, as its sender gave it. The sender may have changed its own objects since. */
 export function sentIn(data: Uint8Array): object {
   const body = decode(data, { 'Content-Type': contentTypes.columns }) as Record<string, unknown>;
-  for (const { owner, field } of slotsIn(body)) owner[field] = fromJsonText(owner[field]);
+  for (const { owner, field } of slotsIn(body)) owner[field] = receivedValue(owner[field]);
   return body;
 }
 
@@ -205,7 +205,7 @@ export async function withLargeState(reader: ValueReader, snapshot: InstanceReco
     ['state', largeState],
     ['result', largeResult],
   ] as const) {
-    const address = addressOf(snapshot.id, 'workflow', large ?? largeIn(snapshot[field]));
+    const address = addressOf(snapshot.id, 'workflow', large);
     if (address !== null) whole[field] = (await reader.readValue(address)).toString();
   }
   return whole;

@@ -19,10 +19,10 @@ import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, WorkflowContext } from './handler.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
+import { receivedValue } from '../../wire/encoding/json-text.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import { asSent, isStandardSchema, received, type StandardSchema } from './standard-schema.ts';
-import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
@@ -282,7 +282,7 @@ export async function checkedCopies(
 export function outcomeOf({ id, agent, attempt, status, result, error, unread }: EndedView): TaskOutcome {
   const outcome: TaskOutcome =
     status === 'completed'
-      ? { id, agent, attempt, status, result: fromJsonText(result) }
+      ? { id, agent, attempt, status, result: receivedValue(result) }
       : { id, agent, attempt, status, ...(error === undefined ? {} : { error }) };
   return unread === undefined ? outcome : { ...outcome, unread };
 }

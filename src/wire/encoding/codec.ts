@@ -12,10 +12,10 @@ import type { Headers } from '../../ports.ts';
 import { parseJson } from './json.ts';
 import { fromColumns, toColumns, withIdRuns, withIds } from './columns.ts';
 import { decodeTrusted, encodeMsgpack, decodeLossless } from './msgpack.ts';
-import { fromJsonText } from './json-text.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasOnlyUtf8, hasPossibleLengths, retagBinaryAsStrings } from './msgpack-scan.ts';
 import { LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
+import { receivedValue } from './json-text.ts';
 
 export { decodeTrusted };
 
@@ -88,9 +88,9 @@ export function decodeShown(data: Uint8Array): unknown {
 export function withValues(row: unknown): unknown {
   if (!isRecord(row)) return row;
   const { task, result } = row;
-  if (isRecord(task)) return { ...row, task: { ...task, payload: fromJsonText(task['payload']) } };
-  if ('payload' in row) return { ...row, payload: fromJsonText(row['payload']) };
-  return 'result' in row ? { ...row, result: fromJsonText(result) } : row;
+  if (isRecord(task)) return { ...row, task: { ...task, payload: receivedValue(task['payload']) } };
+  if ('payload' in row) return { ...row, payload: receivedValue(row['payload']) };
+  return 'result' in row ? { ...row, result: receivedValue(result) } : row;
 }
 
 export function formatOf(data: Uint8Array, headers: Headers): Format {

@@ -4,12 +4,20 @@
  * send the text (format `columns`); all others send and receive plain values.
  */
 import type { Encoding } from '../../domain/base/events.ts';
+import {
+  isLargeValue,
+  isStub,
+  textIn,
+  type JsonText,
+  type LargeValue,
+  type NoValue,
+  type StoredValue,
+  type Stub,
+} from '../../domain/base/stored-value.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
-import { isLargeValue, type LargeValue } from '../../domain/values/references.ts';
-import { isMoved } from '../../domain/base/value-bytes.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
@@ -17,7 +25,7 @@ const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 const UNREAD_BYTES_MAX = 262_144;
 
 /** `value` must be plain data or undefined. */
-export function toJsonText(value: unknown): string {
+export function toJsonText(value: unknown): JsonText {
   return value === undefined || value === null ? 'null' : JSON.stringify(value);
 }
 
@@ -31,8 +39,7 @@ export function jsonTextToSend(value: unknown, writer?: JsonWriter): string | Ui
 }
 
 /** Parses stored text. Invalid text is returned unchanged, so that no stored value can make a reader throw. */
-export function fromJsonText(stored: unknown): unknown {
-  if (typeof stored !== 'string') return stored;
+export function fromJsonText(stored: JsonText): unknown {
   if (stored === 'null') return null;
   try {
     return plain(JSON.parse(stored), { depthMax: DEPTH_MAX, bytesMax: Infinity });
@@ -41,8 +48,13 @@ export function fromJsonText(stored: unknown): unknown {
   }
 }
 
+/** The value in a field of a message in `columns`, which is JSON text unless its sender had to leave it plain (`safelyEncodedFor`). */
+export function receivedValue(field: unknown): unknown {
+  return typeof field === 'string' ? fromJsonText(field) : field;
+}
+
 /** Converts a message's value to its stored form. Text that could grow too long is re-encoded, so limits see its real size. */
-export function storedFrom(received: unknown, format: Encoding): string {
+export function storedFrom(received: unknown, format: Encoding): JsonText {
   if (format !== 'columns' || typeof received !== 'string') return toJsonText(received);
   if (!mayGrowTooLong(received)) return received;
   // Valid JSON grows only in its numbers.
@@ -66,20 +78,24 @@ function numbersIn(value: unknown): number {
 }
 
 /** Converts a stored value to its form in a message of this format. A large or moved value becomes null, beside its preview. */
-export function encodedFor(format: Encoding, stored: unknown): unknown {
-  if (isLargeValue(stored) || isMoved(stored)) return format === 'columns' ? 'null' : null;
-  return format === 'columns' ? stored : fromJsonText(stored);
+export function encodedFor(format: Encoding, stored: StoredValue | NoValue): unknown {
+  if (typeof stored === 'string') return format === 'columns' ? stored : fromJsonText(stored);
+  if (isLargeValue(stored) || isStub(stored)) return format === 'columns' ? 'null' : null;
+  return stored satisfies NoValue;
 }
 
 /** What a message has beside the null that stands for a large value. Undefined for any other value. */
-export function largeIn(stored: unknown): Pick<LargeValue, 'bytes' | 'hash'> | undefined {
-  return isLargeValue(stored) ? { bytes: stored.bytes, hash: stored.hash } : undefined;
+export function largeIn(stored: StoredValue | NoValue): Pick<LargeValue, 'bytes' | 'hash'> | undefined {
+  if (isLargeValue(stored)) return { bytes: stored.bytes, hash: stored.hash };
+  stored satisfies JsonText | Stub | NoValue;
+  return undefined;
 }
 
 /**
  * Like `encodedFor`, but a value with a reserved key is never sent as text. Release 0.2.0 would silently take that text for a string.
  * Given the value itself, its client reads it correctly and its leader refuses it.
  */
-export function safelyEncodedFor(format: Encoding, stored: unknown): unknown {
-  return encodedFor(hasReservedKey(stored) ? 'json' : format, stored);
+export function safelyEncodedFor(format: Encoding, stored: StoredValue | NoValue): unknown {
+  const text = textIn(stored);
+  return encodedFor(text !== undefined && hasReservedKey(text) ? 'json' : format, stored);
 }

@@ -13,6 +13,7 @@ import {
 import { YEAR_MS } from '../../lib/duration.ts';
 import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
 import { UploadId, LargeSchema } from './values.ts';
+import type { JsonText } from '../../domain/base/stored-value.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
@@ -188,7 +189,7 @@ export type InboxReply = Static<typeof InboxReplySchema>;
 /** Omitting a shorter payload saves less than the resend that it may cause. */
 const LONG_PAYLOAD_LENGTH_MIN = 2_048;
 
-/** Whether the leader may omit this stored payload from an assignment. */
-export function isLongPayload(stored: unknown): boolean {
-  return typeof stored === 'string' && stored.length >= LONG_PAYLOAD_LENGTH_MIN;
+/** Whether the leader may omit the payload with this JSON text from an assignment. */
+export function isLongPayload(text: JsonText | undefined): boolean {
+  return text !== undefined && text.length >= LONG_PAYLOAD_LENGTH_MIN;
 }

@@ -2,7 +2,7 @@
 import type { Tick } from '../../../domain/base/request-fields.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
-import { fromJsonText } from '../../../wire/encoding/json-text.ts';
+import { receivedValue } from '../../../wire/encoding/json-text.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,
@@ -65,7 +65,7 @@ export function assignedTaskOf(assignment: Assignment): AssignedTask {
     traceparent = null,
     startVersion = FIRST_VERSION,
   } = assignment;
-  const payload = fromJsonText(assignment.payload);
+  const payload = receivedValue(assignment.payload);
   const task = {
     id,
     type,

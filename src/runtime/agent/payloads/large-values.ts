@@ -1,6 +1,6 @@
 /** Fetches the large values that an attempt or a vote needs before its handler gets them. */
 import { errorKinds, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
-import type { LargeValue } from '../../../domain/values/references.ts';
+import type { LargeValue } from '../../../domain/base/stored-value.ts';
 import { run } from '../../../coroutine.ts';
 import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { VoteRequest } from '../../../wire/messages/work.ts';

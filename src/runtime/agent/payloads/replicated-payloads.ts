@@ -5,6 +5,7 @@
  */
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
+import { textIn, type JsonText } from '../../../domain/base/stored-value.ts';
 import { isLongPayload, type WorkMessage } from '../../../wire/messages/work.ts';
 
 export type ReplicatedTasks = Pick<FleetState, 'term' | 'tasks'>;
@@ -18,15 +19,19 @@ export interface Completed {
 
 /** `replica` is null for an agent that has none. */
 export function withPayloads(work: WorkMessage, replica: ReplicatedTasks | null): Completed {
-  const long = work.assign.filter((each) => each.isPayloadOmitted === true || isLongPayload(each.payload));
+  const long = work.assign.filter(
+    (each) =>
+      each.isPayloadOmitted === true || (typeof each.payload === 'string' && isLongPayload(each.payload)),
+  );
   if (long.length === 0) return { work };
   // In another term, a deposed leader's uncommitted task might have the same id.
   const tasks = replica?.term === work.term ? replica.tasks : null;
-  const hasPayloads = long.every(({ id }) => typeof tasks?.get(id as TaskId)?.spec.payload === 'string');
+  const textOf = (id: string): JsonText | undefined => textIn(tasks?.get(id as TaskId)?.spec.payload);
+  const hasPayloads = long.every(({ id }) => textOf(id) !== undefined);
   if (!long.some((each) => each.isPayloadOmitted === true)) return { work, hasPayloads };
   if (!hasPayloads) return { work: null, hasPayloads };
   const assign = work.assign.map((each) =>
-    each.isPayloadOmitted === true ? { ...each, payload: tasks?.get(each.id as TaskId)?.spec.payload } : each,
+    each.isPayloadOmitted === true ? { ...each, payload: textOf(each.id) } : each,
   );
   return { work: { ...work, assign }, hasPayloads };
 }

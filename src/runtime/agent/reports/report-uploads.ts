@@ -9,7 +9,6 @@ import { SMALL_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { RESULT_UPLOAD_FIELD, VALUE_UPLOAD_FIELD } from '../../../domain/values/upload-fields.ts';
 import type { Random } from '../../../ports.ts';
 import { run, type Coroutine } from '../../../coroutine.ts';
-import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import {
   hashOfText,
@@ -22,6 +21,7 @@ import {
 import type { TransferOptions } from '../payloads/large-values.ts';
 import type { AgentReport } from './reports.ts';
 import { changesBytesOf } from './stored-changes.ts';
+import { receivedValue } from '../../../wire/encoding/json-text.ts';
 
 export interface ReportUploadsOptions extends TransferOptions {
   readonly random: Pick<Random, 'id'>;
@@ -194,7 +194,7 @@ function withUploads(changes: Changes, swap: Swap): Changes {
       const send = each.orStart === undefined ? each : { ...each, orStart: withPayload(each.orStart) };
       const id = swap(each, each.message);
       if (id === undefined) return send;
-      const message = fromJsonText(each.message);
+      const message = receivedValue(each.message);
       return {
         ...send,
         message: 'null',

@@ -18,7 +18,7 @@ import {
   type MailboxMessage,
   type Wake,
 } from '../../../wire/messages/workflows.ts';
-import { toJsonText, jsonTextToSend, fromJsonText } from '../../../wire/encoding/json-text.ts';
+import { jsonTextToSend, receivedValue, toJsonText } from '../../../wire/encoding/json-text.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
@@ -142,8 +142,8 @@ function admitted<T>(result: Admitted<T>): T {
 }
 
 export function parsedMessage(message: MailboxMessage): MailboxMessage {
-  if (message.kind === 'sent') return { ...message, data: fromJsonText(message.data) };
+  if (message.kind === 'sent') return { ...message, data: receivedValue(message.data) };
   return message.kind === 'child' && (message.status === 'completed' || message.result !== undefined)
-    ? { ...message, result: fromJsonText(message.result ?? null) }
+    ? { ...message, result: receivedValue(message.result ?? null) }
     : message;
 }

@@ -6,8 +6,8 @@ import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { isWorthCaching } from '../../../domain/workflows/cached-values.ts';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
-import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { copyOfPlain } from '../../../wire/encoding/plain.ts';
+import { receivedValue } from '../../../wire/encoding/json-text.ts';
 import type { CachedValues, WorkflowPage } from '../../../wire/messages/workflows.ts';
 import type { SavedValue } from './workflow-attempt.ts';
 
@@ -39,7 +39,7 @@ export class SavedRecord {
   }
 
   copy(): unknown {
-    if (this.#parsed === undefined) this.#setParsed(fromJsonText(this.stored));
+    if (this.#parsed === undefined) this.#setParsed(receivedValue(this.stored));
     return copyOfPlain(this.#parsed);
   }
 

@@ -3,16 +3,16 @@ import { runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 import { emptyWorkflow } from '../../../domain/workflows/workflow-state.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
-import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { textIn } from '../../../domain/base/stored-value.ts';
+import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import { knownDigests } from '../../../domain/statecharts/decide-statecharts.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
-import { encodedFor } from '../../../wire/encoding/json-text.ts';
+import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import { isCachedAfter } from '../../../domain/workflows/cached-values.ts';
 import type { CachedValues, Cancellation } from '../../../wire/messages/workflows.ts';
-import { isLargeValue } from '../../../domain/values/references.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -37,7 +37,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
   const { id, type, payload, target, priority, runTimeoutMs, traceparent, options } = spec;
   const { format, now } = draft;
-  const isOmitted = draft.omitsPayloads && isLongPayload(payload);
+  const isOmitted = draft.omitsPayloads && isLongPayload(textIn(payload));
   const assignment: Assignment = {
     id,
     attempt: attempt.attempt,
@@ -48,7 +48,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     target,
     priority,
   };
-  if (isLargeValue(payload)) assignment.largePayload = { bytes: payload.bytes, hash: payload.hash };
+  const largePayload = largeIn(payload);
+  if (largePayload !== undefined) assignment.largePayload = largePayload;
   if (isOmitted) assignment.isPayloadOmitted = true;
   if (runTimeoutMs !== null) assignment.isTimed = true;
   if (spec.tick !== undefined) assignment.tick = spec.tick;
@@ -67,7 +68,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   if (durable === undefined) return assignment;
-  const payloadBytes = valueBytes(payload);
+  const payloadBytes = storedBytes(payload);
   const cached = draft.hasCache ? cachedFor(task, attempt) : undefined;
   const skipsSaved = cached !== undefined;
   const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes, skipsSaved });

@@ -20,7 +20,6 @@ import type {
   SnapshotBatch,
   InstanceRecord,
 } from '../../../wire/messages/instances.ts';
-import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import {
@@ -30,8 +29,7 @@ import {
 } from '../../reads/instances/instance-logs.ts';
 import { wrongAddress } from '../../reads/views/workflow-views.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
-import { given } from '../../../domain/base/fields.ts';
-import { withMoved } from '../../reads/instances/instance-records.ts';
+import { encodedSnapshot, withMoved, type StoredSnapshot } from '../../reads/instances/instance-records.ts';
 
 export interface InstancePollsOptions {
   readonly clock: Clock;
@@ -49,7 +47,7 @@ interface Question {
 
 interface Reply {
   /** `shown` prepares a snapshot for the client. */
-  readonly body: (shown: (snapshot: InstanceRecord) => InstanceRecord) => object;
+  readonly body: (shown: (snapshot: StoredSnapshot) => InstanceRecord) => object;
   /** The client will ask again, and must miss nothing until then. */
   readonly continues: boolean;
 }
@@ -184,7 +182,7 @@ export class InstancePolls {
   #answer(message: Incoming, { body }: Reply): void {
     const { state, requestQueue } = this.#options;
     requestQueue.readCold(message, (cold) =>
-      body((each) => encodedIn(message, withMoved(each, state, cold))),
+      body((each) => encodedSnapshot(answerFormat(message), withMoved(each, state, cold))),
     );
   }
 
@@ -209,14 +207,3 @@ function besideSent(poll: InstancePoll): FieldProblem[] {
 
 /** No reply: the request now waits for another task. */
 const passedOn: Reply = { body: () => ({}), continues: false };
-
-function encodedIn(message: Incoming, snapshot: InstanceRecord): InstanceRecord {
-  const format = answerFormat(message);
-  const { state, result } = snapshot;
-  return {
-    ...snapshot,
-    ...(state !== undefined && { state: encodedFor(format, state) }),
-    ...(result !== undefined && { result: encodedFor(format, result) }),
-    ...given({ largeState: largeIn(state), largeResult: largeIn(result) }),
-  };
-}

@@ -10,7 +10,9 @@ import {
   type SavedValue,
   type StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
-import { isMoved, storedBytes, valueBytes } from '../../../domain/base/value-bytes.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { needsRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
+import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
@@ -24,7 +26,7 @@ export interface PageOptions {
   /** The page starts after the saved values, which the agent has. */
   readonly skipsSaved?: boolean;
   /** Returns a saved value that is in the value stream. Without it, the page ends before the first of those. */
-  readonly read?: (value: SavedValue) => unknown;
+  readonly read?: (value: SavedValue) => StoredValue;
 }
 
 export function pageOf(
@@ -40,7 +42,8 @@ export function pageOf(
   for (const item of itemsOf(durable, skipsSaved)) {
     if (position >= (from ?? 0)) {
       const size = bytesInMessage.inputItem + sizeOf(item);
-      const isAway = read === undefined && typeof item === 'object' && 'value' in item && isMoved(item.value);
+      const isAway =
+        read === undefined && typeof item === 'object' && 'value' in item && needsRead(item.value);
       if (isAway || (bytes + size > bytesMax && position !== from))
         return { page: { ...page, next: String(position) }, bytes };
       bytes += size;
@@ -98,11 +101,13 @@ function sizeOf(item: Item): number {
   if (!('number' in item))
     return valueBytes(item.name) + storedBytes(item.value) + journalBytes(item.journal);
   return item.kind === 'sent'
-    ? valueBytes(item.type) + valueBytes(item.data)
+    ? valueBytes(item.type) + storedBytes(item.data)
     : valueBytes(item.key) + contentBytes(item);
 }
 
-function largeField(stored: unknown): { readonly large: NonNullable<ReturnType<typeof largeIn>> } | null {
+function largeField(
+  stored: StoredValue | NoValue,
+): { readonly large: NonNullable<ReturnType<typeof largeIn>> } | null {
   const large = largeIn(stored);
   return large === undefined ? null : { large };
 }

@@ -3,7 +3,7 @@ import { errorKinds, errorOf, problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { bytesToRead, needsRead } from '../../../domain/base/stored-value.ts';
 import { wasDropped } from '../../../domain/tasks/missing-task.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -50,7 +50,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
       views.push(
         latest === undefined ? null : Object.assign(outcomeView(withResult(leader, latest), format), { id }),
       );
-      if (isMoved(latest?.result)) room -= latest.result.bytes;
+      room -= bytesToRead(latest?.result);
       if (room < 0) break;
     }
     return views;
@@ -63,7 +63,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
 
 /** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. */
 function withResult({ queries }: Leader, stored: Task): Task {
-  if (!isMoved(stored.result)) return stored;
+  if (!needsRead(stored.result)) return stored;
   const { task, problem: why } = queries.cold.shown(stored);
   if (why === undefined) return task;
   if (errorKinds[why.code].isRetryable) throw errorOf(why);

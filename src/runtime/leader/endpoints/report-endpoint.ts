@@ -7,6 +7,7 @@ import { ConclaveError, invalid, invalidField, problem, problemOf } from '../../
 import type { AgentId, Incarnation, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { currentAttempt, presentMember } from '../../../domain/base/state.ts';
+import { uploadedValue, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import {
   decideReport,
   recordLateEnd,
@@ -34,7 +35,6 @@ import { readEdits } from '../requests/read-edits.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
-import type { UploadedValue } from '../../../domain/values/references.ts';
 import { bytesOfValue } from '../requests/request-bytes.ts';
 import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domain/output/stored-output.ts';
 import { announcedFeatures } from '../../heartbeats/announcements.ts';
@@ -152,7 +152,7 @@ function withUpload(
 }
 
 /** The repeat of a report that an earlier leader recorded needs no upload, so only the decision refuses one that is missing. */
-const missingUpload: UploadedValue = { hash: '', bytes: 0, preview: '', stream: '', records: [] };
+const missingUpload = uploadedValue({ hash: '', bytes: 0, preview: '', stream: '', records: [] });
 
 function uploadOf({ values }: Leader, name: AgentId, id: string): UploadedValue {
   return values.uploads.take({ role: 'agent', name }, id) ?? missingUpload;

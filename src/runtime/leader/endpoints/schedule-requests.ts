@@ -12,6 +12,7 @@ import {
   type ScheduleDefinition,
 } from '../../../domain/schedules/schedule.ts';
 import type { Timing } from '../../../domain/base/schedule-time.ts';
+import type { RequestValue } from '../../../domain/base/stored-value.ts';
 import { decideOnce, type TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import { parseCron } from '../../../lib/parse/cron.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -23,7 +24,7 @@ import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';
 
-type Definition = ScheduleDefinition & { readonly task: TaskRequest };
+type Definition = ScheduleDefinition<RequestValue> & { readonly task: TaskRequest };
 
 export function setSchedule(leader: Leader, body: ScheduleMessage, message: Incoming): void {
   const read = definitionOf(leader, body, message);

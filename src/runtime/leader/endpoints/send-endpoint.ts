@@ -17,7 +17,7 @@ import { firstIdOf } from '../../../domain/workflows/chains.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { holderOf } from '../../../domain/workflows/names.ts';
 import type { MessageReceipt } from '../../../domain/base/request-fields.ts';
-import { isUploaded } from '../../../domain/values/references.ts';
+import { isUploaded, type JsonText } from '../../../domain/base/stored-value.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
@@ -64,6 +64,6 @@ function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: Addre
   const to = 'id' in outgoing.to ? { id: firstIdOf(state, outgoing.to.id) } : outgoing.to;
   const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
   const { data } = outgoing;
-  const content = isUploaded(data) ? { hash: data.hash } : { message: fromJsonText(data) };
+  const content = isUploaded(data) ? { hash: data.hash } : { message: fromJsonText(data satisfies JsonText) };
   return { key, digest: digestOfValue({ to, ...content }), isIdempotency: true };
 }

@@ -11,6 +11,12 @@ import { given, isRecord } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../../../domain/base/value-bytes.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
+import {
+  isUploaded,
+  type JsonText,
+  type RequestValue,
+  type UploadedValue,
+} from '../../../domain/base/stored-value.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { CHART_EVENTS_MAX } from '../../../domain/statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
@@ -25,7 +31,6 @@ import { wrongDeciders } from './deciders.ts';
 import { bytesOfProposals, bytesOfTasks, bytesOfValue } from './request-bytes.ts';
 import { proposalRequest, readNestedTask } from './submission.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
-import type { UploadedValue } from '../../../domain/values/references.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
@@ -116,7 +121,7 @@ function readValue(
   what: string,
   source: Reading,
   bytesMax = source.settings.payloadBytesMax,
-): string | UploadedValue {
+): RequestValue {
   if (upload === undefined) {
     const stored = storedFrom(value, formatOf(source.message.data, source.message.headers));
     checkSize(what, Buffer.byteLength(stored), bytesMax);
@@ -132,9 +137,9 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   const { to, message, orStart, once, minVersion, machineVersion } = sent;
   const versions = given({ minVersion, machineVersion });
   const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
-  if (typeof data === 'string' && sent.messageType !== undefined)
+  if (!isUploaded(data) && sent.messageType !== undefined)
     throw invalidField(`${at}messageType`, 'requires messageUpload');
-  const value = typeof data === 'string' ? fromJsonText(data) : { type: sent.messageType };
+  const value = isUploaded(data) ? { type: sent.messageType } : fromJsonText(data satisfies JsonText);
   const type = isRecord(value) && typeof value['type'] === 'string' ? value['type'] : null;
   if (isXStateType(type) && type !== (sent.isActorMessage === true ? ACTOR_MESSAGE : ROUTE_EVENT))
     throw invalidField(

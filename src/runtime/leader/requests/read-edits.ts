@@ -2,6 +2,7 @@
 import { errorOf, invalidField } from '../../../domain/base/errors.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { textIn } from '../../../domain/base/stored-value.ts';
 import { unusableEdit, type ValueEdit, type ValueEdits } from '../../../domain/reports/edits.ts';
 import { edited } from '../../../lib/text-edit.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
@@ -32,8 +33,8 @@ export function readEdits(
     if (edit === undefined) return item;
     if (format !== 'columns' || typeof text !== 'string' || item.valueUpload !== undefined)
       throw invalidField(`changes.values.${i}.edit`, 'needs the encoding columns, and text as its value');
-    const before = task?.durable?.saved.get(name)?.value;
-    if (typeof before !== 'string' || before.length !== edit.length) throw errorOf(unusableEdit.problem);
+    const before = textIn(task?.durable?.saved.get(name)?.value);
+    if (before === undefined || before.length !== edit.length) throw errorOf(unusableEdit.problem);
     const checked = { before, text, copies: edit.copies };
     const value = edited(before, checked, SAVED_VALUE_BYTES_MAX);
     // Every replica must get exactly the text that has been checked.

@@ -6,12 +6,13 @@ import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
 import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import type { FleetState, Member } from '../../../domain/base/state.ts';
+import { isUploaded, type JsonText, type RequestValue } from '../../../domain/base/stored-value.ts';
 import { encode } from '../../../wire/encoding/codec.ts';
-import { isUploaded, uploadedBytes } from '../../../domain/values/references.ts';
+import { uploadedBytes } from '../../../domain/values/references.ts';
 
 /** A payload or result, as text or as an upload. */
-export function bytesOfValue(stored: unknown): number {
-  return isUploaded(stored) ? uploadedBytes(stored) : Buffer.byteLength(stored as string);
+export function bytesOfValue(stored: RequestValue): number {
+  return isUploaded(stored) ? uploadedBytes(stored) : Buffer.byteLength(stored satisfies JsonText);
 }
 
 /** Includes approvals. Excludes the `bytesInEntry.event` that the committer adds for each task. */

@@ -11,6 +11,13 @@ import {
   type Problem,
 } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import {
+  isUploaded,
+  textIn,
+  type JsonText,
+  type RequestValue,
+  type UploadedValue,
+} from '../../../domain/base/stored-value.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import type { Incoming } from '../../../ports.ts';
 import { decode, formatOf, type Format } from '../../../wire/encoding/codec.ts';
@@ -23,13 +30,13 @@ import {
   type SubmittedTask,
 } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
-import { storedFrom, fromJsonText } from '../../../wire/encoding/json-text.ts';
+import { fromJsonText, storedFrom } from '../../../wire/encoding/json-text.ts';
 import { decidersOf, wrongDeciders } from './deciders.ts';
 import { identifyingOptions, storedOptionsIn } from '../../../domain/tasks/stored-options.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
 import { parseTime } from '../../../domain/tasks/run-at.ts';
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
-import { isUploaded, type UploadedValue, largePreview } from '../../../domain/values/references.ts';
+import { largePreview } from '../../../domain/values/references.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from './request-bytes.ts';
 
@@ -95,7 +102,8 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
     'idempotencyKey' in list ? { ...list, toEach: undefined, tasks: tasks.map(comparable) } : list;
   const sent = (i: number): TaskMessage => {
     const task = list.tasks[i] as TaskMessage;
-    return task.payload === undefined ? task : { ...task, payload: fromJsonText(tasks[i]?.payload) };
+    const text = task.payload === undefined ? undefined : textIn(tasks[i]?.payload);
+    return text === undefined ? task : { ...task, payload: fromJsonText(text) };
   };
   return {
     kind: 'ok',
@@ -119,7 +127,7 @@ export function readNestedTask(
   const payload = payloadOf(task, formatOf(data, headers), options);
   if (payload === null) return { kind: 'bad', problem: uploadGone.problem };
   const request = taskRequest(task, payload, proposer);
-  const bytes = typeof payload === 'string' ? Buffer.byteLength(payload) : 0;
+  const bytes = isUploaded(payload) ? 0 : Buffer.byteLength(payload satisfies JsonText);
   if (bytes <= settings.payloadBytesMax) return { kind: 'ok', value: request };
   return { kind: 'bad', problem: tooLarge('the payload', settings.payloadBytesMax, bytes) };
 }
@@ -146,7 +154,7 @@ export function limitsOf(
   for (const [i, task] of tasks.entries()) {
     const size = bytesOfValue(task.payload);
     total += size;
-    if (size > payloadBytesMax && !isUploaded(task.payload))
+    if (size > payloadBytesMax && textIn(task.payload) !== undefined)
       return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
   }
   return total > entryBytesMax ? tooLarge('a submit', entryBytesMax, total) : null;
@@ -161,11 +169,11 @@ function payloadOf(
   { payload, payloadUpload }: SubmittedTask,
   format: Format,
   { upload }: Pick<SubmissionOptions, 'upload'>,
-): string | UploadedValue | null {
+): RequestValue | null {
   return payloadUpload === undefined ? storedFrom(payload, format) : (upload?.(payloadUpload) ?? null);
 }
 
-function taskRequest(task: TaskMessage, payload: unknown, proposer: () => string): TaskRequest {
+function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => string): TaskRequest {
   const { traceparent } = task;
   const options = storedOptionsIn(task);
   const request = inFull(task, payload, proposer);
@@ -190,7 +198,7 @@ function comparable({ digest: _, traceparent: __, approval, options, ...request 
   return {
     ...request,
     runAt: undefined,
-    payload: isUploaded(request.payload) ? undefined : fromJsonText(request.payload),
+    payload: isUploaded(request.payload) ? undefined : fromJsonText(request.payload satisfies JsonText),
     payloadHash: isUploaded(request.payload) ? request.payload.hash : undefined,
     approval: approval === null ? null : { ...approval, proposer: '' },
     options: options === undefined ? undefined : identifyingOptions(options),
@@ -198,7 +206,7 @@ function comparable({ digest: _, traceparent: __, approval, options, ...request 
 }
 
 /** Fills in defaults and sorts unordered lists. */
-function inFull(task: TaskMessage, payload: unknown, proposer: () => string): TaskRequest {
+function inFull(task: TaskMessage, payload: RequestValue, proposer: () => string): TaskRequest {
   return {
     digest: '',
     type: task.type,
@@ -220,12 +228,12 @@ function inOrder(names: readonly string[] = none): readonly string[] {
   return names.length === 0 ? none : [...new Set(names)].sort();
 }
 
-function approvalRequest(task: TaskMessage, payload: unknown, proposer: string): ProposalRequest {
+function approvalRequest(task: TaskMessage, payload: RequestValue, proposer: string): ProposalRequest {
   const { type = 'task_approval', description = `may a task of type ${task.type} run?` } =
     task.approval ?? {};
   const shown = isUploaded(payload)
     ? { payload: null, payloadPreview: largePreview(payload) }
-    : { payload: fromJsonText(payload) };
+    : { payload: fromJsonText(payload satisfies JsonText) };
   const data = { type: task.type, target: task.target ?? null, ...shown };
   return proposalRequest({ ...task.approval, type, description, data, proposer });
 }

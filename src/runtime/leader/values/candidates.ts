@@ -3,6 +3,7 @@ import { logBytes } from '../../../domain/base/bytes.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
+import { textIn } from '../../../domain/base/stored-value.ts';
 import { isHeavy } from '../../../domain/cold/departures.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
@@ -74,8 +75,7 @@ export class Candidates {
   observe(event: LedgerEvent): void {
     if (event.type === 'task.submitted') {
       const { payload, id } = event.task;
-      if (typeof payload === 'string' && 3 * payload.length >= PAYLOAD_BYTES_MIN)
-        this.#queued(this.#state.tasks.get(id));
+      if (3 * (textIn(payload)?.length ?? 0) >= PAYLOAD_BYTES_MIN) this.#queued(this.#state.tasks.get(id));
     } else if (event.type === 'task.assigned') this.#dequeued(event.id);
     else if (event.type === 'tasks.dropped') {
       if (this.#idle.size > 0) for (const id of event.ids) this.#wake(id);

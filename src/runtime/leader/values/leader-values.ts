@@ -3,7 +3,7 @@ import { accepted, refused, type DecisionContext, type Verdict } from '../../../
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
-import { isLargeValue, type Reference, type UploadedValue } from '../../../domain/values/references.ts';
+import { largeValueNeededBy, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
 import { decideLoss } from '../../../domain/values/decide-values.ts';
@@ -183,8 +183,8 @@ export class LeaderValues {
 
   /** A reader of a busy instance would otherwise never get to the end of a state. */
   #keepState({ id, values }: EventOf<'task.saved'>): void {
-    const value = values?.find(({ name }) => name === MACHINE)?.value;
-    if (!isLargeValue(value)) return;
+    const value = largeValueNeededBy(values?.find(({ name }) => name === MACHINE)?.value);
+    if (value === undefined) return;
     this.#states.set(`${id} ${value.hash}`, this.#leader.state.values.get(value.hash)?.records ?? []);
     if (this.#states.size > STATES_KEPT) this.#states.delete(firstEntry(this.#states)?.[0] ?? '');
   }

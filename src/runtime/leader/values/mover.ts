@@ -2,7 +2,14 @@
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import type { Task } from '../../../domain/base/state.ts';
-import { isMoved, storedBytes } from '../../../domain/base/value-bytes.ts';
+import {
+  isStub,
+  segmentNeededBy,
+  stub,
+  type JsonText,
+  type LargeValue,
+} from '../../../domain/base/stored-value.ts';
+import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import type { Piece } from '../../../domain/cold/core.ts';
 import {
   decideDepartures,
@@ -143,13 +150,16 @@ export class Mover {
   /** A segment that cannot be read is not merged, so the plan may shrink. */
   *#encode(task: Task, wanted: Plan, writer: PackWriter, stream: string): Coroutine<WrittenPlan> {
     const older = new Map<number, readonly unknown[]>();
-    const stubbed = new Set(wanted.values.flatMap(({ value }) => (isMoved(value) ? value.segment : [])));
+    const stubbed = new Set(wanted.values.flatMap(({ value }) => segmentNeededBy(value) ?? []));
     const sources = segmentsOf(task, 'saved').filter(({ id }) => stubbed.has(id));
     for (const segment of [...sources, ...wanted.logs.flatMap(({ merged }) => merged)]) {
       const content = yield* this.#keeper.segments.read(stream, segment);
       if (isReadable(content)) older.set(segment.id, content);
     }
-    const values = wanted.values.filter(({ value }) => !isMoved(value) || older.has(value.segment));
+    const values = wanted.values.filter(({ value }) => {
+      const source = segmentNeededBy(value);
+      return source === undefined || older.has(source);
+    });
     const logs = wanted.logs.map((log): LogPlan =>
       log.merged.every(({ id }) => older.has(id)) ? log : { ...log, merged: [] },
     );
@@ -176,9 +186,9 @@ function savedItemsOf(
   older: ReadonlyMap<number, readonly unknown[]>,
 ): unknown[] {
   return values.map(({ name, value }) =>
-    isMoved(value)
+    isStub(value)
       ? (older.get(value.segment) as readonly SavedItem[]).find(([each]) => each === name)
-      : [name, value],
+      : [name, value satisfies JsonText | LargeValue],
   );
 }
 
@@ -187,7 +197,7 @@ function withStubs(pieces: readonly Piece[], { values, nextId: segment }: Plan):
   const moved = new Set(values);
   return pieces.map((piece) =>
     'value' in piece && moved.has(piece.value)
-      ? { value: { ...piece.value, value: { segment, bytes: storedBytes(piece.value.value) } } }
+      ? { value: { ...piece.value, value: stub({ segment, bytes: storedBytes(piece.value.value) }) } }
       : piece,
   );
 }

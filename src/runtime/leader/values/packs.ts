@@ -3,7 +3,7 @@
  * scan of the state.
  */
 import type { TaskId } from '../../../domain/base/ids.ts';
-import type { Reference } from '../../../domain/values/references.ts';
+import type { Reference } from '../../../domain/base/stored-value.ts';
 import { inLanes, type Coroutine } from '../../../coroutine.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
 import type { StreamKeeper } from './stream-keeper.ts';

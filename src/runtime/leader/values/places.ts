@@ -3,17 +3,18 @@ import { accepted, refused, type Verdict } from '../../../domain/base/decision.t
 import { ConclaveError, invalid } from '../../../domain/base/errors.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState } from '../../../domain/base/state.ts';
+import { uploadedValue, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { roomWaitOf } from '../../../domain/capacity/room-wait.ts';
 import { noSchedule } from '../../../domain/schedules/decide-schedules.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { refusalOfUpload } from '../../../domain/values/decide-values.ts';
 import { largeValuesOf } from '../../../domain/values/holders.ts';
-import { isLargeValue, type Reference, type UploadedValue } from '../../../domain/values/references.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
 import type { Incoming } from '../../../ports.ts';
 import { asksForOneValue, type WorkflowQuery, type WorkflowView } from '../../../wire/messages/send.ts';
 import { VALUE_HEADER, type ReadValueMessage, type UploadMessage } from '../../../wire/messages/values.ts';
+import { largeIn } from '../../../wire/encoding/json-text.ts';
 
 /** A byte of a value: its record, and its offset there. */
 export interface ValuePlace {
@@ -37,9 +38,9 @@ export function recordsOf(state: FleetState, read: ReadValueMessage): Verdict<re
     const task = field === 'result' ? latestOf(state, id as TaskId) : state.tasks.get(id as TaskId);
     if (task === undefined && field !== 'schedule') return refused('NOT_FOUND', noTask(id, state));
     const holder = field === 'schedule' ? state.schedules.get(id)?.task : task?.spec;
-    const stored = field === 'result' ? task?.result : holder?.payload;
-    if (!isLargeValue(stored)) return refused('CONFLICT', `${valueText(read)} is not large`);
-    hash = (hash ?? stored.hash) === stored.hash ? stored.hash : undefined;
+    const large = largeIn(field === 'result' ? task?.result : holder?.payload);
+    if (large === undefined) return refused('CONFLICT', `${valueText(read)} is not large`);
+    hash = (hash ?? large.hash) === large.hash ? large.hash : undefined;
   }
   const value = state.values.get(hash ?? '');
   if (
@@ -72,7 +73,7 @@ export function heldAlready(
   const value = largeValuesOf(state.tasks.get(attempt?.id as TaskId)).find((each) => each.hash === hash);
   const { records = [] } = state.values.get(hash ?? '') ?? {};
   if (value?.bytes !== bytes || records.length === 0) return null;
-  const held = { ...value, stream: state.valueStream?.id ?? '', records };
+  const held = uploadedValue({ ...value, stream: state.valueStream?.id ?? '', records });
   return refusalOfUpload(state, held) === null ? held : null;
 }
 

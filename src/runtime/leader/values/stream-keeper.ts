@@ -9,8 +9,8 @@ import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
+import type { Reference } from '../../../domain/base/stored-value.ts';
 import { streamOf } from '../../../domain/values/apply-values.ts';
-import type { Reference } from '../../../domain/values/references.ts';
 import { mismatchOf, streamShares, type StreamFacts } from '../../../domain/values/stream-room.ts';
 import type {
   LedgerConnection,

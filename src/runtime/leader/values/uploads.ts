@@ -5,7 +5,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
-import { PREVIEW_LENGTH, type Reference, type UploadedValue } from '../../../domain/values/references.ts';
+import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
 import { streamShares } from '../../../domain/values/stream-room.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -15,6 +15,7 @@ import type { UploadMessage, UploadReply } from '../../../wire/messages/values.t
 import { partBytesWithin } from '../../values/transfer.ts';
 import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
+import { uploadedValue, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
 
 export interface Uploader {
   readonly role: 'client' | 'agent';
@@ -242,7 +243,13 @@ export class Uploads {
     }
     if (!isWhole || upload.value !== null) return;
     const { bytes, preview, stream, records } = upload;
-    upload.value = { hash: upload.hash.copy().digest('base64url'), bytes, preview, stream, records };
+    upload.value = uploadedValue({
+      hash: upload.hash.copy().digest('base64url'),
+      bytes,
+      preview,
+      stream,
+      records,
+    });
     upload.expiresAt = this.#now + UNUSED_MS;
   }
 }

@@ -95,9 +95,9 @@ function isOf(kind: LedgerChart, { type }: LedgerEvent): boolean {
 function withoutValues(event: LedgerEvent): LedgerEvent {
   switch (event.type) {
     case 'task.submitted':
-      return { ...event, task: { ...event.task, payload: null } };
+      return { ...event, task: { ...event.task, payload: 'null' } };
     case 'task.completed':
-      return { ...event, result: null };
+      return { ...event, result: 'null' };
     case 'proposal.opened':
       return { ...event, proposal: { ...event.proposal, data: null } };
     default:

@@ -23,7 +23,7 @@ import type { Format } from '../../../wire/encoding/codec.ts';
 import { attemptOf, Recoveries } from './recoveries.ts';
 import { safelyEncodedFor } from '../../../wire/encoding/json-text.ts';
 import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
-import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
+import { previewInPlaceOf } from '../views/previews.ts';
 
 /** A public event. Its index is its position in the list that `tell` returns. */
 export interface PublicEvent {
@@ -222,7 +222,8 @@ function endOf(event: OutcomeEvent, { task, at, format }: Ending): Outcome {
       const result = safelyEncodedFor(format, event.result);
       const agent = attemptOf(task, attempt)?.agent ?? null;
       const outcome = { id, status: 'completed', result, agent, attempt };
-      if (isLargeValue(event.result)) return { ...outcome, resultPreview: largePreview(event.result) };
+      const resultPreview = previewInPlaceOf(event.result);
+      if (resultPreview !== null) return { ...outcome, resultPreview };
       return event.successor === undefined ? outcome : { ...outcome, successor: event.successor };
     }
     case 'task.failed': {

@@ -5,13 +5,13 @@ import { duration } from '../../../lib/duration.ts';
 import { errorText } from '../../../domain/base/error-text.ts';
 import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../../domain/base/events.ts';
 import type { Attempt } from '../../../domain/base/state.ts';
+import { isLargeValue, type JsonText, type LedgerValue } from '../../../domain/base/stored-value.ts';
 import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import type { WakeCause } from '../../../domain/workflows/workflows-model.ts';
 import { addressText, dropText } from '../../../domain/messages/messages-model.ts';
 import { triesOf } from '../../../domain/workflows/workflow-outline.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
-import { isLargeValue } from '../../../domain/values/references.ts';
 
 /** A line without its sequence, time and kind. */
 export type LineText = Pick<LineView, 'tone' | 'text' | 'detail' | 'about'>;
@@ -204,9 +204,9 @@ function attemptWords(attempt: number): string | null {
 }
 
 /** Null if the handler returned nothing. */
-function resultWords(result: unknown): string | null {
+function resultWords(result: LedgerValue): string | null {
   if (isLargeValue(result)) return clipped(`${result.bytes} bytes: ${result.preview}`);
-  const value = fromJsonText(result);
+  const value = fromJsonText(result satisfies JsonText);
   return value === null || value === undefined ? null : clipped(JSON.stringify(value));
 }
 

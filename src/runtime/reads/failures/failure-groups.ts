@@ -14,7 +14,7 @@ import type { Cut } from '../paging/cursor.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../paging/page.ts';
 import { taskPreview } from '../views/views.ts';
 import type { Failure, FailureIndex } from './failure-index.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { needsRead } from '../../../domain/base/stored-value.ts';
 
 /** See `FailureScope.causes`. */
 const CAUSES_COUNTED_MAX = 1_000;
@@ -74,7 +74,7 @@ function scan(latest: readonly Failure[], available: number, choice: ResolvedCho
     cost += costOf?.(failure.task) ?? 0;
     const isMatch = matches?.(failure.task) !== false;
     // A payload in the value stream is not searched.
-    if (isMatch || choice.search === undefined || !isMoved(failure.task.spec.payload)) examined += 1;
+    if (isMatch || choice.search === undefined || !needsRead(failure.task.spec.payload)) examined += 1;
     if (!isMatch) continue;
     total += 1;
     const known = tallies.get(failure.cause);

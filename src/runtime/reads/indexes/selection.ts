@@ -8,12 +8,12 @@ import {
 import { invalid, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
+import { needsRead } from '../../../domain/base/stored-value.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import { searchCostOf, type Resolved } from '../../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
 
 export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
 
@@ -65,7 +65,7 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
   const { search, error: _error, ...rest } = selection;
   let [tasks, characters] = [0, 0];
   for (const task of candidates(catalog, rest, change)) {
-    if (search !== undefined && isMoved(task.spec.payload)) {
+    if (search !== undefined && needsRead(task.spec.payload)) {
       const message = `cannot select for a change, since the payload of task ${task.spec.id} is in the value stream; list the tasks with this search, and give their ids`;
       return invalid([{ field: 'search', message }]);
     }

@@ -1,7 +1,7 @@
 /** Tests tasks against the filters that have no index, and decompresses as few of them as it can. */
 import type { Task } from '../../../domain/base/state.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { needsRead } from '../../../domain/base/stored-value.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import {
   listMatcherOf,
@@ -34,7 +34,7 @@ export function scanFor(
       const stored = storedAt(ordinal);
       if (!mayMatch(stored, filter)) return false;
       const task = readable(stored);
-      return matches(filter.search !== undefined && isMoved(task.spec.payload) ? withPayload(task) : task);
+      return matches(filter.search !== undefined && needsRead(task.spec.payload) ? withPayload(task) : task);
     },
     costOf: (ordinal) => {
       const stored = storedAt(ordinal);

@@ -2,10 +2,11 @@
 import { invalidField } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
 import type { Task } from '../../../domain/base/state.ts';
+import type { StoredValue } from '../../../domain/base/stored-value.ts';
 import { logRangeOf } from '../../../domain/values/logs.ts';
 import { partsOfItem } from '../../../domain/workflows/history.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
-import { toJsonText, fromJsonText } from '../../../wire/encoding/json-text.ts';
+import { encodedFor, fromJsonText, toJsonText } from '../../../wire/encoding/json-text.ts';
 import {
   HISTORY_PAGE_DEFAULT,
   type HistoryEntry,
@@ -46,7 +47,7 @@ export function historyPage(
     if (isOldest) low += count;
     else high -= count;
   }
-  const input = (): unknown => cold.whole(task).spec.payload;
+  const input = (): StoredValue | null => cold.whole(task).spec.payload;
   const entries = cut(items.map(({ number, text }) => entryOf(number + 1, text, input, preview)));
   const hasMore = low < high || entries.length < items.length;
   return {
@@ -59,7 +60,12 @@ export function historyPage(
   };
 }
 
-function entryOf(number: number, item: string, input: () => unknown, length = Infinity): HistoryEntry {
+function entryOf(
+  number: number,
+  item: string,
+  input: () => StoredValue | null,
+  length = Infinity,
+): HistoryEntry {
   const { head, data } = partsOfItem(item);
   const [at, kind, type, from, to, { isIgnored = false, isWrapped, bytes, error } = {}] = head;
   const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...given({ error }) };
@@ -69,7 +75,7 @@ function entryOf(number: number, item: string, input: () => unknown, length = In
     kind === 'start' ? input() : isWrapped === true ? toJsonText(unwrapped(fromJsonText(data))) : data;
   const preview = previewOf(stored, length);
   return preview === null
-    ? { ...entry, data: fromJsonText(stored) ?? null }
+    ? { ...entry, data: encodedFor('json', stored) ?? null }
     : { ...entry, data: null, preview };
 }
 

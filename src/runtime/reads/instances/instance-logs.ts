@@ -16,9 +16,16 @@ import { firstEntry } from '../../../lib/first-entry.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { partitionPoint } from '../../../lib/partition-point.ts';
 import type { Clock } from '../../../ports.ts';
-import { type MessageDelivery, type InstanceRecord } from '../../../wire/messages/instances.ts';
-import { isLargeValue } from '../../../domain/values/references.ts';
-import { isChange, snapshotAfter, snapshotOf, stateOf, type InstanceChange } from './instance-records.ts';
+import type { MessageDelivery } from '../../../wire/messages/instances.ts';
+import {
+  isChange,
+  snapshotAfter,
+  snapshotOf,
+  stateOf,
+  type InstanceChange,
+  type StoredSnapshot,
+} from './instance-records.ts';
+import { largeIn } from '../../../wire/encoding/json-text.ts';
 
 /** How long a snapshot stays in its log. */
 const SNAPSHOTS_KEPT_MS = 30_000;
@@ -31,11 +38,15 @@ export type InstanceAddress = { readonly id: string } | { readonly type: string;
 
 /** The snapshots that a reader has not seen, with values in their stored form. */
 interface Unseen {
-  readonly snapshots: readonly InstanceRecord[];
+  readonly snapshots: readonly StoredSnapshot[];
   /** The log did not reach back to the reader's position, so the list has at most the current snapshot. */
   readonly isCurrent: boolean;
   /** The reader's next position. */
   readonly position: number;
+}
+
+export interface StoredDelivery extends Omit<MessageDelivery, 'snapshot'> {
+  readonly snapshot?: StoredSnapshot;
 }
 
 /** One reader's hold on a log. */
@@ -47,14 +58,14 @@ export interface InstanceWatch {
   /** At least one snapshot, if there is any, and more while they fit. Throws `NOT_FOUND` if there can be no more. */
   after(position: number | null, bytesMax: number): Unseen;
   /** Throws `NOT_FOUND`, or `INVALID` if the task never had this message. */
-  deliveryOf(number: number): MessageDelivery;
+  deliveryOf(number: number): StoredDelivery;
   close(): void;
 }
 
 interface Logged {
   /** Grows over all logs. */
   readonly position: number;
-  readonly snapshot: InstanceRecord;
+  readonly snapshot: StoredSnapshot;
   readonly bytes: number;
   /** Numbers of the messages that left the mailbox with it. */
   readonly read: readonly number[];
@@ -198,7 +209,7 @@ export class InstanceLogs {
     for (let [i, bytes] = [first, 0]; i < entries.length; i += 1) {
       const entry = entries[i] as Logged;
       const { state } = entry.snapshot;
-      bytes += entry.bytes + (isLargeValue(state) ? state.bytes : 0);
+      bytes += entry.bytes + (largeIn(state)?.bytes ?? 0);
       if (bytes > bytesMax && unseen.length > 0) break;
       unseen.push(entry);
     }
@@ -214,7 +225,7 @@ export class InstanceLogs {
     };
   }
 
-  #deliveryOf(log: Log, number: number): MessageDelivery {
+  #deliveryOf(log: Log, number: number): StoredDelivery {
     const id = log.address;
     const kept = this.#state().tasks.get(id as TaskId);
     if (kept?.durable?.mailbox.has(number) === true)

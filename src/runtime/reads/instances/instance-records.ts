@@ -3,9 +3,20 @@ import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { needsRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
+import type { Format } from '../../../wire/encoding/codec.ts';
+import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 import { MACHINE, type InstanceRecord } from '../../../wire/messages/instances.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
+
+/** A snapshot with its values in their stored form. `encodedSnapshot` gives it the form of a message. */
+export interface StoredSnapshot extends Omit<
+  InstanceRecord,
+  'state' | 'result' | 'largeState' | 'largeResult'
+> {
+  readonly state?: StoredValue;
+  readonly result?: StoredValue | NoValue;
+}
 
 export type InstanceChange = EventOf<
   'task.saved' | 'task.suspended' | 'task.retried' | 'task.completed' | 'task.failed' | 'task.cancelled'
@@ -25,25 +36,35 @@ export function isChange(event: LedgerEvent): event is InstanceChange {
 }
 
 /** The snapshot with the state and result of a cold task. Call it in `cold.complete`. */
-export function withMoved(snapshot: InstanceRecord, { tasks }: FleetState, cold: ColdReader): InstanceRecord {
+export function withMoved(snapshot: StoredSnapshot, { tasks }: FleetState, cold: ColdReader): StoredSnapshot {
   const { state, result, ...rest } = snapshot;
-  if (!isMoved(state) && !isMoved(result)) return snapshot;
+  if (!needsRead(state) && !needsRead(result)) return snapshot;
   const kept = tasks.get(snapshot.id as TaskId);
   const task = kept === undefined ? undefined : cold.whole(kept);
   return {
     ...rest,
     ...given({
-      state: isMoved(state) ? stateOf(task) : state,
-      result: isMoved(result) ? task?.result : result,
+      state: needsRead(state) ? stateOf(task) : state,
+      result: needsRead(result) ? task?.result : result,
     }),
   };
 }
 
-export function stateOf(task: Task | undefined): unknown {
+export function encodedSnapshot(format: Format, snapshot: StoredSnapshot): InstanceRecord {
+  const { state, result } = snapshot;
+  return {
+    ...snapshot,
+    ...(state !== undefined && { state: encodedFor(format, state) }),
+    ...(result !== undefined && { result: encodedFor(format, result) }),
+    ...given({ largeState: largeIn(state), largeResult: largeIn(result) }),
+  };
+}
+
+export function stateOf(task: Task | undefined): StoredValue | undefined {
   return task?.durable?.saved.get(MACHINE)?.value;
 }
 
-export function snapshotOf(task: Task, { sequence }: FleetState): InstanceRecord {
+export function snapshotOf(task: Task, { sequence }: FleetState): StoredSnapshot {
   const { spec, status, durable, result, error } = task;
   return {
     id: spec.id,
@@ -60,8 +81,8 @@ export function snapshotOf(task: Task, { sequence }: FleetState): InstanceRecord
 export function snapshotAfter(
   event: InstanceChange,
   { tasks, sequence }: FleetState,
-  saved?: InstanceRecord,
-): InstanceRecord | null {
+  saved?: StoredSnapshot,
+): StoredSnapshot | null {
   const task = tasks.get(event.id);
   const values = event.type === 'task.saved' ? event.values : undefined;
   const logged = values?.find(({ name }) => name === MACHINE);

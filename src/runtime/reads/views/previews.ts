@@ -1,14 +1,29 @@
 /** Previews of large values in lists. A preview is cut from the stored JSON text, so the value is never parsed. */
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { PreviewView } from '../../../wire/views/views.ts';
-import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
+import { largePreview } from '../../../domain/values/references.ts';
+import {
+  isLargeValue,
+  isStub,
+  textIn,
+  type JsonText,
+  type NoValue,
+  type StoredValue,
+} from '../../../domain/base/stored-value.ts';
 
-/** The preview of a JSON text that is longer than `length` characters, or null if the value is shown whole. */
-export function previewOf(json: unknown, length: number): PreviewView | null {
-  if (isLargeValue(json)) return largePreview(json, length);
-  if (isMoved(json)) return { text: '', bytes: json.bytes };
-  if (typeof json !== 'string' || json.length <= length || json === 'null') return null;
+/** What a view has beside the null that stands for a value whose text is not in memory. Null for any other value. */
+export function previewInPlaceOf(stored: StoredValue | NoValue, length?: number): PreviewView | null {
+  if (isLargeValue(stored)) return largePreview(stored, length);
+  if (isStub(stored)) return { text: '', bytes: stored.bytes };
+  stored satisfies JsonText | NoValue;
+  return null;
+}
+
+/** Like `previewInPlaceOf`, but a text of more than `length` characters has a preview too. */
+export function previewOf(stored: StoredValue | NoValue, length: number): PreviewView | null {
+  const json = textIn(stored);
+  if (json === undefined) return previewInPlaceOf(stored, length);
+  if (json.length <= length || json === 'null') return null;
   const text = firstCharacters(json, length);
   return text.length === json.length ? null : { text, bytes: Buffer.byteLength(json) };
 }

@@ -21,8 +21,8 @@ import {
 } from '../../../wire/messages/schedules.ts';
 import { PAGE_ITEMS } from '../../../wire/views/views.ts';
 import { cronCalendar } from './cron-calendar.ts';
+import { previewInPlaceOf } from './previews.ts';
 import type { Cut } from '../paging/cursor.ts';
-import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
 
 /** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
 const PAGE_TICKS_MAX = 1_000;
@@ -35,11 +35,11 @@ export function schedulesPage(state: FleetState, at: number, query: SchedulesQue
   const views = rest.slice(0, Math.min(limit, PAGE_TICKS_MAX / ticks)).map((each) => {
     const view = scheduleView(state, each, at, ticks);
     if (name === undefined) return view;
-    const { payload } = each.task;
+    const payloadPreview = previewInPlaceOf(each.task.payload);
     return {
       ...view,
       task: taskMessageOf(each),
-      ...(isLargeValue(payload) && { payloadPreview: largePreview(payload) }),
+      ...(payloadPreview && { payloadPreview }),
     };
   });
   const schedules = cut(views);

@@ -36,7 +36,7 @@ import { encodedFor, toJsonText, safelyEncodedFor } from '../../../wire/encoding
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import type { TaskPace } from '../statistics/statistics.ts';
 import { firstAttemptOf, runMsOf, waitedMsOf } from '../../../domain/tasks/durations.ts';
-import { previewOf } from './previews.ts';
+import { previewInPlaceOf, previewOf } from './previews.ts';
 import { viewedOptions } from '../../../domain/tasks/stored-options.ts';
 import { outputOf, type OutputRecord } from '../../../domain/output/records.ts';
 import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
@@ -45,8 +45,6 @@ import { enteredAtOf } from '../../../domain/workflows/runs.ts';
 import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../../domain/tasks/cleanup.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { isLargeValue, largePreview } from '../../../domain/values/references.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -81,8 +79,8 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
     progress,
     attempts: task.attempts.map(attemptView),
   });
-  if (isLargeValue(spec.payload)) Object.assign(view, { payloadPreview: largePreview(spec.payload) });
-  if (isMoved(spec.payload)) Object.assign(view, { payloadPreview: previewOf(spec.payload, 0) });
+  const payloadPreview = previewInPlaceOf(spec.payload);
+  if (payloadPreview !== null) Object.assign(view, { payloadPreview });
   if (task.output !== undefined) Object.assign(view, outputView(view.attempts, task.output));
   if (task.storedOutput !== undefined) {
     const { attempt, number, discarded } = task.storedOutput;
@@ -130,8 +128,8 @@ function withOutcome<T extends object>(
   view: T & { result?: unknown; error?: TaskError; unread?: number },
 ): T {
   if (task.status === 'completed') view.result = safelyEncodedFor(format, task.result) ?? null;
-  if (isLargeValue(task.result)) Object.assign(view, { resultPreview: largePreview(task.result) });
-  if (isMoved(task.result)) Object.assign(view, { resultPreview: previewOf(task.result, 0) });
+  const resultPreview = previewInPlaceOf(task.result);
+  if (resultPreview !== null) Object.assign(view, { resultPreview });
   if (task.error !== null) view.error = task.error;
   if (task.endedAt !== null && unreadOf(task.durable) > 0) view.unread = unreadOf(task.durable);
   return view;

@@ -16,9 +16,9 @@ import {
 } from '../../../domain/base/errors.ts';
 import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState, type Proposal, type Task } from '../../../domain/base/state.ts';
+import { bytesToRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
 import { retryAdviceOf } from '../../../domain/tasks/decide-retry.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
-import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../../wire/views/views.ts';
 import type {
   ChildView,
@@ -28,13 +28,12 @@ import type {
   WorkflowView,
 } from '../../../wire/messages/send.ts';
 import type { Cut } from '../paging/cursor.ts';
-import { previewOf } from './previews.ts';
+import { previewInPlaceOf, previewOf } from './previews.ts';
 import { keptOrLatest } from '../../../domain/workflows/chains.ts';
-import { isLargeValue, PREVIEW_LENGTH } from '../../../domain/values/references.ts';
-import { isMoved } from '../../../domain/base/value-bytes.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
 import { truncated } from '../../../lib/cut-text.ts';
+import { encodedFor } from '../../../wire/encoding/json-text.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
@@ -88,9 +87,7 @@ export function workflowView(
   ];
   const from = Number(cursor);
   let bytes = 0;
-  const far = saved
-    .slice(from)
-    .findIndex(({ value }) => (bytes += isMoved(value) ? value.bytes : 0) > READ_BYTES_MAX);
+  const far = saved.slice(from).findIndex(({ value }) => (bytes += bytesToRead(value)) > READ_BYTES_MAX);
   const page = cut(items.slice(from, from + Math.min(limit, far > 0 ? far : limit)).map((view) => view()));
   return {
     id: spec.id,
@@ -150,12 +147,11 @@ function listsOf(
 }
 
 function shownValue(
-  stored: unknown,
+  stored: StoredValue | NoValue,
   length: number | undefined,
 ): { readonly value: unknown; readonly preview?: PreviewView } {
-  const preview =
-    length === undefined && !isLargeValue(stored) ? null : previewOf(stored, length ?? PREVIEW_LENGTH);
-  return preview === null ? { value: fromJsonText(stored) ?? null } : { value: null, preview };
+  const preview = length === undefined ? previewInPlaceOf(stored) : previewOf(stored, length);
+  return preview === null ? { value: encodedFor('json', stored) ?? null } : { value: null, preview };
 }
 
 function savedView(
