@@ -109,7 +109,10 @@ export function textIn(stored: AnyValue | NoValue): JsonText | undefined {
   return undefined;
 }
 
-/** The large value that must stay in the value stream for as long as anything has this value. Holders, and so erasure, follow from it. */
+/**
+ * The large value that must stay in the value stream for as long as anything has this value. Holders, and so erasure, follow from it.
+ * `countLarge` keeps the same account for the saved values and messages of a task.
+ */
 export function largeValueNeededBy(stored: StoredValue | NoValue): LargeValue | undefined {
   if (isLargeValue(stored)) return stored;
   stored satisfies JsonText | Stub | NoValue;

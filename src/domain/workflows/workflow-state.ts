@@ -11,7 +11,14 @@ import { valueBytes } from '../base/value-bytes.ts';
 import type { ProposalOutcome } from '../base/proposal.ts';
 import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
-import { largeValueNeededBy, type LargeValue, type NoValue, type StoredValue } from '../base/stored-value.ts';
+import {
+  isLargeValue,
+  type JsonText,
+  type LargeValue,
+  type NoValue,
+  type StoredValue,
+  type Stub,
+} from '../base/stored-value.ts';
 import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
@@ -316,12 +323,15 @@ function countValue(totals: Totals, { name, value, journal }: SavedValue, sign: 
   countLarge(totals, value, sign, sign);
 }
 
+/** `taskBytesOf` counts each saved use with the size of the whole large value, and only an agent that fetches large values gets a task with a use. */
 function countLarge(totals: Totals, stored: StoredValue | NoValue, sign: Sign, savedSign: Sign | 0): void {
-  const value = largeValueNeededBy(stored);
-  if (value === undefined) return;
+  if (!isLargeValue(stored)) {
+    stored satisfies JsonText | Stub | NoValue;
+    return;
+  }
   const large = (totals.large ??= new Map<string, LargeUse>());
-  const { uses = 0, savedUses = 0 } = large.get(value.hash) ?? {};
-  large.set(value.hash, { value, uses: uses + sign, savedUses: savedUses + savedSign });
+  const { uses = 0, savedUses = 0 } = large.get(stored.hash) ?? {};
+  large.set(stored.hash, { value: stored, uses: uses + sign, savedUses: savedUses + savedSign });
 }
 
 export function journalBytes(journal: JournalEntry | undefined): number {

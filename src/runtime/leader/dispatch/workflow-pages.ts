@@ -100,9 +100,11 @@ function sizeOf(item: Item): number {
   if (typeof item === 'string') return valueBytes(item);
   if (!('number' in item))
     return valueBytes(item.name) + storedBytes(item.value) + journalBytes(item.journal);
-  return item.kind === 'sent'
-    ? valueBytes(item.type) + storedBytes(item.data)
-    : valueBytes(item.key) + contentBytes(item);
+  if (item.kind === 'sent') return valueBytes(item.type) + storedBytes(item.data);
+  return (
+    valueBytes(item.key) +
+    (item.kind === 'child' ? storedBytes(item.result) + valueBytes(item.error) : contentBytes(item))
+  );
 }
 
 function largeField(

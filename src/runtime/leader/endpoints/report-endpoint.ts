@@ -119,6 +119,7 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
     const bytes = CHUNK_EVENT_BYTES + Buffer.byteLength(sent.text);
     return { report: { ...sent, id: sent.id as TaskId }, bytes };
   }
+  // A result is still as it was sent, until `storedFrom` has made it JSON text.
   const each = sent as Report;
   if (each.kind === 'completed') {
     // Measure the stored size: as JSON, a result can be six times as long as in MessagePack.

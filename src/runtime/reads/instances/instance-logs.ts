@@ -11,6 +11,12 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import {
+  isLargeValue,
+  type JsonText,
+  type StoredValue,
+  type Stub,
+} from '../../../domain/base/stored-value.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
@@ -25,7 +31,6 @@ import {
   type InstanceChange,
   type StoredSnapshot,
 } from './instance-records.ts';
-import { largeIn } from '../../../wire/encoding/json-text.ts';
 
 /** How long a snapshot stays in its log. */
 const SNAPSHOTS_KEPT_MS = 30_000;
@@ -209,7 +214,7 @@ export class InstanceLogs {
     for (let [i, bytes] = [first, 0]; i < entries.length; i += 1) {
       const entry = entries[i] as Logged;
       const { state } = entry.snapshot;
-      bytes += entry.bytes + (largeIn(state)?.bytes ?? 0);
+      bytes += entry.bytes + fetchedBytes(state);
       if (bytes > bytesMax && unseen.length > 0) break;
       unseen.push(entry);
     }
@@ -290,4 +295,11 @@ function numberInNext({ mailbox, numbered, passedOn }: WorkflowState, number: nu
   if (passedOn === 0) return null;
   const laterGone = numbered - number - [...mailbox.keys()].filter((each) => each > number).length;
   return laterGone < passedOn ? passedOn - laterGone : null;
+}
+
+/** What a reader gets of a state beyond the form that the log has. A stub is not counted, since only a cold task's snapshot has one. */
+function fetchedBytes(state: StoredValue | undefined): number {
+  if (isLargeValue(state)) return state.bytes;
+  state satisfies JsonText | Stub | undefined;
+  return 0;
 }
