@@ -24,7 +24,7 @@ import {
   setPast,
   setValue,
   type Child,
-  type SavedValue,
+  type DurableValue,
 } from '../workflows/workflow-state.ts';
 import { isCachedAfter } from '../workflows/cached-values.ts';
 
@@ -34,7 +34,7 @@ export type Piece =
   | { readonly attempt: Attempt }
   | { readonly output: NonNullable<Task['output']>[number] }
   | { readonly child: Child }
-  | { readonly value: SavedValue };
+  | { readonly value: DurableValue };
 
 /** A shorter value takes less memory than its stub. */
 const MOVED_LENGTH_MIN = 64;

@@ -10,7 +10,7 @@ import { segmentNeededBy } from '../base/stored-value.ts';
 import { storedBytes } from '../base/stored-bytes.ts';
 import { logKinds, logLimits, tailOf } from '../values/logs.ts';
 import { segmentBytes, segmentsOf, type LogKind, type Segment, type Tail } from '../values/segments.ts';
-import type { SavedValue, WorkflowState } from '../workflows/workflow-state.ts';
+import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { isAt } from './cold-feature.ts';
 import type { Departure, PartMove } from './cold-model.ts';
 import { isMovable, piecesOf, type Piece } from './core.ts';
@@ -20,7 +20,7 @@ export interface Plan {
   /** The lowest segment id that is free. */
   readonly nextId: number;
   /** The values for a new `saved` segment. Those that are stubs are taken over from a small or sparse segment. */
-  readonly values: readonly SavedValue[];
+  readonly values: readonly DurableValue[];
   readonly logs: readonly LogPlan[];
   /** Null unless the task is to go cold. */
   readonly pieces: readonly Piece[] | null;
@@ -105,9 +105,9 @@ function mergedWith(task: Task, kind: LogKind): Segment[] {
 }
 
 /** The oldest values first. `isAll` if no others need to move. */
-function valuesToMove(task: Task, limits: PlanLimits): { values: SavedValue[]; isAll: boolean } {
+function valuesToMove(task: Task, limits: PlanLimits): { values: DurableValue[]; isAll: boolean } {
   const { durable, cold } = task;
-  const values: SavedValue[] = [];
+  const values: DurableValue[] = [];
   if (durable === undefined || cold !== undefined) return { values, isAll: true };
   // `apply` and the snapshots of instances read the two that stay.
   const movable = [...durable.saved.values()].filter(
@@ -135,7 +135,7 @@ function valuesToMove(task: Task, limits: PlanLimits): { values: SavedValue[]; i
   return { values, isAll: true };
 }
 
-function stubsIn({ saved }: WorkflowState, { id }: Segment): SavedValue[] {
+function stubsIn({ saved }: WorkflowState, { id }: Segment): DurableValue[] {
   return [...saved.values()].filter(({ value }) => segmentNeededBy(value) === id);
 }
 

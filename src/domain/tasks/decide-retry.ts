@@ -1,6 +1,6 @@
 /** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
 import { namesAndRest } from '../../lib/name-list.ts';
-import type { ChildMessage, SavedValue } from '../workflows/workflow-state.ts';
+import type { ChildMessage, DurableValue } from '../workflows/workflow-state.ts';
 import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
 import { forgottenBy, isForgottenKey, stepNamesOf } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
@@ -71,7 +71,10 @@ export function decideRetry(
 }
 
 /** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
-export function lackedByRetry(task: Task, { from, fresh, skip }: RetryRequest): 'core' | SavedValue[] | null {
+export function lackedByRetry(
+  task: Task,
+  { from, fresh, skip }: RetryRequest,
+): 'core' | DurableValue[] | null {
   const { status, segments, durable, cold } = task;
   const isRestart = from !== undefined || fresh === true || skip === true;
   if (segments === undefined || !isRestart || (status !== 'failed' && status !== 'suspended')) return null;

@@ -1,7 +1,7 @@
 /** Which saved values, and which children, a retry from a step forgets. It reads only their journal entries, never the values. */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Discards } from '../base/events.ts';
-import type { WorkflowState, SavedValue } from './workflow-state.ts';
+import type { WorkflowState, DurableValue } from './workflow-state.ts';
 
 type Saved = WorkflowState['saved'];
 
@@ -67,6 +67,6 @@ function placesOf(saved: Saved): Place[] {
   });
 }
 
-function ownerOfPart({ name }: SavedValue): string {
+function ownerOfPart({ name }: DurableValue): string {
   return name.replace(/ \(part \d+\)$/, '');
 }

@@ -7,7 +7,7 @@ import {
   totalsOf,
   type Child,
   type WorkflowState,
-  type SavedValue,
+  type DurableValue,
   type StoredMessage,
   type Totals,
 } from './workflow-state.ts';
@@ -20,7 +20,7 @@ export const parentRow = rowOf<Parent>('a parent', {
   actor: column.added(),
 });
 
-const valueRow = rowOf<SavedValue>('a saved value', {
+const valueRow = rowOf<DurableValue>('a saved value', {
   name: column.text(),
   value: column.storedValue,
   kind: column.optionalText,

@@ -23,7 +23,7 @@ import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
 
-export interface SavedValue extends NamedValue<StoredValue> {
+export interface DurableValue extends NamedValue<StoredValue> {
   /** Ledger time at which it was saved. */
   readonly at: number;
 }
@@ -123,7 +123,7 @@ interface LargeUse {
 
 /** The records in the collections are immutable. */
 export interface WorkflowState extends Totals {
-  readonly saved: Map<string, SavedValue>;
+  readonly saved: Map<string, DurableValue>;
   /** Unread messages by number, in ledger order. */
   readonly mailbox: Map<number, StoredMessage>;
   /** By key: the children and votes that are open, or whose end is unread. */
@@ -218,14 +218,14 @@ export function contentBytes(message: StoredMessage): number {
   return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
 }
 
-export function setValue(durable: WorkflowState, value: SavedValue): void {
+export function setValue(durable: WorkflowState, value: DurableValue): void {
   const before = durable.saved.get(value.name);
   if (before !== undefined) countValue(durable, before, -1);
   durable.saved.set(value.name, value);
   countValue(durable, value, 1);
 }
 
-export function removeValue(durable: WorkflowState, value: SavedValue): void {
+export function removeValue(durable: WorkflowState, value: DurableValue): void {
   durable.saved.delete(value.name);
   countValue(durable, value, -1);
 }
@@ -315,7 +315,7 @@ export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState,
 
 type Sign = 1 | -1;
 
-function countValue(totals: Totals, { name, value, journal }: SavedValue, sign: Sign): void {
+function countValue(totals: Totals, { name, value, journal }: DurableValue, sign: Sign): void {
   totals.savedBytes += sign * storedBytes(value);
   totals.movedBytes += sign * movedBytes(value);
   totals.otherBytes += sign * (bytesInSnapshot.savedValue + valueBytes(name) + journalBytes(journal));

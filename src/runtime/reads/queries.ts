@@ -60,7 +60,7 @@ import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/ou
 import { historyPage } from './instances/instance-history.ts';
 import { storedOutputPage } from './views/stored-output.ts';
 import { ColdReader } from '../values/cold-reader.ts';
-import { withMoved, type StoredSnapshot } from './instances/instance-records.ts';
+import { withMoved, type StoredInstanceRecord } from './instances/instance-records.ts';
 import { keyOfProposal } from './indexes/proposal-list.ts';
 import { shownTask, tasksPage } from './views/task-pages.ts';
 
@@ -150,7 +150,7 @@ export class Queries {
   }
 
   /** A snapshot from `InstanceLogs`, with what has moved to the value stream. */
-  instance(snapshot: StoredSnapshot): StoredSnapshot {
+  instance(snapshot: StoredInstanceRecord): StoredInstanceRecord {
     return withMoved(snapshot, this.#stateNow(), this.cold);
   }
 

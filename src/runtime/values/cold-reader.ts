@@ -8,7 +8,7 @@ import { isStub, type JsonText, type LargeValue, type StoredValue } from '../../
 import { withCore, type Piece } from '../../domain/cold/core.ts';
 import { tailOf } from '../../domain/values/logs.ts';
 import { segmentsOf, type LogKind, type Segment } from '../../domain/values/segments.ts';
-import type { SavedValue } from '../../domain/workflows/workflow-state.ts';
+import type { DurableValue } from '../../domain/workflows/workflow-state.ts';
 import { attempt, inLanes, run, type Coroutine } from '../../coroutine.ts';
 import { isReadable, type SegmentContent, type SegmentReader } from './segment-reader.ts';
 
@@ -85,7 +85,7 @@ export class ColdReader {
   }
 
   /** The stored form of one of the saved values of a `whole` task. Throws if it cannot be read. */
-  saved(task: Task, { name, value }: SavedValue): StoredValue {
+  saved(task: Task, { name, value }: DurableValue): StoredValue {
     if (!isStub(value)) return value satisfies JsonText | LargeValue;
     const segment = segmentsOf(task, 'saved').find(({ id }) => id === value.segment);
     const items = this.#items(task, segment) as readonly SavedItem[] | null;

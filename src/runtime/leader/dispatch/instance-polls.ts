@@ -29,7 +29,11 @@ import {
 } from '../../reads/instances/instance-logs.ts';
 import { wrongAddress } from '../../reads/views/workflow-views.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
-import { encodedSnapshot, withMoved, type StoredSnapshot } from '../../reads/instances/instance-records.ts';
+import {
+  encodedSnapshot,
+  withMoved,
+  type StoredInstanceRecord,
+} from '../../reads/instances/instance-records.ts';
 
 export interface InstancePollsOptions {
   readonly clock: Clock;
@@ -47,7 +51,7 @@ interface Question {
 
 interface Reply {
   /** `shown` prepares a snapshot for the client. */
-  readonly body: (shown: (snapshot: StoredSnapshot) => InstanceRecord) => object;
+  readonly body: (shown: (snapshot: StoredInstanceRecord) => InstanceRecord) => object;
   /** The client will ask again, and must miss nothing until then. */
   readonly continues: boolean;
 }

@@ -7,7 +7,7 @@ import {
   contentBytes,
   journalBytes,
   type WorkflowState,
-  type SavedValue,
+  type DurableValue,
   type StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
@@ -26,7 +26,7 @@ export interface PageOptions {
   /** The page starts after the saved values, which the agent has. */
   readonly skipsSaved?: boolean;
   /** Returns a saved value that is in the value stream. Without it, the page ends before the first of those. */
-  readonly read?: (value: SavedValue) => StoredValue;
+  readonly read?: (value: DurableValue) => StoredValue;
 }
 
 export function pageOf(
@@ -84,7 +84,7 @@ export function newsOf(
   return page;
 }
 
-type Item = SavedValue | StoredMessage | string;
+type Item = DurableValue | StoredMessage | string;
 
 /** The saved values, the messages that the attempt is shown, and the keys of the children whose end it is not shown. */
 function* itemsOf({ saved, mailbox, children, shown }: WorkflowState, skipsSaved: boolean): Iterable<Item> {

@@ -20,7 +20,7 @@ import {
 } from '../../../domain/cold/departures.ts';
 import { segmentsOf, type Segment } from '../../../domain/values/segments.ts';
 import { streamShares } from '../../../domain/values/stream-room.ts';
-import type { SavedValue } from '../../../domain/workflows/workflow-state.ts';
+import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
 import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
 import { encodeMsgpack } from '../../../wire/encoding/msgpack.ts';
 import { Timeout } from '../../messaging/timeout.ts';
@@ -182,7 +182,7 @@ export class Mover {
 }
 
 function savedItemsOf(
-  values: readonly SavedValue[],
+  values: readonly DurableValue[],
   older: ReadonlyMap<number, readonly unknown[]>,
 ): unknown[] {
   return values.map(({ name, value }) =>

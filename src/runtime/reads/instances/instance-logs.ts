@@ -29,7 +29,7 @@ import {
   snapshotOf,
   stateOf,
   type InstanceChange,
-  type StoredSnapshot,
+  type StoredInstanceRecord,
 } from './instance-records.ts';
 
 /** How long a snapshot stays in its log. */
@@ -43,7 +43,7 @@ export type InstanceAddress = { readonly id: string } | { readonly type: string;
 
 /** The snapshots that a reader has not seen, with values in their stored form. */
 interface Unseen {
-  readonly snapshots: readonly StoredSnapshot[];
+  readonly snapshots: readonly StoredInstanceRecord[];
   /** The log did not reach back to the reader's position, so the list has at most the current snapshot. */
   readonly isCurrent: boolean;
   /** The reader's next position. */
@@ -51,7 +51,7 @@ interface Unseen {
 }
 
 export interface StoredDelivery extends Omit<MessageDelivery, 'snapshot'> {
-  readonly snapshot?: StoredSnapshot;
+  readonly snapshot?: StoredInstanceRecord;
 }
 
 /** One reader's hold on a log. */
@@ -70,7 +70,7 @@ export interface InstanceWatch {
 interface Logged {
   /** Grows over all logs. */
   readonly position: number;
-  readonly snapshot: StoredSnapshot;
+  readonly snapshot: StoredInstanceRecord;
   readonly bytes: number;
   /** Numbers of the messages that left the mailbox with it. */
   readonly read: readonly number[];

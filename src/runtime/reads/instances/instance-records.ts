@@ -10,7 +10,7 @@ import { MACHINE, type InstanceRecord } from '../../../wire/messages/instances.t
 import type { ColdReader } from '../../values/cold-reader.ts';
 
 /** A snapshot with its values in their stored form. `encodedSnapshot` gives it the form of a message. */
-export interface StoredSnapshot extends Omit<
+export interface StoredInstanceRecord extends Omit<
   InstanceRecord,
   'state' | 'result' | 'largeState' | 'largeResult'
 > {
@@ -36,7 +36,11 @@ export function isChange(event: LedgerEvent): event is InstanceChange {
 }
 
 /** The snapshot with the state and result of a cold task. Call it in `cold.complete`. */
-export function withMoved(snapshot: StoredSnapshot, { tasks }: FleetState, cold: ColdReader): StoredSnapshot {
+export function withMoved(
+  snapshot: StoredInstanceRecord,
+  { tasks }: FleetState,
+  cold: ColdReader,
+): StoredInstanceRecord {
   const { state, result, ...rest } = snapshot;
   if (!needsRead(state) && !needsRead(result)) return snapshot;
   const kept = tasks.get(snapshot.id as TaskId);
@@ -50,7 +54,7 @@ export function withMoved(snapshot: StoredSnapshot, { tasks }: FleetState, cold:
   };
 }
 
-export function encodedSnapshot(format: Format, snapshot: StoredSnapshot): InstanceRecord {
+export function encodedSnapshot(format: Format, snapshot: StoredInstanceRecord): InstanceRecord {
   const { state, result } = snapshot;
   return {
     ...snapshot,
@@ -64,7 +68,7 @@ export function stateOf(task: Task | undefined): StoredValue | undefined {
   return task?.durable?.saved.get(MACHINE)?.value;
 }
 
-export function snapshotOf(task: Task, { sequence }: FleetState): StoredSnapshot {
+export function snapshotOf(task: Task, { sequence }: FleetState): StoredInstanceRecord {
   const { spec, status, durable, result, error } = task;
   return {
     id: spec.id,
@@ -81,8 +85,8 @@ export function snapshotOf(task: Task, { sequence }: FleetState): StoredSnapshot
 export function snapshotAfter(
   event: InstanceChange,
   { tasks, sequence }: FleetState,
-  saved?: StoredSnapshot,
-): StoredSnapshot | null {
+  saved?: StoredInstanceRecord,
+): StoredInstanceRecord | null {
   const task = tasks.get(event.id);
   const values = event.type === 'task.saved' ? event.values : undefined;
   const logged = values?.find(({ name }) => name === MACHINE);

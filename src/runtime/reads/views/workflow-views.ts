@@ -2,7 +2,7 @@
 import type {
   Child,
   WorkflowState,
-  SavedValue,
+  DurableValue,
   StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
 import { latestNamed, noNamedTask } from '../../../domain/workflows/names.ts';
@@ -130,7 +130,7 @@ function messagesOf(durable: WorkflowState | undefined): ShownMessage[] {
 function listsOf(
   durable: WorkflowState | undefined,
   { value, message, saved: hasSaved = true }: WorkflowQuery,
-): { readonly saved: SavedValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
+): { readonly saved: DurableValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
   if (durable === undefined) return { saved: [], messages: [], children: [] };
   const { saved, past, children } = durable;
   if (value === undefined && message === undefined)
@@ -155,7 +155,7 @@ function shownValue(
 }
 
 function savedView(
-  { name, value, kind, at, tookMs, journal }: SavedValue,
+  { name, value, kind, at, tookMs, journal }: DurableValue,
   preview: number | undefined,
 ): SavedView {
   const view = { name, kind: kind ?? null, at, tookMs: tookMs ?? null, ...shownValue(value, preview) };
