@@ -36,8 +36,8 @@ export const operations: readonly Mutant[] = [
     rule: 'health',
     breaks: 'problems with the work do not degrade the fleet',
     file: 'src/domain/health/health.ts',
-    find: '...(facts.problems ?? []).map(problemReason),',
-    replace: '',
+    find: '(problem) => problem.cause === cause',
+    replace: '() => false',
     tests,
   },
   {

@@ -69,3 +69,24 @@ test('a full ledger disk is reported ahead of the missing leader', async () => {
   await stage.until('it is healthy again', () => readReplica.queries.status().health === 'healthy', 60_000);
   readReplica.close();
 });
+
+test('the leader, and without one a standby, names the causes in a header of the status', async () => {
+  const { stage, readReplica } = await stageOf();
+  const { bus } = stage.world.host('asker').ports(stage.fleet.name);
+  const subject = subjectsOf(stage.fleet.name).api('status');
+  const causes = async () => {
+    const asked = new Promise((resolve) =>
+      bus.request({ subject, data: new Uint8Array(0), timeoutMs: 1_000 }, resolve),
+    );
+    return (await stage.ask(asked)).headers['Conclave-Causes'];
+  };
+  expect(await causes()).toBeUndefined();
+  await stage.ask(stage.client.submit({ type: 'work', requiredCapabilities: ['flying'] }));
+  expect(await causes()).toBe('no_capable_agent');
+  stage.world.ledger(stage.fleet.name).fillDisk();
+  stage.client.submit({ type: 'work' }).catch(() => undefined);
+  await stage.until('nobody leads', () => !readReplica.hasLeader, 30_000);
+  await stage.run(5_000);
+  expect(await causes()).toBe('ledger_unusable,no_leader,no_capable_agent');
+  readReplica.close();
+});

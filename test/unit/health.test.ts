@@ -1,7 +1,9 @@
 /** How a fleet does: each clause of the rule and both sides of each bound. */
 import { describe, expect, test } from 'vitest';
 import { abilityOf, lackOf } from '../../src/domain/placement/ability.ts';
-import { fleetHealth, type HealthFacts, type Unmet } from '../../src/domain/health/health.ts';
+import { fleetHealth } from '../../src/domain/health/health.ts';
+import type { HealthFacts } from '../../src/domain/health/reasons.ts';
+import type { Unmet } from '../../src/domain/health/unmet.ts';
 import { profileOf } from './harness.ts';
 
 const fine: HealthFacts = {
@@ -98,7 +100,14 @@ const cases: [string, Partial<HealthFacts>, string, string[]][] = [
 ];
 
 test.each(cases)('%s', (_, facts, word, reasons) => {
-  expect(fleetHealth({ ...fine, ...facts })).toEqual({ word, reasons });
+  expect(fleetHealth({ ...fine, ...facts })).toEqual({ word, reasons, causes: expect.any(Array) });
+});
+
+test('names each cause once, worst first, also one whose reasons are only counted', () => {
+  const dead = Array.from({ length: 12 }, (_, i) => `agent_${i}`);
+  const facts = { ...fine, known: 16, dead, duplicate: 'two', unmet: [unmetOf(1, analysis)] };
+  expect(fleetHealth(facts).causes).toEqual(['few_alive', 'two_ledgers', 'dead_agents', 'no_capable_agent']);
+  expect(fleetHealth(fine).causes).toEqual([]);
 });
 
 test('at most ten reasons are listed, and the rest counted', () => {

@@ -1,6 +1,7 @@
 /** A reader of an in-memory fleet, fed with every event. The test supplies heartbeats, suspicion and leadership. */
 import type { Broker } from '../../src/domain/health/durability.ts';
 import type { LedgerEvent } from '../../src/domain/base/events.ts';
+import type { WorkProblem } from '../../src/domain/base/work-problems.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
 import type { Suspicion } from '../../src/wire/views/views.ts';
@@ -15,6 +16,7 @@ export class QueriesStage {
   readonly queries: Queries;
   hasLeader = true;
   broker: Broker | null = null;
+  problems: WorkProblem[] = [];
   now = 5_000;
 
   constructor() {
@@ -37,6 +39,7 @@ export class QueriesStage {
       hasLeader: () => this.hasLeader,
       fault: () => null,
       broker: () => this.broker,
+      problems: () => this.problems,
     });
   }
 

@@ -1,16 +1,16 @@
 /** Checks of the fleet: its leader, health and agents. */
 import { duration } from '../../lib/duration.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import { isLedgerFault, faultIn } from '../../domain/health/health.ts';
-import { hasRemedy } from '../../domain/base/work-problems.ts';
+import { isCause, reasonTable } from '../../domain/health/reasons.ts';
+import { causesIn, hasCause, ledgerFaultIn, type StatusReply } from '../../wire/messages/status-causes.ts';
 import type { ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { fullestOf, fullFleet, useText } from '../../domain/capacity/fullness.ts';
 
-/** Advice for a ledger fault, which needs no agent restart. */
-const LEDGER_REMEDY = 'fix the reported ledger problem; running agents recover automatically';
+/** The advice for a reason whose cause this release does not know, or that an older leader gave only as text. */
+const SEE_GUIDE = 'see "Health" in docs/guides/monitor.md';
 const START_ONE = 'start an electable agent: `conclave agent --id …`, without --no-electable';
 
 export function checkLeader(diagnostics: Diagnostics): Finding {
@@ -29,8 +29,8 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
   }
   const { value: view } = status;
   const found = `fleet ${subjects.fleet} has no leader`;
-  const fault = view.hasLeader ? null : faultIn(view);
-  if (fault !== null) return error('leader', `${found}: ${fault}`, LEDGER_REMEDY);
+  const fault = view.hasLeader ? null : ledgerFaultIn(status);
+  if (fault !== null) return error('leader', `${found}: ${fault}`, reasonTable.ledger_unusable.advice);
   if (!view.hasLeader) return error('leader', found, start);
   return ok('leader', `${view.leader ?? ''}, term ${view.term}, for ${duration(view.sinceMs ?? 0)}`);
 }
@@ -41,7 +41,7 @@ export function checkHealth({ status }: Diagnostics): Finding[] {
   const { health, reasons } = status.value;
   if (health === 'healthy') return [ok('health', health)];
   const found = `${health}: ${reasons.join('; ')}`;
-  const advice = adviceFor(reasons);
+  const advice = adviceFor(status);
   return [health === 'degraded' ? warning('health', found, advice) : error('health', found, advice)];
 }
 
@@ -56,13 +56,13 @@ export function checkCapacity({ status, subjects }: Diagnostics): Finding[] {
   ];
 }
 
-function adviceFor(reasons: readonly string[]): string {
-  if (reasons.some(isLedgerFault)) return LEDGER_REMEDY;
-  if (reasons.every(hasRemedy)) return 'each reason says how to fix it';
-  const isStuck = reasons.some((each) => each.includes('pending task'));
-  if (isStuck)
-    return 'start an agent that can take these tasks, or cancel them: `conclave tasks --status pending` lists them';
-  return '`conclave agents` shows who is missing; restart them';
+function adviceFor(status: StatusReply): string {
+  // The other reasons may be consequences of this one, and restarting agents would not help.
+  if (hasCause(status, 'ledger_unusable')) return reasonTable.ledger_unusable.advice;
+  const advice = causesIn(status).flatMap((cause) =>
+    isCause(cause) ? (reasonTable[cause].advice ?? []) : SEE_GUIDE,
+  );
+  return advice.length === 0 ? 'each reason says how to fix it' : [...new Set(advice)].join('; ');
 }
 
 export function checkAgents(diagnostics: Diagnostics): Finding[] {

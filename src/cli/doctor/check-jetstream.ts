@@ -1,5 +1,5 @@
 /** Checks that JetStream is available, and the state of the ledger and its snapshots. */
-import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
+import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import {

@@ -11,6 +11,7 @@ import {
   RECOVERY_GUIDE,
   type LedgerId,
 } from '../../wire/ledger-id.ts';
+import { hasCause } from '../../wire/messages/status-causes.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { request, type Diagnostics } from './diagnostics.ts';
 import { error, ok, type Finding } from './finding.ts';
@@ -62,8 +63,7 @@ async function mayPublish(ports: Diagnostics['ports'], subject: string): Promise
 
 export function checkOneLedger({ ledgerStream, status }: Diagnostics, survey: LedgerSurvey): Finding {
   const { active, superseded, heard } = survey;
-  const reasons = 'value' in status ? status.value.reasons : [];
-  if (active > 1 || heard.length > 1 || reasons.some((reason) => reason.includes(RECOVERY_GUIDE))) {
+  if (active > 1 || heard.length > 1 || ('value' in status && hasCause(status, 'two_ledgers'))) {
     const where = heard.length > 1 ? heard.map(describeLedger).join('; ') : 'in different JetStream domains';
     return error(check, `the fleet has two ledgers (${where})`, RECOVERY_GUIDE);
   }

@@ -13,10 +13,14 @@ import { silentLog } from '../../runtime/messaging/log.ts';
 import { Rejections } from '../../runtime/messaging/rejections.ts';
 import { Roster, type ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { Fleet } from '../../sdk/fleet.ts';
+import { Caller, type Answer } from '../../sdk/requests/caller.ts';
 import { subjectsOf, type Subjects } from '../../wire/subjects.ts';
 import type { AgentView, StatusView } from '../../wire/views/views.ts';
 
-export type ValueOrFailure<T> = { readonly value: T } | { readonly failure: Error };
+interface Failure {
+  readonly failure: Error;
+}
+export type ValueOrFailure<T> = { readonly value: T } | Failure;
 
 export interface Diagnostics {
   readonly ports: Pick<NatsPorts, 'bus' | 'clock' | 'random' | 'serverInfo'>;
@@ -34,7 +38,7 @@ export interface Diagnostics {
   readonly user: ApiOutcome;
   /** The local wall clock when each of these replies arrived. */
   readonly wallAt: { readonly ledgerStream: number; readonly user: number };
-  readonly status: ValueOrFailure<StatusView>;
+  readonly status: Answer<StatusView> | Failure;
   readonly agents: ValueOrFailure<readonly AgentView[]>;
   /** The latest heartbeat of each incarnation that was received. */
   readonly heartbeats: readonly ReceivedHeartbeat[];
@@ -66,7 +70,7 @@ export async function diagnose(
   const [snapshotStream, account, status, agents] = await Promise.all([
     api(`STREAM.INFO.${snapshotSubjectsOf(fleet).stream}`),
     api('INFO'),
-    asked(client.status({ timeoutMs: QUESTION_MS })),
+    askStatus(parts),
     asked(client.agents()),
   ]);
   const heartbeats = await listening.end(listenMs);
@@ -96,6 +100,18 @@ async function asked<T>(question: Promise<T>): Promise<ValueOrFailure<T>> {
   } catch (error) {
     return { failure: error instanceof Error ? error : new Error(String(error)) };
   }
+}
+
+/** Unlike `fleet.status()`, it keeps the headers of the reply, which name the causes of the reasons. */
+async function askStatus({
+  ports,
+  subjects,
+}: Pick<Diagnostics, 'ports' | 'subjects'>): Promise<Diagnostics['status']> {
+  const rejections = new Rejections(ports.clock, silentLog);
+  const caller = new Caller({ ports, subjects, rejections, timeoutMs: QUESTION_MS });
+  const answer = await asked(caller.ask('status', {}));
+  caller.close();
+  return 'value' in answer ? answer.value : answer;
 }
 
 interface Listening {

@@ -4,23 +4,8 @@
  */
 import { namesAndRest } from '../../lib/name-list.ts';
 
-export const workProblemCauses = [
-  'hung_handlers',
-  'starved_tasks',
-  'failing_tasks',
-  'fleet_full',
-  'snapshots_failing',
-  'overdue_schedules',
-  'failing_schedules',
-  'skipping_schedules',
-  'clock_went_back',
-  'value_stream',
-] as const;
-
-/** At most one for each cause. */
-export interface WorkProblem {
-  /** One of `workProblemCauses`, or a cause of a later release. */
-  readonly cause: string;
+/** What one of the leader's checks has found. */
+export interface WorkFinding {
   /** The worst affected agent or task type. */
   readonly subject: string;
   /** How many agents or task types are affected. */
@@ -29,20 +14,22 @@ export interface WorkProblem {
   readonly remedy: string;
 }
 
+/** At most one for each cause. */
+export interface WorkProblem extends WorkFinding {
+  /** A `LeaderCause` of `src/domain/health/reasons.ts`, or a cause of a later release. */
+  readonly cause: string;
+}
+
+/** The most problems that a heartbeat may have. */
+export const PROBLEMS_MAX = 16;
 /** Longest `text` and longest `remedy`, in characters. */
 export const PROBLEM_TEXT_MAX = 1_024;
 
 const NAMES_MAX = 5;
-const REMEDY_SEPARATOR = '. To fix: ';
 
 /** Formats the problem as an entry of a status's `reasons`. */
 export function problemReason({ text, remedy }: Pick<WorkProblem, 'text' | 'remedy'>): string {
-  return `${text}${REMEDY_SEPARATOR}${remedy}`;
-}
-
-/** Whether an entry of `reasons` already says what to do. */
-export function hasRemedy(reason: string): boolean {
-  return reason.includes(REMEDY_SEPARATOR);
+  return `${text}. To fix: ${remedy}`;
 }
 
 /** The first few names in backticks, and the number of the rest. */

@@ -1,6 +1,6 @@
 /** How full a fleet is, and the problem that degrades it before anything is refused. */
 import { counted } from '../../lib/counted.ts';
-import { commandText, type WorkProblem } from '../base/work-problems.ts';
+import { commandText, type WorkFinding } from '../base/work-problems.ts';
 import type { FleetState } from '../base/state.ts';
 import { KEPT_BYTES_MAX } from './ledger-size.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -42,7 +42,7 @@ export function fullestOf({ limits }: Pick<Capacity, 'limits'>): Capacity['limit
   return limits.toSorted((a, b) => b.used / b.max - a.used / a.max)[0];
 }
 
-export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkProblem | null {
+export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkFinding | null {
   const near = limits.filter(({ used, max }) => used >= WARNING_SHARE * max);
   const worst = fullestOf({ limits: near });
   if (worst === undefined) return null;
@@ -51,7 +51,6 @@ export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkPro
   const waiters =
     waiting === 0 ? '' : `, and ${counted(waiting, 'task')} cannot continue until there is room`;
   return {
-    cause: 'fleet_full',
     subject: setting,
     count: near.length,
     text: `the fleet is ${isFull ? 'full' : 'nearly full'}: it uses ${near.map(useText).join(' and ')}${waiters}`,

@@ -1,7 +1,7 @@
 /** The problems of schedules that the fleet's status reports. */
 import { assertNever } from '../../lib/assert.ts';
 import { duration } from '../../lib/duration.ts';
-import { commandText, nameList, type WorkProblem } from '../base/work-problems.ts';
+import { commandText, nameList, type WorkFinding } from '../base/work-problems.ts';
 import type { FleetState } from '../base/state.ts';
 import type { Calendar } from './calendar.ts';
 import { tickDueAt } from './decide-ticks.ts';
@@ -17,11 +17,10 @@ export function clockProblem(
   fleet: string,
   { serverClock, schedules }: FleetState,
   at: number,
-): WorkProblem | null {
+): WorkFinding | null {
   const { wentBackAt = null, wentBackMs = 0 } = serverClock ?? {};
   if (wentBackAt === null || at - wentBackAt >= REPORTED_MS || schedules.size === 0) return null;
   return {
-    cause: 'clock_went_back',
     subject: 'schedules',
     count: 1,
     text: `the NATS server's clock went back by ${duration(wentBackMs)}; cron schedules continue from the new time, so a tick time may come again`,
@@ -29,7 +28,7 @@ export function clockProblem(
   };
 }
 
-export function overdueSchedules(state: FleetState, at: number): WorkProblem | null {
+export function overdueSchedules(state: FleetState, at: number): WorkFinding | null {
   // Ticks that were missed before this term are about to be decided.
   if (at - state.leaderSince < OVERDUE_MS) return null;
   const names = [...state.schedules.values()]
@@ -38,7 +37,6 @@ export function overdueSchedules(state: FleetState, at: number): WorkProblem | n
   const [subject] = names;
   if (subject === undefined) return null;
   return {
-    cause: 'overdue_schedules',
     subject,
     count: names.length,
     text: `these schedules cannot submit their task: ${nameList(names)}`,
@@ -53,28 +51,28 @@ export function troubledSchedules(
   state: FleetState,
   at: number,
   calendar: Calendar,
-): WorkProblem[] {
+): Record<'failing' | 'skipping', WorkFinding | null> {
   const found = [...state.schedules.values()].flatMap((schedule) => {
     const streak = streakOf(state, schedule, at, calendar);
     return streak === null ? [] : [{ name: schedule.name, streak }];
   });
-  const byCause = {
-    failing_schedules: found.filter(({ streak }) => streak.kind === 'failing'),
-    skipping_schedules: found.filter(({ streak }) => streak.kind !== 'failing'),
-  };
-  return Object.entries(byCause).flatMap(([cause, [first, ...rest]]) => {
-    if (first === undefined) return [];
+  const findingOf = ([first, ...rest]: typeof found): WorkFinding | null => {
+    if (first === undefined) return null;
     const { text, remedy } = streakText(fleet, first.name, first.streak);
     const others = rest.length === 0 ? '' : `; likewise ${nameList(rest.map(({ name }) => name))}`;
-    return [{ cause, subject: first.name, count: rest.length + 1, text: text + others, remedy }];
-  });
+    return { subject: first.name, count: rest.length + 1, text: text + others, remedy };
+  };
+  return {
+    failing: findingOf(found.filter(({ streak }) => streak.kind === 'failing')),
+    skipping: findingOf(found.filter(({ streak }) => streak.kind !== 'failing')),
+  };
 }
 
 function streakText(
   fleet: string,
   name: string,
   streak: ScheduleStreak,
-): Pick<WorkProblem, 'text' | 'remedy'> {
+): Pick<WorkFinding, 'text' | 'remedy'> {
   const run = commandText(fleet, `run-schedule ${name}`);
   switch (streak.kind) {
     case 'failing':

@@ -5,6 +5,7 @@
  * Those of the fleet come from the ledger and from heartbeats: every server shows the same ones, so take the maximum
  * over servers, not the sum. Those of the server are its own.
  */
+import { leaderCauses } from '../../domain/health/reasons.ts';
 import { skipCauses } from '../../domain/schedules/schedule.ts';
 import { appendBucketsMs } from '../../runtime/reads/index.ts';
 import { dropCauses } from '../../domain/messages/messages-model.ts';
@@ -45,7 +46,7 @@ export const metricList = {
   conclave_fleet_health: gauge('fleet', '1 for the current health: healthy, degraded or unhealthy', 'health'),
   conclave_work_problems: gauge(
     'fleet',
-    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, fleet_full, snapshots_failing, overdue_schedules, failing_schedules, skipping_schedules, clock_went_back, value_stream',
+    `Agents or task types that degrade the fleet, by cause: ${leaderCauses.join(', ')}`,
     'cause',
   ),
   conclave_capacity_used_ratio: gauge(

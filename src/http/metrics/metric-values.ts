@@ -4,7 +4,7 @@
  */
 import type { IntervalHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
-import { workProblemCauses } from '../../domain/base/work-problems.ts';
+import { leaderCauses, problemWith } from '../../domain/health/reasons.ts';
 import { attemptOf, oldestIn, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';
@@ -244,7 +244,7 @@ function fillStates(fleet: Meter, readReplica: FigureSources['readReplica']): vo
 /** Every known cause has a series, so that an alert sees it rise from 0. */
 function problemCounts({ queries }: FigureSources['readReplica']): (readonly [string, number])[] {
   const problems = queries.problems();
-  return workProblemCauses.map((cause) => [cause, problems.find((each) => each.cause === cause)?.count ?? 0]);
+  return leaderCauses.map((cause) => [cause, problemWith(cause, problems)?.count ?? 0]);
 }
 
 /** The first types keep their series; the rest share one. */

@@ -3,7 +3,7 @@
  * JSON or an error code. Only the fields that are read are validated, and a malformed reply is treated as inconclusive.
  */
 import { isRecord } from '../../domain/base/fields.ts';
-import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
+import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from '../errors.ts';
 

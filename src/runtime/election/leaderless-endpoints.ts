@@ -4,9 +4,10 @@
  */
 import { problem } from '../../domain/base/errors.ts';
 import type { Incoming, Ledger, Subscription } from '../../ports.ts';
+import { causesHeader } from '../../wire/messages/status-causes.ts';
 import { Queries } from '../reads/queries.ts';
 import type { QueriesSource } from '../reads/queries-source.ts';
-import { ledgerFaultText } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
 import type { Replica } from '../ledger/replica.ts';
 import { answer, mayAnswer, refuse, type ReplyPosition } from '../messaging/respond.ts';
 import type { Roster } from '../heartbeats/roster.ts';
@@ -46,9 +47,11 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
   });
   const status = bus.subscribe(subjects.api('status'), (message) => {
     const why = ledgerFaultText(fault());
-    // Always include the terms: without a leader, the caller's next question is who led last.
-    if (isForUs(message)) answer(message, { ...queries().status(), terms: queries().terms() }, position());
-    else if (why !== null && isAlone() && mayAnswer(message, null, options))
+    if (isForUs(message)) {
+      const { status: view, causes } = queries().judged();
+      // Always include the terms: without a leader, the caller's next question is who led last.
+      answer(message, { ...view, terms: queries().terms() }, position(), causesHeader(causes));
+    } else if (why !== null && isAlone() && mayAnswer(message, null, options))
       refuse(message, problem('NO_LEADER', why), position());
   });
   return asOne([trigger, status]);

@@ -1,5 +1,5 @@
 /** The queries that a leader answers, over its speculative state and what it knows of its members. */
-import { ledgerFaultText } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from '../reads/queries.ts';
 import type { Liveness } from './watches/liveness.ts';

@@ -8,7 +8,7 @@
  * I8  Sequences in errors and reads are used only to decide whether the entry is ours.
  */
 import { assert, assertNever } from '../../lib/assert.ts';
-import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
+import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type {
   AppendOutcome,

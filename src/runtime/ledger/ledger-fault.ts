@@ -2,7 +2,7 @@
  * The current reason why the ledger accepts no writes, whether detected here or reported by another process. A lasting fault is
  * logged once, and once more when it ends.
  */
-import { ledgerFaultText } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 

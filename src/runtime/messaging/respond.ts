@@ -23,8 +23,8 @@ export interface ReplyPosition {
   readonly sequence: number;
 }
 
-export function answer(message: Incoming, value: unknown, position: ReplyPosition): void {
-  send(message, answerTo(message, value), position);
+export function answer(message: Incoming, value: unknown, position: ReplyPosition, more?: Headers): void {
+  send(message, answerTo(message, value), position, more);
 }
 
 /** Encodes an answer, which may be sent later. */
@@ -32,8 +32,14 @@ export function answerTo(message: Incoming, value: unknown, bytesMax = Infinity)
   return encodeWithin(value, answerFormat(message), bytesMax);
 }
 
-export function send(message: Incoming, { data, format }: Encoded, position: ReplyPosition): void {
-  message.respond(data, headersOf(format, position));
+/** `more`: headers beside those that every reply has. */
+export function send(
+  message: Incoming,
+  { data, format }: Encoded,
+  position: ReplyPosition,
+  more?: Headers,
+): void {
+  message.respond(data, Object.assign(headersOf(format, position), more));
 }
 
 export function refuse(message: Incoming, problem: Problem, position: ReplyPosition): void {

@@ -6,6 +6,7 @@
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
+import type { Cause, HealthFacts } from '../../domain/health/reasons.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import type { FleetState, Member, Proposal } from '../../domain/base/state.ts';
@@ -231,6 +232,11 @@ export class Queries {
   }
 
   status(): StatusView {
+    return this.judged().status;
+  }
+
+  /** The status, the causes of its reasons, and the facts that they were derived from. */
+  judged(): { readonly status: StatusView; readonly causes: readonly Cause[]; readonly facts: HealthFacts } {
     const { fleet, ledgerNow, broker, fault } = this.#source;
     const hasLeader = this.#source.hasLeader();
     const state = this.#stateNow();
@@ -243,20 +249,27 @@ export class Queries {
       (member) => this.#see(member).heartbeat?.format,
     );
     const outdated = format.behind.filter((each) => each.format < state.format).map(({ id }) => id);
-    const facts = { ...troubled, outdated, fault: fault(), hasLeader, known, alive, averageHealth };
     const unmet = statistics.unmet();
-    const health = fleetHealth({
-      ...facts,
+    const facts: HealthFacts = {
+      ...troubled,
       fleet,
+      outdated,
+      fault: fault(),
+      hasLeader,
+      known,
+      alive,
+      averageHealth,
       duplicate: broker()?.duplicate,
       problems: this.problems(),
       unmet,
       unmetMore: statistics.unmetKinds - unmet.length,
-    });
+    };
+    const health = fleetHealth(facts);
     const at = ledgerNow();
     const pace = statistics.pace(at);
     const view = statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
-    return { ...view, ...given({ capacity: this.#source.capacity?.() }) };
+    const status = { ...view, ...given({ capacity: this.#source.capacity?.() }) };
+    return { status, causes: health.causes, facts };
   }
 
   limits(): LimitsView {
@@ -276,8 +289,8 @@ export class Queries {
   }
 
   overview(): OverviewView {
-    const { ledgerNow, now, fault, told, isPast = false } = this.#source;
-    const status = this.status();
+    const { ledgerNow, now, told, isPast = false } = this.#source;
+    const { status, facts } = this.judged();
     return overviewOf({
       state: this.#stateNow(),
       status,
@@ -285,9 +298,7 @@ export class Queries {
       catalog: this.#catalogNow(),
       flows: this.#flowsNow(),
       types: this.countTypes(),
-      unmet: this.#statisticsNow().unmet(),
-      problems: this.problems(),
-      fault: fault(),
+      facts,
       ...(told?.() ?? { news: [], heard: [] }),
       isPast,
       at: ledgerNow(),

@@ -4,7 +4,7 @@
  */
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../domain/base/events.ts';
-import { ledgerFaultText } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { isPresent, type FleetState, type MemberStatus } from '../../domain/base/state.ts';

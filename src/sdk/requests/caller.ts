@@ -5,7 +5,6 @@
  */
 import { withoutVersions } from '../../compat/older-versions.ts';
 import { backoffMs } from '../../lib/backoff.ts';
-import { faultIn } from '../../domain/health/health.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
 import { type ConclaveError, errorOf, problem, type Problem, problemOf } from '../../domain/base/errors.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../../ports.ts';
@@ -22,6 +21,7 @@ import {
 } from '../../wire/operations.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import { answerHeaders, MAX_PAYLOAD_HEADER } from '../../wire/messages/headers.ts';
+import { ledgerFaultIn } from '../../wire/messages/status-causes.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { subscribeToEvents } from './event-subscription.ts';
 import { addressed, messageOf } from './request-body.ts';
@@ -82,6 +82,7 @@ export interface Answer<Value = unknown> {
   readonly term: number;
   /** The reply reflects the ledger up to this sequence. A replica that has applied it sees the same effect. */
   readonly sequence: number;
+  readonly headers: Headers;
 }
 
 /** Timeout of one try on a fast network, so that a leader that dies holding the request does not use up the whole deadline. */
@@ -377,7 +378,9 @@ export class Caller {
     call.forget = ports.bus.request(message, (heard) => {
       const status = this.#read('status', heard);
       const fault =
-        status.kind === 'answer' ? faultIn(status.value.value as AnswerTo<'status'>) : messageIn(status);
+        status.kind === 'answer'
+          ? ledgerFaultIn(status.value as Answer<AnswerTo<'status'>>)
+          : messageIn(status);
       const isHopeful = status.kind === 'answer' && fault === null && outcome.kind === 'noResponders';
       const hasLeader = isHopeful && (status.value.value as AnswerTo<'status'>).hasLeader;
       if (hasLeader && isNew(call.operation)) this.#checkServed(call, failures);
@@ -419,7 +422,7 @@ export class Caller {
     if (heard.kind !== 'answer') return heard;
     addSuspendedCount(operation, heard.value);
     const sequence = numberIn(outcome.headers, answerHeaders.sequence);
-    return { kind: 'answer', value: { value: heard.value, term, sequence } };
+    return { kind: 'answer', value: { value: heard.value, term, sequence, headers: outcome.headers } };
   }
 
   /** Whether a reply with this term is from a deposed leader. Otherwise records the term. */

@@ -4,7 +4,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
-import { PROBLEM_TEXT_MAX } from '../../domain/base/work-problems.ts';
+import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Elapsed, Id, Ms, Names, ofAttempt, Share, Text, TypeName, Version } from './fields.ts';
 
@@ -102,7 +102,7 @@ export const HeartbeatSchema = Type.Object({
   /** Why this agent could not save the snapshot that is due. */
   snapshotError: Type.Optional(Text(512)),
   /** Why work is not completing. Leader only. */
-  problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: 16 })),
+  problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: PROBLEMS_MAX })),
   /** How full the fleet is, as in its status. Leader only. */
   capacity: Type.Optional(
     Type.Object({

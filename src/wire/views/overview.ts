@@ -6,6 +6,7 @@
  */
 import { LineSchema, tones } from './history.ts';
 import { Type } from '../validation/schema.ts';
+import { reasonPages } from '../../domain/health/reasons.ts';
 import { decisions, memberStates } from '../../domain/base/statuses.ts';
 import {
   Closed,
@@ -41,8 +42,8 @@ const ReasonSchema = Closed({
   text: Text('what is wrong: hunter_1 is dead'),
   detail: Nullable(Type.String(), 'the consequence: 3 of its 4 tasks run elsewhere'),
   since: Nullable(Type.Number(), 'start time, if known; with glyph suspect, time of the last heartbeat'),
-  view: Nullable(words(['agents', 'tasks', 'failures', 'elections'], 'a view'), 'where to find details'),
-  id: Nullable(Type.String(), 'id of the agent or task, if there is exactly one'),
+  view: Nullable(words(reasonPages, 'a view'), 'where to find details'),
+  id: Nullable(Type.String(), 'id of the agent or task, or name of the schedule, if there is exactly one'),
   filter: Type.Optional(
     Described('filter for the affected tasks', {
       status: Text('a task status, or open'),
@@ -201,7 +202,10 @@ export const OverviewSchema = Described('summary of the fleet', {
   sequence: Count('sequence of the last entry included'),
   at: Time('ledger time of the summary; for a historical state, time of that entry'),
   status: StatusViewSchema,
-  reasons: Type.Array(ReasonSchema, described('health problems, worst first, at most 5')),
+  reasons: Type.Array(
+    ReasonSchema,
+    described('health problems, worst first; at most 4 lines for each cause'),
+  ),
   attention: Type.Array(
     ConcernSchema,
     described(

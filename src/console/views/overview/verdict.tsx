@@ -42,7 +42,7 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
           {reasons.length === 0 ? (
             <WellReasons fleet={fleet} />
           ) : (
-            reasons.map((reason) => <Why key={reason.text} reason={reason} fleet={fleet} />)
+            reasons.map((reason, index) => <Why key={index} reason={reason} fleet={fleet} />)
           )}
         </ul>
       </div>
@@ -65,10 +65,10 @@ const glyphs: Readonly<Record<Reason['glyph'], Glyph>> = {
 
 function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overview }) {
   const { tone, glyph, view, id, text: reasonText } = reason;
-  // These begin with an agent's id, which must not be capitalised.
-  const text = (
-    <Sentence text={glyph === 'dead' || glyph === 'suspect' ? reasonText : capitalised(reasonText)} />
-  );
+  // An agent's id must not be capitalised.
+  const beginsWithId =
+    glyph === 'dead' || glyph === 'suspect' || (id !== null && reasonText.startsWith(`${id} `));
+  const text = <Sentence text={beginsWithId ? reasonText : capitalised(reasonText)} />;
   const more = [sinceText(reason, fleet), reason.detail].filter((part) => part !== null).join('; ');
   return (
     <li>

@@ -3,7 +3,7 @@
  * `joinTimeoutMs`. The caller sends the join requests and reports their outcomes here.
  */
 import { problem, type Problem } from '../../../domain/base/errors.ts';
-import { ledgerFaultText } from '../../../domain/health/health.ts';
+import { ledgerFaultText } from '../../../domain/health/ledger-fault-text.ts';
 import type { RequestOutcome } from '../../../ports.ts';
 import type { HeartbeatSource } from './heartbeat.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';

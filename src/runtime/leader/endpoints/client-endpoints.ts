@@ -16,7 +16,7 @@ import { decideDelete } from '../../../domain/retention/erasure-feature.ts';
 import { decideRetry } from '../../../domain/tasks/decide-retry.ts';
 import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts';
 import { ConclaveError, invalid, problem } from '../../../domain/base/errors.ts';
-import { ledgerFaultText } from '../../../domain/health/health.ts';
+import { ledgerFaultText } from '../../../domain/health/ledger-fault-text.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
@@ -26,6 +26,7 @@ import type { Endpoint, Incoming } from '../../../ports.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
 import { BallotSchema, type BallotMessage, type ProposeMessage } from '../../../wire/messages/votes.ts';
 import type { ChangeMessage } from '../../../wire/messages/fields.ts';
+import { causesHeader } from '../../../wire/messages/status-causes.ts';
 import type { AdminMessage } from '../../../wire/messages/admin.ts';
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import {
@@ -113,10 +114,13 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   agents: list(({ queries }, filter, limit) => queries.agents(filter, fitting(limit))),
   status: (leader, { terms = false }, message) => {
     const { queries, committer, requestQueue } = leader;
-    const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
+    const view = () => {
+      const { status, causes } = queries.judged();
+      return { value: terms ? { ...status, terms: queries.terms() } : status, headers: causesHeader(causes) };
+    };
     // A read waits for uncommitted entries, so it would hang for as long as the ledger fault lasts.
     const why = ledgerFaultText(leader.stoppedBy);
-    if (why === null || committer.isSettled) requestQueue.read(message, view, false);
+    if (why === null || committer.isSettled) requestQueue.readWithHeaders(message, view, false);
     else requestQueue.refuse(message, problem('NO_LEADER', why));
   },
   limit: setLimit,

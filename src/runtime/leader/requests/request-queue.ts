@@ -6,7 +6,7 @@
 import type { DecisionContext, Verdict } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { bytesInEntry, bytesInMessage } from '../../../domain/base/sizes.ts';
-import type { Incoming } from '../../../ports.ts';
+import type { Headers, Incoming } from '../../../ports.ts';
 import type { Encoded } from '../../../wire/encoding/codec.ts';
 import { MAX_PAYLOAD_HEADER } from '../../../wire/messages/headers.ts';
 import { VALUE_HEADER } from '../../../wire/messages/values.ts';
@@ -114,17 +114,29 @@ export class RequestQueue {
 
   /** Replies to a read once everything that it shows is committed. `isConsistent` also confirms leadership first. */
   read(message: Incoming, view: () => unknown, isConsistent: boolean): void {
+    this.readWithHeaders(message, () => ({ value: view() }), isConsistent);
+  }
+
+  /** Like `read`, for a reply that has headers of its own. */
+  readWithHeaders(
+    message: Incoming,
+    view: () => { readonly value: unknown; readonly headers?: Headers },
+    isConsistent: boolean,
+  ): void {
     const { phase } = this.#leader;
     if (phase === 'over' || (isConsistent && phase === 'resigning')) return;
-    const again = (): void => this.read(message, view, isConsistent);
+    const again = (): void => this.readWithHeaders(message, view, isConsistent);
     if (this.#hold(message.data.length, again)) return;
     if (this.#isFull) {
       this.refuse(message, tooMuchWaits);
       return;
     }
-    const value = isOlderClient(message.headers) ? withoutSuspended(view()) : view();
+    const { value: whole, headers } = view();
+    const value = isOlderClient(message.headers) ? withoutSuspended(whole) : whole;
     const encoded = answerTo(message, value, this.limitFor(message).answerBytesMax);
-    this.#wait(message.data.length + encoded.data.length, isConsistent, () => this.#send(message, encoded));
+    this.#wait(message.data.length + encoded.data.length, isConsistent, () =>
+      this.#send(message, encoded, headers),
+    );
   }
 
   /** Like `read`, for a query that may need the value stream. It is refused with the `ConclaveError` that the query throws. */
@@ -192,9 +204,10 @@ export class RequestQueue {
     return this.#waiting >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
   }
 
-  #send(message: Incoming, encoded: Encoded): void {
+  #send(message: Incoming, encoded: Encoded, headers?: Headers): void {
     const { length } = encoded.data;
-    if (length <= this.limitFor(message).answerBytesMax) send(message, encoded, this.#leader.position);
+    if (length <= this.limitFor(message).answerBytesMax)
+      send(message, encoded, this.#leader.position, headers);
     else
       this.refuse(
         message,

@@ -3,7 +3,7 @@
  * created until the fleet needs it. While the stream does not match, nothing is created, written or purged.
  */
 import { obstacleTo, requireFormat } from '../../../domain/formats/format.ts';
-import { commandText, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import { commandText, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
@@ -102,10 +102,9 @@ export class StreamKeeper {
     return entryBytesMaxOf(settings, bus) / 4;
   }
 
-  get problem(): WorkProblem | null {
+  get problem(): WorkFinding | null {
     const { fleet, valueStream: name } = this.#leader.options.subjects;
-    const about = (text: string, remedy: string): WorkProblem => ({
-      cause: 'value_stream',
+    const about = (text: string, remedy: string): WorkFinding => ({
       subject: name,
       count: 1,
       text: `the value stream ${name} ${text}`,

@@ -2,7 +2,7 @@
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { commandText, nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { WindowedCounter } from '../../../lib/windowed-counter.ts';
 import { idOf, typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
@@ -41,7 +41,7 @@ export class FailingTypes {
   }
 
   /** `at`: ledger time. */
-  check(at: number): WorkProblem | null {
+  check(at: number): WorkFinding | null {
     this.#types.advance(at);
     const failing = [...this.#types.keys()].flatMap((type) => {
       const buckets = this.#types.buckets(at - WINDOW_MS, type);
@@ -56,7 +56,6 @@ export class FailingTypes {
       rest.length === 0 ? '' : `; so did most tasks of ${nameList(rest.map((each) => each.type))}`;
     const list = commandText(this.#fleet, `failures --type ${type}`);
     return {
-      cause: 'failing_tasks',
       subject: type,
       count: failing.length,
       text: `${failed} of ${completed + failed} tasks of type \`${type}\` failed in the last 5 minutes${others}`,

@@ -1,7 +1,7 @@
 /** Finds agents whose slots are all held by handlers that were told to stop and did not. */
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, usedSlots, type FleetState, type Member } from '../../../domain/base/state.ts';
-import { nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import { nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 
 /** A handler gets this long to react to its abort signal. */
 const ABORT_GRACE_MS = 5_000;
@@ -16,7 +16,7 @@ export class HungHandlers {
   #blocked = new Map<AgentId, Blocked>();
 
   /** `now`: monotonic. Costs one pass over the members. */
-  check(state: FleetState, now: number): WorkProblem | null {
+  check(state: FleetState, now: number): WorkFinding | null {
     const before = this.#blocked;
     this.#blocked = new Map();
     const hung: AgentId[] = [];
@@ -32,7 +32,6 @@ export class HungHandlers {
     if (subject === undefined) return null;
     const isOne = hung.length === 1;
     return {
-      cause: 'hung_handlers',
       subject,
       count: hung.length,
       text: `handlers that timed out or were cancelled still hold every slot of ${isOne ? 'agent' : 'agents'} ${nameList(hung)}`,

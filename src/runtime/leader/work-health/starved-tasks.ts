@@ -24,7 +24,7 @@ import {
   type Task,
 } from '../../../domain/base/state.ts';
 import { requirementOf } from '../../../domain/placement/pending-task.ts';
-import { commandText, nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 
 /** Minimum wait before a task can count as starved. */
 const WAITED_MS = 120_000;
@@ -67,7 +67,7 @@ export class StarvedTasks {
   }
 
   /** `now`: monotonic. `at`: ledger time. */
-  check(now: number, at: number): WorkProblem | null {
+  check(now: number, at: number): WorkFinding | null {
     const before = this.#freeSince;
     this.#freeSince = new Map();
     const candidates = this.#candidates(at);
@@ -132,7 +132,7 @@ export class StarvedTasks {
     return [...groups.values()];
   }
 
-  #problemOf(starved: readonly Starved[]): WorkProblem | null {
+  #problemOf(starved: readonly Starved[]): WorkFinding | null {
     const [worst] = starved;
     if (worst === undefined) return null;
     const { task, member, waitedMs } = worst;
@@ -140,7 +140,6 @@ export class StarvedTasks {
     const others = types.length === 1 ? '' : `; so have tasks of ${nameList(types.slice(1))}`;
     const { why, remedy } = this.#diagnosis(task, member);
     return {
-      cause: 'starved_tasks',
       subject: task.spec.type,
       count: types.length,
       text: `a task of type \`${task.spec.type}\` has waited ${duration(waitedMs)} although agent \`${member.id}\` has a free slot (${why})${others}`,

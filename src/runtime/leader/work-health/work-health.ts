@@ -3,10 +3,13 @@ import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import {
   PROBLEM_TEXT_MAX,
+  PROBLEMS_MAX,
   problemReason,
+  type WorkFinding,
   type WorkProblem,
   commandText,
 } from '../../../domain/base/work-problems.ts';
+import { leaderCauses, type LeaderCause } from '../../../domain/health/reasons.ts';
 import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
@@ -34,7 +37,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly roster: Pick<Roster, 'get'>;
   readonly log: Log;
   readonly capacity: () => Capacity;
-  readonly valueProblem?: () => WorkProblem | null;
+  readonly valueProblem?: () => WorkFinding | null;
 }
 
 /** A problem that comes and goes, or whose subject changes, is logged at most this often. */
@@ -74,17 +77,22 @@ export class WorkHealth {
   check(): WorkProblem[] {
     const { clock, ledgerNow, fleet, state, roster } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
-    const problems = [
-      this.#hung.check(state, now),
-      this.#starved.check(now, at),
-      this.#failing.check(at),
-      fullFleet(fleet, this.#options.capacity()),
-      failingSnapshots(fleet, state, roster),
-      overdueSchedules(state, at),
-      ...troubledSchedules(fleet, state, at, cronCalendar),
-      clockProblem(fleet, state, at),
-      this.#options.valueProblem?.() ?? null,
-    ].flatMap((problem) => (problem === null ? [] : [withinLimits(problem)]));
+    const schedules = troubledSchedules(fleet, state, at, cronCalendar);
+    const findings: Record<LeaderCause, WorkFinding | null> = {
+      hung_handlers: this.#hung.check(state, now),
+      starved_tasks: this.#starved.check(now, at),
+      failing_tasks: this.#failing.check(at),
+      fleet_full: fullFleet(fleet, this.#options.capacity()),
+      snapshots_failing: failingSnapshots(fleet, state, roster),
+      overdue_schedules: overdueSchedules(state, at),
+      failing_schedules: schedules.failing,
+      skipping_schedules: schedules.skipping,
+      clock_went_back: clockProblem(fleet, state, at),
+      value_stream: this.#options.valueProblem?.() ?? null,
+    };
+    const problems = leaderCauses
+      .flatMap((cause) => problemOf(cause, findings[cause]) ?? [])
+      .slice(0, PROBLEMS_MAX);
     this.#logChanges(problems, now);
     return problems;
   }
@@ -119,7 +127,7 @@ interface CheckedLeader {
   readonly options: LeaderOptions;
   readonly state: WorkHealthOptions['state'];
   readonly room: { readonly capacity: Capacity };
-  readonly values: { readonly keeper: { readonly problem: WorkProblem | null } };
+  readonly values: { readonly keeper: { readonly problem: WorkFinding | null } };
   readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
 }
@@ -136,10 +144,11 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
   });
 }
 
-/** A longer text would make the whole heartbeat invalid. */
-function withinLimits(problem: WorkProblem): WorkProblem {
-  const text = firstCharacters(problem.text, PROBLEM_TEXT_MAX);
-  return { ...problem, text, remedy: firstCharacters(problem.remedy, PROBLEM_TEXT_MAX) };
+/** Cuts the texts, because a longer one would make the whole heartbeat invalid. */
+function problemOf(cause: LeaderCause, finding: WorkFinding | null): WorkProblem | null {
+  if (finding === null) return null;
+  const text = firstCharacters(finding.text, PROBLEM_TEXT_MAX);
+  return { cause, ...finding, text, remedy: firstCharacters(finding.remedy, PROBLEM_TEXT_MAX) };
 }
 
 /** Finds agents that cannot save a snapshot that is due. Any standby may take one, so each reports in its heartbeat. */
@@ -147,7 +156,7 @@ function failingSnapshots(
   fleet: string,
   { members }: FleetState,
   roster: Pick<Roster, 'get'>,
-): WorkProblem | null {
+): WorkFinding | null {
   const failures: { readonly id: AgentId; readonly error: string }[] = [];
   for (const member of members.values()) {
     if (!member.profile.electable || !isPresent(member)) continue;
@@ -161,7 +170,6 @@ function failingSnapshots(
     ? `let open tasks end, or cancel some; ${commandText(fleet, 'types')} counts them`
     : `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both`;
   return {
-    cause: 'snapshots_failing',
     subject: first.id,
     count: failures.length,
     text: 'snapshots cannot be saved, so the ledger will fill up',

@@ -5,6 +5,7 @@
 import { errorText } from '../../../domain/base/error-text.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
+import { problemWith } from '../../../domain/health/reasons.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import { failedInARow } from '../../../domain/schedules/streaks.ts';
 import { counted } from '../../../lib/counted.ts';
@@ -65,7 +66,7 @@ function limited(rows: readonly Concern[], noun: string, link: Pick<Concern, 'vi
 
 /** Those that failed last come first. A failure that is retried, or a day old, no longer counts. */
 function failingTypes({ catalog, problems, at }: Sources): Concern[] {
-  const reported = problems.find(({ cause }) => cause === 'failing_tasks')?.subject;
+  const reported = problemWith('failing_tasks', problems)?.subject;
   const rows = [...catalog.types].flatMap(([type, { failed }]) => {
     if (failed === 0 || type === reported) return [];
     const summary = catalog.failures.scope({ type })?.timeline.summary({ since: at - DAY_MS });
@@ -88,7 +89,7 @@ function failingTypes({ catalog, problems, at }: Sources): Concern[] {
 }
 
 function failingSchedules({ state, problems }: Sources): Concern[] {
-  const reported = problems.find(({ cause }) => cause === 'failing_schedules')?.subject;
+  const reported = problemWith('failing_schedules', problems)?.subject;
   return [...state.schedules.values()].flatMap((schedule) => {
     const { name, runs, skips } = schedule;
     if (name === reported || isPaused(state, schedule)) return [];
@@ -154,7 +155,7 @@ function stuckIn(
 }
 
 function capacity({ status, problems }: Sources): Concern[] {
-  if (problems.some(({ cause }) => cause === 'fleet_full')) return [];
+  if (problemWith('fleet_full', problems) !== undefined) return [];
   return (status.capacity?.limits ?? []).flatMap(({ setting, used, max }) => {
     if (used < CAPACITY_SHARE * max) return [];
     const text = `the fleet is at ${Math.floor((100 * used) / max)} % of \`${setting}\``;

@@ -3,10 +3,9 @@
  * heartbeats. It iterates over the agents, but never over the tasks.
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { Unmet } from '../../../domain/health/health.ts';
+import type { HealthFacts } from '../../../domain/health/reasons.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import { past, present } from '../../../lib/tense.ts';
-import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
@@ -19,7 +18,7 @@ import { electionPart, type ReceivedNews } from './election.ts';
 import { leaderPart } from './leader.ts';
 import type { StoryView } from './news.ts';
 import { lossRows } from './losses.ts';
-import { reasonsOf } from './reasons.ts';
+import { reasonLines } from './reasons.ts';
 import { kindRows, memberRows, type RowContext } from './rows.ts';
 import { surveyOf } from './survey.ts';
 import { troubledRows } from './troubled.ts';
@@ -36,9 +35,8 @@ export interface OverviewSources {
   /** Grouped by kind if and only if the fleet is too large to show each agent. */
   readonly flows: Flows;
   readonly types: TypeStatistics;
-  readonly unmet: readonly Unmet[];
-  readonly problems: readonly WorkProblem[];
-  readonly fault: string | null;
+  /** The facts from which `status` has its health. */
+  readonly facts: HealthFacts;
   /** Recent notable events, newest first. */
   readonly news: readonly StoryView[];
   /** Election messages since the last term-start, oldest first. */
@@ -84,7 +82,7 @@ export function overviewOf(sight: OverviewSources): OverviewView {
     flows,
     types: sight.types,
     able: survey.able,
-    unmet: sight.unmet,
+    unmet: sight.facts.unmet,
     hasLeader,
     verb,
   });
@@ -96,8 +94,8 @@ export function overviewOf(sight: OverviewSources): OverviewView {
     sequence: state.sequence,
     at,
     status,
-    reasons: reasonsOf({ ...sight, survey, standing, verb }),
-    attention: attentionRows({ ...sight, proposals: byDeadline }),
+    reasons: reasonLines({ ...sight, survey, standing, verb }),
+    attention: attentionRows({ ...sight, problems: sight.facts.problems ?? [], proposals: byDeadline }),
     runs: runRows(sight),
     leader,
     election: hasLeader ? null : electionPart(state, leader, sight.heard),

@@ -1,8 +1,12 @@
-/** Why the fleet is unhealthy, in short sentences with their consequences. The rules are those of `health.ts`. */
-import { outdatedReason, unmetReason, unmetRemedy, type Unmet } from '../../../domain/health/health.ts';
+/**
+ * The overview's lines about the fleet's health. Every cause that holds gets a line: by default one for each finding, as
+ * `src/domain/health/reasons.ts` words it.
+ */
+import { given } from '../../../domain/base/fields.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
+import { reasonsFor, type Reason } from '../../../domain/health/health.ts';
+import type { Cause, HealthFacts } from '../../../domain/health/reasons.ts';
 import type { InTense } from '../../../lib/tense.ts';
-import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Seen } from '../views/views.ts';
@@ -12,84 +16,84 @@ import type { Survey } from './survey.ts';
 import { byKind, groupText, sharedBy } from './troubled.ts';
 import { counted } from '../../../lib/counted.ts';
 
-export type Reason = OverviewView['reasons'][number];
+type Line = OverviewView['reasons'][number];
 
-export interface Judged {
+interface Judged {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly survey: Survey;
   readonly standing: RowContext;
-  readonly unmet: readonly Unmet[];
-  readonly problems: readonly WorkProblem[];
-  /** Why NATS or the ledger is unreachable, or null. */
-  readonly fault: string | null;
+  readonly facts: HealthFacts;
   readonly verb: InTense;
 }
 
-const REASONS_MAX = 5;
+/** Findings of one cause that are listed. The next line counts the rest, unless there is only one more. */
+const FINDINGS_MAX = 3;
 
-function reason(tone: Reason['tone'], glyph: Reason['glyph'], text: string, more?: Partial<Reason>): Reason {
+/** The causes about which the overview says more than their findings do, or which it marks differently. */
+const ownLines: Partial<Record<Cause, (judged: Judged, reason: Reason) => Line[]>> = {
+  no_leader: leaderless,
+  no_agents: (_, reason) => findingLines(reason, 'bad', 'none'),
+  no_capable_agent: (_, reason) => findingLines(reason, 'bad', 'none'),
+  dead_agents: (judged) => groupLines(judged.survey.dead, judged),
+  suspect_agents: (judged) => {
+    const { state, status, survey } = judged;
+    // The lines of `no_leader` already name a silent leader.
+    const others = survey.suspects.filter(({ member }) => status.hasLeader || member.id !== state.leader?.id);
+    return groupLines(others, judged);
+  },
+};
+
+export function reasonLines(judged: Judged): Line[] {
+  return reasonsFor(judged.facts, judged.verb).flatMap(
+    (reason) =>
+      ownLines[reason.cause]?.(judged, reason) ??
+      findingLines(reason, reason.health === 'unhealthy' ? 'bad' : 'warn', 'attention'),
+  );
+}
+
+function line(tone: Line['tone'], glyph: Line['glyph'], text: string, more?: Partial<Line>): Line {
   return { detail: null, since: null, view: null, id: null, tone, glyph, text, ...more };
 }
 
-export function reasonsOf(judged: Judged): Reason[] {
-  const { state, status, survey, fault, verb } = judged;
-  // A silent leader gets a reason of its own.
-  const suspects = survey.suspects.filter(({ member }) => status.hasLeader || member.id !== state.leader?.id);
-  if (status.health === 'healthy') return [];
-  const reasons: Reason[] = [];
-  if (fault !== null) reasons.push(reason('bad', 'attention', fault));
-  if (!status.hasLeader) reasons.push(...leaderless(judged));
-  else if (survey.members.length === 0)
-    reasons.push(reason('bad', 'none', `there ${verb('are', 'were')} no agents`, { view: 'agents' }));
-  reasons.push(...judged.problems.map(workReason));
-  reasons.push(...groupReasons(survey.dead, judged), ...groupReasons(suspects, judged));
-  for (const each of judged.unmet) {
-    const remedy = unmetRemedy(each, status.fleet);
-    reasons.push(
-      reason('bad', 'none', unmetReason(each, verb), { view: 'tasks', ...(remedy !== null && { remedy }) }),
+function findingLines(
+  { findings, omitted, page: view }: Reason,
+  tone: Line['tone'],
+  glyph: Line['glyph'],
+): Line[] {
+  const total = findings.length + omitted;
+  const lines = findings
+    .slice(0, total > FINDINGS_MAX + 1 ? FINDINGS_MAX : total)
+    .map(({ text, id = null, filter, remedy }) =>
+      line(tone, glyph, text, { view, id, ...given({ filter, remedy }) }),
     );
-  }
-  for (const { id, format } of status.format?.behind ?? [])
-    if (format < state.format)
-      reasons.push(reason('warn', 'attention', outdatedReason(id), { view: 'agents', id }));
-  const average = status.reasons.find((text) => text.startsWith('average health'));
-  if (average !== undefined) reasons.push(reason('warn', 'attention', average, { view: 'agents' }));
-  return reasons.slice(0, REASONS_MAX);
+  const rest = total - lines.length;
+  return rest === 0 ? lines : [...lines, line(tone, glyph, `and ${rest} more like these`, { view })];
 }
 
-function workReason({ cause, subject, count, text, remedy }: WorkProblem): Reason {
-  const links: Readonly<Record<string, Partial<Reason>>> = {
-    hung_handlers: { view: 'agents', id: count === 1 ? subject : null },
-    starved_tasks: { view: 'tasks', filter: { status: 'open', type: subject } },
-    failing_tasks: { view: 'failures', filter: { status: 'failed', type: subject } },
-  };
-  return reason('warn', 'attention', text, { ...links[cause], remedy });
-}
-
-function leaderless({ state, status, standing, survey, verb }: Judged): Reason[] {
+function leaderless({ state, status, standing, survey, verb }: Judged): Line[] {
   const { leader } = state;
   const { byStatus } = status.tasks;
   const running = byStatus.assigned + byStatus.running + byStatus.cancelling;
   const last = survey.members.find(({ member }) => member.id === leader?.id);
   const why =
     last?.state === 'suspect'
-      ? reason('bad', 'suspect', `${last.member.id} ${verb('is', 'was')} not responding`, {
+      ? line('bad', 'suspect', `${last.member.id} ${verb('is', 'was')} not responding`, {
           since: sinceOf(last, standing),
         })
-      : reason('bad', 'none', `no agent ${verb('is', 'was')} leading`);
-  const reasons: Reason[] = [{ ...why, view: 'elections', id: leader?.id ?? null }];
+      : line('bad', 'none', `no agent ${verb('is', 'was')} leading`);
+  const lines: Line[] = [{ ...why, view: 'elections', id: leader?.id ?? null }];
   if (running > 0) {
     const detail = `${counted(running, 'task')}; results ${verb('are', 'were')} held until a leader ${verb('is', 'was')} elected`;
-    reasons.push(reason('plain', 'runs', `running tasks ${verb('continue', 'continued')}`, { detail }));
+    lines.push(line('plain', 'runs', `running tasks ${verb('continue', 'continued')}`, { detail }));
   }
   const { pending } = byStatus;
   const detail = pending === 0 ? null : `${counted(pending, 'task')} waiting`;
-  return [...reasons, reason('plain', 'waits', `no new tasks ${verb('are', 'were')} assigned`, { detail })];
+  return [...lines, line('plain', 'waits', `no new tasks ${verb('are', 'were')} assigned`, { detail })];
 }
 
 /** All dead agents, or all suspects, in one sentence. */
-function groupReasons(group: readonly Seen[], { state, survey, standing, verb }: Judged): Reason[] {
+function groupLines(group: readonly Seen[], { state, survey, standing, verb }: Judged): Line[] {
   const [first, second] = group;
   if (first === undefined) return [];
   const isDead = first.state === 'dead';
@@ -99,11 +103,11 @@ function groupReasons(group: readonly Seen[], { state, survey, standing, verb }:
   const { id } = first.member;
   if (second === undefined) {
     const detail = isDead ? afterDeath(first, state) : deafness(first);
-    return [reason(tone, word, `${id} ${verb('is', 'was')} ${word}`, { ...more, detail, id })];
+    return [line(tone, word, `${id} ${verb('is', 'was')} ${word}`, { ...more, detail, id })];
   }
   const who = group.length === 2 ? `${id} and ${second.member.id}` : groupText(group);
   const detail = sharedText(group, survey.members);
-  return [reason(tone, word, `${who} ${verb('are', 'were')} ${word}`, { ...more, detail })];
+  return [line(tone, word, `${who} ${verb('are', 'were')} ${word}`, { ...more, detail })];
 }
 
 function deafness({ suspicion }: Seen): string | null {

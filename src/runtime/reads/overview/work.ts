@@ -1,6 +1,6 @@
 /** The overview's work rows: for each task type, its backlog, its throughput, and why tasks are waiting. */
 import { canTake } from '../../../domain/placement/ability.ts';
-import type { Unmet } from '../../../domain/health/health.ts';
+import type { Unmet } from '../../../domain/health/unmet.ts';
 import { holdsOf } from '../../../domain/pauses/holds.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { waitingSince, type FleetState, type Task } from '../../../domain/base/state.ts';

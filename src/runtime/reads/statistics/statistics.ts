@@ -12,7 +12,7 @@ import {
   lackOf,
   type Lack,
 } from '../../../domain/placement/ability.ts';
-import type { Unmet } from '../../../domain/health/health.ts';
+import type { Unmet } from '../../../domain/health/unmet.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import {
   waitingSince,
