@@ -81,7 +81,7 @@ export const longFiles: readonly string[] = [
   'test/http/interoperability.test.ts',
   'test/http/names.test.ts',
   'test/integration/oversized.test.ts',
-  'test/http/idle-connection.test.ts',
+  'test/http/stalled-requests.test.ts',
   'test/http/shutdown.test.ts',
   'test/integration/examples.test.ts',
   'test/http/read-consistency.test.ts',
