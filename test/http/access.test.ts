@@ -3,6 +3,7 @@ import { request } from 'node:http';
 import { expect, test } from 'vitest';
 import { makeToken, type Scope } from '../../src/http/access/tokens.ts';
 import { problemLike, root, withSites, type Called, type CallOptions, type Site } from './site.ts';
+import { holdWallClock } from './wall-clock.ts';
 
 const open = withSites();
 const tasks = `${root}/tasks`;
@@ -12,7 +13,8 @@ interface Guarded extends Site {
   readonly as: (name: string, path: string, options?: CallOptions) => Promise<Called>;
 }
 
-async function guarded(): Promise<Guarded> {
+const unguarded = open.shared(open);
+const guarded = open.shared(async (): Promise<Guarded> => {
   const people: Readonly<Record<string, readonly Scope[]>> = {
     reader: ['read'],
     grace: ['read', 'operate'],
@@ -32,7 +34,7 @@ async function guarded(): Promise<Guarded> {
         headers: { ...options.headers, Authorization: `Bearer ${secrets.get(name) ?? name}` },
       }),
   };
-}
+});
 
 test('with tokens configured, only open routes work without a valid token', async () => {
   const { call, as } = await guarded();
@@ -52,7 +54,7 @@ test('with tokens configured, only open routes work without a valid token', asyn
 
 test.each<[where: string, call: CallOptions]>([
   ['header', { json: { task_type: 'scan' }, headers: { 'Idempotency-Key': 'nightly' } }],
-  ['task', { json: { task_type: 'scan', idempotency_key: 'nightly' } }],
+  ['task', { json: { task_type: 'scan', idempotency_key: 'weekly' } }],
   ['header, and very long', { json: { task_type: 'scan' }, headers: { 'Idempotency-Key': 'n'.repeat(255) } }],
 ])('an idempotency key is scoped to its sender: in the %s', async (_, call) => {
   const { as } = await guarded();
@@ -103,7 +105,7 @@ test('a token may do only what its scopes permit', async () => {
 
 test('a token votes and proposes under its own name, an admin under any', async () => {
   const { as } = await guarded();
-  const json = { proposal_type: 'x', voters: ['grace', 'hopper'], quorum: 1, timeout_seconds: 60 };
+  const json = { proposal_type: 'x', voters: ['grace', 'hopper'], quorum: 1, timeout_seconds: 600 };
   const opened = await as('grace', `${root}/consensus/propose`, { json });
   expect(opened).toMatchObject({ status: 201, body: { proposer: 'grace' } });
   const ballots = `${root}/consensus/proposals/${String(opened.body['proposal_id'])}/ballots`;
@@ -124,7 +126,7 @@ test('a token votes and proposes under its own name, an admin under any', async 
 
 test("no other token can act for a person, not even an admin's", async () => {
   const { as } = await guarded();
-  const json = { task_type: 'wipe', approval: { people: ['grace', 'hopper'] } };
+  const json = { task_type: 'wipe', approval: { people: ['grace', 'hopper'], timeout_seconds: 600 } };
   const { body: task } = await as('root', tasks, { json });
   const proposal = `${root}/consensus/proposals/${String(task['proposal'])}`;
   const decision = 'reject';
@@ -168,7 +170,7 @@ function statusWithHost(site: Site, host: string): Promise<number> {
 }
 
 test('without tokens, a foreign Host header is refused to prevent DNS rebinding', async () => {
-  const site = await open();
+  const site = await unguarded();
   const { port } = site.http;
   for (const host of [`localhost:${port}`, `127.0.0.1:${port}`, `[::1]:${port}`, 'localhost', 'LOCALHOST.']) {
     expect.soft(await statusWithHost(site, host), host).toBe(200);
@@ -184,7 +186,7 @@ test('without tokens, a foreign Host header is refused to prevent DNS rebinding'
 });
 
 test('cross-origin requests are refused, and same-origin requests are allowed', async () => {
-  const site = await open();
+  const site = await unguarded();
   const from = (origin: string) => site.call(tasks, { headers: { Origin: origin } });
   expect((await from(site.http.url)).status).toBe(200);
   for (const origin of [
@@ -203,7 +205,7 @@ test('cross-origin requests are refused, and same-origin requests are allowed', 
 
 test('an allowed origin may call and gets CORS headers', async () => {
   const friend = 'https://ops.example.org';
-  const site = await open({ agents: [{ id: 'ada' }], http: { origins: [friend] } });
+  const site = await (await guarded()).another({ origins: [friend] });
   const asked = await site.call(tasks, {
     method: 'OPTIONS',
     headers: {
@@ -225,12 +227,13 @@ test('an allowed origin may call and gets CORS headers', async () => {
 test('token guessing is counted and throttled, and valid tokens keep working', async () => {
   const { token, entry } = makeToken('root', ['read']);
   const { call } = await open({ http: { tokens: [entry], requestsPerSecond: 20 } });
+  holdWallClock();
   const guesses = await Promise.all(
-    Array.from({ length: 200 }, (_, i) => call(tasks, { headers: { Authorization: `Bearer guess-${i}` } })),
+    Array.from({ length: 50 }, (_, i) => call(tasks, { headers: { Authorization: `Bearer guess-${i}` } })),
   );
   const told = guesses.filter(({ status }) => status === 429);
   expect(guesses.every(({ status }) => status === 401 || status === 429)).toBe(true);
-  expect(told.length).toBeGreaterThan(0);
+  expect(told).toHaveLength(30);
   expect(told[0]?.headers.get('Retry-After')).toMatch(/^\d+$/);
   expect((await call(tasks, { headers: { Authorization: `Bearer ${token}` } })).status).toBe(200);
 });

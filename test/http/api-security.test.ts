@@ -1,33 +1,15 @@
 /**
  * Negative tests of the HTTP API, by the lines of the OWASP API Security Top Ten of 2023: who may do what, how much,
- * and how often. Its other lines are in `api-surface.test.ts`.
+ * and how often. Its other lines are in `api-surface.test.ts`, and requests that never end in `stalled-requests.test.ts`.
  */
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { BODY_BYTES_MAX, HEADER_BYTES_MAX, URL_LENGTH_MAX } from '../../src/http/requests/limits.ts';
 import { identify, tokensFrom, type Scope } from '../../src/http/access/tokens.ts';
-import { openRaw } from './fuzz-raw.ts';
 import { addressOf, keyed, made, root, upgradeStatus, withGuardedSite, type Called } from './guarded-site.ts';
+import { holdWallClock } from './wall-clock.ts';
 
 const site = withGuardedSite();
-/** Requests that stop half-way, begun before the tests since they take long to end. */
-let unfinished: readonly Promise<string>[];
-
-beforeAll(() => {
-  const post = `POST ${root}/tasks HTTP/1.1\r\nHost: localhost\r\n`;
-  const json = 'Content-Type: application/json\r\n';
-  const begun = [
-    '',
-    'GET /coord',
-    `${post}${json}Content-Length: 100\r\n\r\n{`,
-    `${post}Content-Length: 9\r\n\r\n{`,
-  ];
-  unfinished = begun.map((text) => {
-    const { socket, ended } = openRaw(site().open.url);
-    socket.write(text);
-    return ended;
-  });
-});
 
 async function tasksTotal(): Promise<unknown> {
   return (await site().call(`${root}/tasks?consistent=true`, { as: 'all' })).body['total'];
@@ -214,11 +196,12 @@ describe('API4, resources', () => {
   test('a rate-limited client is told to wait, and does not delay others', async () => {
     const tokens = [made.read.entry, made.all.entry];
     const slow = await site().start({ tokens, requestsPerSecond: 5 });
+    holdWallClock();
     const many = await Promise.all(
       Array.from({ length: 50 }, () => site().call(`${root}/status`, { as: 'read', on: slow })),
     );
     const refused = many.filter(({ status }) => status === 429);
-    expect(refused.length).toBeGreaterThan(0);
+    expect(refused).toHaveLength(45);
     expect(Number(refused[0]?.headers.get('Retry-After'))).toBeGreaterThan(0);
     expect(refused[0]?.body).toMatchObject({ code: 'LIMIT_REACHED' });
     expect(refused[0]?.body['detail']).toContain('5 requests');
@@ -234,11 +217,6 @@ describe('API4, resources', () => {
       });
     });
     expect(code).toBe(1009);
-  });
-
-  test('a stalled request times out', async () => {
-    // However it ends, nothing of it was taken.
-    for (const each of unfinished) expect(await each).not.toMatch(/^HTTP\/1\.1 [23]/);
   });
 });
 

@@ -19,11 +19,23 @@ function site(...votes: readonly Vote[]): Promise<Site> {
   return open({ agents: votes.map((vote, i) => ({ id: `agent_${i}`, priority: 9 - i, vote })) });
 }
 
+/** For tests that look only at their own proposals. */
+const common = open.shared(() => site(() => 'approve'));
+
 /** A proposal that stays open: it waits for somebody who has not voted. */
-const waiting = { ...policy, voters: ['grace'], quorum: 1, timeout_seconds: 60 };
+const waiting = { ...policy, voters: ['grace'], quorum: 1, timeout_seconds: 600 };
+
+/** One proposal was approved, and one is open. No test adds to them. */
+const withTwo = open.shared(async () => {
+  const here = await site(() => 'approve');
+  await here.call(`${propose}?wait=true`, { json: policy });
+  await here.call(propose, { json: waiting });
+  return here;
+});
 
 test('creating a proposal returns 201 with its electorate and location', async () => {
-  const here = await site(() => 'approve');
+  const here = await common();
+  const earlier = await here.call(propose, { json: waiting });
   const { status, headers, body } = await here.call(propose, { json: waiting });
   expect({ status, body }).toMatchObject({
     status: 201,
@@ -40,8 +52,10 @@ test('creating a proposal returns 201 with its electorate and location', async (
       as_of: { term: 1 },
     },
   });
-  // Ledger time runs on between the two.
-  expect((Number(body['deadline_at']) - Number(body['opened_at'])) / 1_000).toBeCloseTo(60, 0);
+  // The timeout counts from the leader's decision, which lies between the entry before and the proposal's own.
+  const countsFrom = Number(body['deadline_at']) - 600_000;
+  expect(countsFrom).toBeGreaterThanOrEqual(Math.floor(Number(earlier.body['opened_at'])));
+  expect(countsFrom).toBeLessThanOrEqual(Number(body['opened_at']));
   expect(await here.call(headers.get('Location') ?? '')).toMatchObject({
     status: 200,
     body: { proposal_id: body['proposal_id'] },
@@ -49,7 +63,7 @@ test('creating a proposal returns 201 with its electorate and location', async (
 });
 
 test('an invalid proposal is refused with every bad field', async () => {
-  const here = await site(() => 'approve');
+  const here = await common();
   const bad = { quorum: 0, timeout_seconds: 0, weighting: 'loud', voters: ['a*b'], key: 'k' };
   const answer = await here.call(propose, { json: bad });
   expect(answer).toMatchObject(problemLike(400, 'INVALID'));
@@ -76,7 +90,7 @@ test('with wait, the response is the decision: a majority approves or rejects, a
 });
 
 test('a proposal expires without a quorum by its deadline', async () => {
-  const here = await site(() => 'approve');
+  const here = await common();
   const json = { ...waiting, voters: ['grace', 'hopper'], timeout_seconds: 0.3 };
   const { body } = await here.call(`${propose}?wait=true`, { json });
   expect(body).toMatchObject({ status: 'expired', approved: false, tally: { has_quorum: false } });
@@ -91,18 +105,14 @@ test('the list of a fleet without proposals is empty', async () => {
 });
 
 test('lists proposals with statistics', async () => {
-  const here = await site(() => 'approve');
-  await here.call(`${propose}?wait=true`, { json: policy });
-  await here.call(propose, { json: waiting });
+  const here = await withTwo();
   const { body } = await here.call(proposals);
   expect(body).toMatchObject({ total: 2, statistics: { by_status: { approved: 1, open: 1 } } });
   expect(body.items.map((each) => each['status'])).toEqual(['approved', 'open']);
 });
 
 test('the list can be filtered by status', async () => {
-  const here = await site(() => 'approve');
-  await here.call(`${propose}?wait=true`, { json: policy });
-  await here.call(propose, { json: waiting });
+  const here = await withTwo();
   const { body } = await here.call(`${proposals}?status=open`);
   expect(body).toMatchObject({ total: 1, items: [{ status: 'open', ...policy }] });
   expect(await here.call(`${proposals}?status=done`)).toMatchObject(problemLike(400, 'INVALID'));
@@ -147,12 +157,12 @@ test('returns a proposal with its tally, rate and ballots', async () => {
 });
 
 test('an unknown proposal is not found', async () => {
-  const here = await site(() => 'approve');
+  const here = await common();
   expect(await here.call(`${proposals}/nothing`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
 test('only a named voter can cast a ballot, and only once', async () => {
-  const here = await site(() => 'approve');
+  const here = await common();
   const id = String(
     (await here.call(propose, { json: { ...waiting, voters: ['grace', 'hopper'] } })).body['proposal_id'],
   );
@@ -196,7 +206,7 @@ test('only a named voter can cast a ballot, and only once', async () => {
 });
 
 test('the same key gives the same proposal, and another body is refused', async () => {
-  const here = await site(() => 'approve');
+  const here = await common();
   const headers = { 'Idempotency-Key': 'once' };
   const first = await here.call(propose, { json: waiting, headers });
   const again = await here.call(propose, { json: waiting, headers });

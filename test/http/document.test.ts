@@ -35,6 +35,8 @@ interface Document {
 }
 
 const site = (): Promise<Site> => open({ agents: [{ id: 'ada', tasks: { echo: (task) => task.payload } }] });
+/** For tests that do not depend on the fleet's state. */
+const common = open.shared(site);
 
 async function documentOf({ call }: Site): Promise<Document> {
   const { status, body } = await call('/openapi.json');
@@ -51,7 +53,7 @@ function operationsOf(document: Document): (readonly [string, Operation])[] {
 }
 
 test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summary', async () => {
-  const document = await documentOf(await site());
+  const document = await documentOf(await common());
   expect(document.openapi).toBe('3.1.0');
   const operations = operationsOf(document);
   expect(operations.map(([name]) => name).sort()).toEqual([
@@ -130,7 +132,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
 });
 
 test('every field and every parameter has a description', async () => {
-  const document = await documentOf(await site());
+  const document = await documentOf(await common());
   const bare: string[] = [];
   const walk = (where: string, schema: Schema): void => {
     for (const [name, property] of Object.entries(schema.properties ?? {})) {
@@ -149,7 +151,7 @@ test('every field and every parameter has a description', async () => {
 });
 
 test('generated clients get one type per resource, alone or in a list, and the event filters', async () => {
-  const document = await documentOf(await site());
+  const document = await documentOf(await common());
   const text = JSON.stringify(document);
   for (const name of ['Task', 'Proposal', 'Agent'])
     expect(text).toContain(`"items":{"type":"array","items":{"$ref":"#/components/schemas/${name}"}`);
@@ -158,7 +160,7 @@ test('generated clients get one type per resource, alone or in a list, and the e
 });
 
 test('generated clients can read write responses without narrowing a union', async () => {
-  const operations = new Map(operationsOf(await documentOf(await site())));
+  const operations = new Map(operationsOf(await documentOf(await common())));
   const rows: readonly (readonly [operation: string, status: string, field: string])[] = [
     [`POST ${root}/tasks`, '201', 'task_id'],
     [`DELETE ${root}/tasks/{task_id}`, '202', 'status'],
@@ -172,7 +174,7 @@ test('generated clients can read write responses without narrowing a union', asy
 });
 
 test('problems are documented for every route below /coordination', async () => {
-  const document = await documentOf(await site());
+  const document = await documentOf(await common());
   for (const [name, { responses, operationId, security }] of operationsOf(document)) {
     if (!name.includes('/coordination/')) continue;
     const isSocket = /^follow/.test(operationId ?? '');
@@ -206,7 +208,7 @@ function validatorOf(
 }
 
 test('responses match the document', async () => {
-  const here = await site();
+  const here = await common();
   const document = await documentOf(here);
   const check = validatorOf(document);
   const api = async (
@@ -255,7 +257,7 @@ test('responses match the document', async () => {
 });
 
 test('an optional body is not marked as required', async () => {
-  const operations = new Map(operationsOf(await documentOf(await site())));
+  const operations = new Map(operationsOf(await documentOf(await common())));
   expect(operations.get('PUT /coordination/pauses/{name}')?.requestBody).toMatchObject({ required: false });
   expect(operations.get('POST /coordination/tasks')?.requestBody).toMatchObject({ required: true });
 });
@@ -314,7 +316,7 @@ async function addressFor(here: Site, template: string): Promise<string> {
 }
 
 test('the docs page uses only local assets, under a policy that forbids foreign scripts', async () => {
-  const here = await site();
+  const here = await common();
   const page = await here.call('/docs');
   expect(page.status).toBe(200);
   const html = page.text;
@@ -354,6 +356,6 @@ test('the four commands work as printed', async () => {
 });
 
 test('a plain GET of the event stream gets an explanation', async () => {
-  const { call } = await site();
+  const { call } = await common();
   expect(await call(`${root}/events`)).toMatchObject(problemLike(400, 'INVALID'));
 });

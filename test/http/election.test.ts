@@ -70,7 +70,7 @@ test('the election status then shows the candidates and their scores', async () 
 });
 
 test('a trigger is refused when no agent is electable', async () => {
-  const { call } = await open();
+  const { call } = await open({ http: { timeoutMs: 1_000 } });
   const answer = await call(`${election}/trigger`, { method: 'POST' });
   expect(answer).toMatchObject(problemLike(409, 'NOBODY_ELECTABLE'));
 });

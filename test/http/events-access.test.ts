@@ -6,6 +6,7 @@ import { Listener } from '../support/event-server.ts';
 import { root, withSites, type Site } from './site.ts';
 
 const site = withSites();
+const idle = site.shared(() => site({ agents: [{ id: 'ada' }] }));
 const secret = 'a-secret-for-tests';
 const tokens = [
   {
@@ -51,7 +52,7 @@ test('a listener resumes on another server with the same event ids', async () =>
 });
 
 test('with tokens configured, events and metrics require one', async () => {
-  const { http } = await site({ agents: [{ id: 'ada' }], http: { tokens } });
+  const { http } = await (await idle()).another({ tokens });
   const url = `${http.url.replace(/^http/, 'ws')}${root}/events`;
   expect(await refusalOf(url)).toBe(401);
   expect(await refusalOf(url, { authorization: 'Bearer wrong' })).toBe(401);
@@ -60,14 +61,14 @@ test('with tokens configured, events and metrics require one', async () => {
 });
 
 test('without tokens, a foreign page and a foreign host are refused before the upgrade', async () => {
-  const url = addressOf(await site({ agents: [{ id: 'ada' }] }));
+  const url = addressOf(await idle());
   expect(await refusalOf(url, { origin: 'https://evil.example' })).toBe(403);
   expect(await refusalOf(url, { host: 'rebound.example' })).toBe(403);
   expect(await refusalOf(`${url}?kind=everything`)).toBe(400);
 });
 
 test('a refused or unhandled upgrade leaks no connection', async () => {
-  const here = await site({ agents: [{ id: 'ada' }] });
+  const here = await idle();
   const port = Number(new URL(here.http.url).port);
   const ended = ['/coordination/events?kind=x', '/healthz', '/no/such/place', '/coordination/tasks'].map(
     (path) =>

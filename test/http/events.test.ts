@@ -1,6 +1,6 @@
 /** The event stream over real sockets, of a real fleet on a real nats-server. */
 import { connect } from 'nats';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
@@ -9,6 +9,7 @@ import { joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src
 import { PublicEvents } from '../../src/runtime/reads/events/public-events.ts';
 import { Listener, startEventServer, type EventServer, type Heard } from '../support/event-server.ts';
 import { withServer } from '../support/nats-server.ts';
+import { agentOptions } from './site.ts';
 
 const nats = withServer();
 const agents: Agent[] = [];
@@ -20,13 +21,20 @@ afterEach(async () => {
   await Promise.all(agents.splice(0).map((each) => each.leave().catch(() => undefined)));
 });
 
+/** A fleet for the tests that are about the socket alone. */
+const IDLE = 'idle';
+beforeAll(async () => {
+  const agent = await joinFleet(agentOptions({ servers: nats().url, fleet: IDLE, id: 'ada' }));
+  await agent.leave();
+});
+
 function freshName(): string {
   count += 1;
   return `events_${count}`;
 }
 
 async function join(options: Omit<JoinOptions, 'servers'>): Promise<Agent> {
-  const agent = await joinFleet({ servers: nats().url, handleSignals: false, ...options });
+  const agent = await joinFleet(agentOptions({ servers: nats().url, ...options }));
   agents.push(agent);
   return agent;
 }
@@ -66,22 +74,20 @@ test('a listener that resumes from the last id after five disconnects gets every
   const agent = await join({ fleet, id: 'ada', slots: 4, tasks: { scan: () => 'clean' } });
   const server = await serve(fleet);
   const heard: Heard[] = [];
-  const follow = async (since: string, enough: (listener: Listener) => boolean): Promise<string> => {
-    const listener = new Listener(`${server.url}?since=${since}`);
-    await listener.until(enough);
+  /** Takes this many events, and ignores those that arrive with the last of them. */
+  const follow = async (count: number): Promise<void> => {
+    const listener = new Listener(`${server.url}?since=${heard.at(-1)?.id ?? '0'}`);
+    await listener.until(({ ids }) => ids.length >= count);
     listener.drop();
-    heard.push(...committed(listener.heard));
-    return heard.at(-1)?.id ?? since;
+    heard.push(...committed(listener.heard).slice(0, count));
   };
   const tasks = await agent.fleet.submitMany(Array.from({ length: 200 }, () => ({ type: 'scan' })));
   const completed = Promise.all(tasks.map((task) => task.result()));
-  let since = '0';
-  for (const chunk of [1, 37, 90, 60, 150]) since = await follow(since, ({ ids }) => ids.length >= chunk);
+  for (const chunk of [1, 37, 90, 60, 150]) await follow(chunk);
   await completed;
   await agent.fleet.submit({ type: 'scan' }).then((task) => task.result());
   const ledger = await ledgerOf(fleet);
-  const last = [...ledger.keys()].at(-1) ?? '';
-  await follow(since, ({ ids }) => ids.at(-1) === last);
+  await follow(ledger.size - heard.length);
   expect(heard.map((each) => JSON.stringify(each))).toEqual([...ledger.values()]);
   expect(heard.filter(({ kind }) => kind === 'task.completed')).toHaveLength(201);
 });
@@ -203,9 +209,7 @@ test('a listener that stops reading is disconnected, and can resume', async () =
 });
 
 test('a foreign origin is refused before the upgrade unless it is allowed', async () => {
-  const fleet = freshName();
-  await join({ fleet, id: 'ada' });
-  const server = await serve(fleet);
+  const server = await serve(IDLE);
   const statusFor = (origin: string, query = ''): Promise<unknown> =>
     new Promise((resolve) => {
       const { socket } = new Listener(`${server.url}${query}`, { origin });
@@ -225,9 +229,7 @@ test('a foreign origin is refused before the upgrade unless it is allowed', asyn
 });
 
 test('rejects non-WebSocket requests and invalid parameters', async () => {
-  const fleet = freshName();
-  await join({ fleet, id: 'ada' });
-  const server = await serve(fleet);
+  const server = await serve(IDLE);
   const url = server.url.replace(/^ws/, 'http');
   const errorsFor = async (query: string): Promise<unknown> => {
     const response = await fetch(`${url}${query}`);
@@ -242,9 +244,7 @@ test('rejects non-WebSocket requests and invalid parameters', async () => {
 });
 
 test('pings sockets and closes those that do not respond', async () => {
-  const fleet = freshName();
-  await join({ fleet, id: 'ada' });
-  const server = await serve(fleet, { limits: { pingIntervalMs: 30 } });
+  const server = await serve(IDLE, { limits: { pingIntervalMs: 30 } });
   const healthy = new Listener(server.url);
   const frozen = new Listener(server.url, { autoPong: false });
   expect(await frozen.ended).toMatchObject({ code: 1006 });
@@ -256,9 +256,7 @@ test('pings sockets and closes those that do not respond', async () => {
 });
 
 test('ignores messages from a listener, and disconnects it for a long one', async () => {
-  const fleet = freshName();
-  await join({ fleet, id: 'ada' });
-  const server = await serve(fleet);
+  const server = await serve(IDLE);
   const listener = new Listener(server.url);
   await listener.untilKind('hello');
   listener.socket.send('hello yourself');
@@ -267,23 +265,19 @@ test('ignores messages from a listener, and disconnects it for a long one', asyn
 });
 
 test('tells a listener to retry when the server is full or has not yet read the ledger', async () => {
-  const fleet = freshName();
-  await join({ fleet, id: 'ada' });
-  const server = await serve(fleet, { limits: { socketsMax: 1 } });
+  const server = await serve(IDLE, { limits: { socketsMax: 1 } });
   const first = new Listener(server.url);
   await first.untilKind('hello');
   expect(await new Listener(server.url).ended).toMatchObject({ code: 1013 });
   first.drop();
   await first.ended;
-  const behind = await serve(fleet, { limits: { catchUpWaitMs: 0 } });
+  const behind = await serve(IDLE, { limits: { catchUpWaitMs: 0 } });
   Object.defineProperty(behind.readReplica, 'isCaughtUp', { get: () => false });
   expect(await new Listener(behind.url).ended).toMatchObject({ code: 1013 });
 });
 
 test('notifies listeners when the server closes', async () => {
-  const fleet = freshName();
-  await join({ fleet, id: 'ada' });
-  const server = await startEventServer({ servers: nats().url, fleet });
+  const server = await startEventServer({ servers: nats().url, fleet: IDLE });
   const listener = new Listener(server.url);
   await listener.untilKind('hello');
   await server.close();

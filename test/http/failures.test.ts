@@ -41,7 +41,9 @@ test('every surface gives the same groups and counts, and a retry takes exactly 
   }, PATIENCE_MS);
   expect((await call(`${root}/types?window_ms=600000`)).body).toMatchObject({ types: [{ failed: 6 }] });
   expect((await call('/metrics')).text).toContain('conclave_type_failed_tasks{type="charge"} 6');
-  expect((await call(`${root}/tasks?search=4711`)).body.items).toMatchObject([{ task_id: handles[1]?.id }]);
+  expect((await call(`${root}/tasks?search=%22:4711`)).body.items).toMatchObject([
+    { task_id: handles[1]?.id },
+  ]);
   expect((await call(`${root}/failures?since=soon`)).body).toMatchObject({ errors: [{ field: 'since' }] });
   expect((await call(`${root}/tasks/retry`, { json: { until: 'soon' } })).status).toBe(400);
 

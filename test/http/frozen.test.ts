@@ -3,6 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 import { connectFleet, startHttpServer, type HttpServer } from '../../src/index.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 
 const server = withServer();
 let http: HttpServer | undefined;
@@ -19,7 +20,9 @@ interface Page {
 
 test('with every agent process frozen, tasks, status and election are still answered, with as_of', async () => {
   const servers = server().url;
-  const agents = await Promise.all(['a', 'b', 'c'].map((id) => startAgent({ servers, fleet: 'frozen', id })));
+  const agents = await Promise.all(
+    ['a', 'b', 'c'].map((id) => startAgent({ servers, fleet: 'frozen', id, settings: patientSettings })),
+  );
   http = await startHttpServer({ servers, fleet: 'frozen', port: 0, timeoutMs: 500 });
   const { url } = http;
   const client = await connectFleet({ servers, fleet: 'frozen' });
@@ -28,6 +31,9 @@ test('with every agent process frozen, tasks, status and election are still answ
   );
   await Promise.all(handles.map((handle) => handle.outcome()));
   await client.close();
+  await expect
+    .poll(async () => (await fetch(`${url}/coordination/tasks?status=completed`)).json())
+    .toMatchObject({ total: 60 });
 
   for (const agent of agents) agent.signal('SIGSTOP');
   for (let i = 0; i < 20; i++) {

@@ -21,6 +21,8 @@ import { fuzz } from './fuzz-run.ts';
 import { commonNames } from './fuzz-values.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { sample } from '../support/sample.ts';
+import { agentOptions, httpOptions } from './site.ts';
+import { useBuiltPast } from './built-past.ts';
 
 const SEED = Number(process.env['FUZZ_SEED'] ?? 20_260_101);
 const REQUESTS = Number(process.env['FUZZ_REQUESTS'] ?? sample({ large: 3_000, small: 1_000 }));
@@ -33,6 +35,7 @@ const TEST_MS = 300_000 + REQUESTS * 100;
 const fleet = 'fuzzed';
 const ids = ['ada', 'bob', 'constructor', '__proto__'];
 const nats = withServer();
+useBuiltPast();
 const agents = new Map<string, Agent>();
 let isOver = false;
 let http: HttpServer;
@@ -53,23 +56,14 @@ const vote: NonNullable<JoinOptions['vote']> = ({ description }) =>
 /** Some requests remove agents: another process of the same id takes each one's place. */
 async function join(id: string): Promise<void> {
   const here = { slots: 50, capabilities: commonNames, tasks: work, vote };
-  const options = { servers: nats().url, fleet, id, handleSignals: false, log: silentLog };
-  const settings = { leaveGraceMs: 200, retryBackoffMs: 10 };
-  const agent = await joinFleet({ ...options, settings, ...here });
+  const agent = await joinFleet(agentOptions({ servers: nats().url, fleet, id, ...here }));
   agents.set(id, agent);
   agent.ended.catch(() => (isOver ? undefined : join(id)));
 }
 
 beforeAll(async () => {
   for (const id of ids) await join(id);
-  // The rate has a test of its own.
-  http = await startHttpServer({
-    servers: nats().url,
-    fleet,
-    port: 0,
-    log: silentLog,
-    requestsPerSecond: 1e6,
-  });
+  http = await startHttpServer(httpOptions({ servers: nats().url, fleet }));
 });
 
 afterAll(async () => {

@@ -14,9 +14,10 @@ import {
   type HttpOptions,
   type HttpServer,
 } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withServer } from '../support/nats-server.ts';
 import { readDocument, type ApiDocument, type Operation } from './fuzz-document.ts';
+import { agentOptions, httpOptions } from './site.ts';
+import { useBuiltPast } from './built-past.ts';
 
 export const root = '/coordination';
 export const made = {
@@ -66,6 +67,7 @@ export interface GuardedSite {
 /** Call it at the top of a file; the returned function gives the site inside tests. */
 export function withGuardedSite(): () => GuardedSite {
   const nats = withServer();
+  useBuiltPast();
   const servers: HttpServer[] = [];
   const logged: string[] = [];
   let site: GuardedSite | undefined;
@@ -75,7 +77,9 @@ export function withGuardedSite(): () => GuardedSite {
       logged.push(JSON.stringify(fields) + text);
     };
     const log = { debug: keep, info: keep, warn: keep, error: keep };
-    const server = await startHttpServer({ servers: nats().url, fleet: 'guarded', port: 0, log, ...options });
+    const server = await startHttpServer(
+      httpOptions({ servers: nats().url, fleet: 'guarded', log, ...options }),
+    );
     servers.push(server);
     return server;
   };
@@ -103,24 +107,23 @@ export function withGuardedSite(): () => GuardedSite {
 }
 
 function joinAda(servers: string): Promise<Agent> {
-  return joinFleet({
-    servers,
-    fleet: 'guarded',
-    id: 'ada',
-    handleSignals: false,
-    settings: { leaveGraceMs: 200, retryBackoffMs: 10 },
-    log: silentLog,
-    slots: 10,
-    labels: { site: hostile },
-    tasks: {
-      echo: ({ payload }) => payload,
-      poison: () => poison,
-      shout: () => {
-        throw new Error(hostile);
+  return joinFleet(
+    agentOptions({
+      servers,
+      fleet: 'guarded',
+      id: 'ada',
+      slots: 10,
+      labels: { site: hostile },
+      tasks: {
+        echo: ({ payload }) => payload,
+        poison: () => poison,
+        shout: () => {
+          throw new Error(hostile);
+        },
       },
-    },
-    vote: () => 'abstain',
-  });
+      vote: () => 'abstain',
+    }),
+  );
 }
 
 /** Records the routes of every application that is created meanwhile. */

@@ -12,7 +12,7 @@ import { PATIENCE_MS } from '../support/until.ts';
 import { root, withSites } from './site.ts';
 
 const site = withSites();
-const agents = [{ id: 'ada' }];
+const common = site.shared(() => site({ agents: [{ id: 'ada' }] }));
 
 /** Prefers the program that infra/scripts/setup-http-tools.sh installed. */
 function pathOf(program: string): string {
@@ -28,7 +28,7 @@ function isMissing(program: string): boolean {
 
 test('CORS allows the methods and headers of every route', async () => {
   const Origin = 'https://app.example';
-  const { call } = await site({ agents, http: { origins: [Origin] } });
+  const { call } = await (await common()).another({ origins: [Origin] });
   const { headers } = await call('/mcp', {
     method: 'OPTIONS',
     headers: { Origin, 'Access-Control-Request-Method': 'PUT' },
@@ -39,7 +39,7 @@ test('CORS allows the methods and headers of every route', async () => {
 });
 
 test('a quoted idempotency key is the bare key, also if it was stored with its quotes', async () => {
-  const { call } = await site({ agents });
+  const { call } = await common();
   const submit = async (key: string) =>
     (await call(`${root}/tasks`, { json: { task_type: 'scan' }, headers: { 'Idempotency-Key': key } })).body;
   const { task_id: id } = await submit('"k"');
@@ -54,7 +54,7 @@ test('a quoted idempotency key is the bare key, also if it was stored with its q
 
 test("a proxy's Basic header leaves the session alone, and a rewritten Host is explained", async () => {
   const { token, entry } = makeToken('olga', ['read']);
-  const { call } = await site({ agents, http: { tokens: [entry] } });
+  const { call } = await (await common()).another({ tokens: [entry] });
   const Cookie =
     (await call(`${root}/session`, { json: { token } })).headers.get('Set-Cookie')?.split(';')[0] ?? '';
   const status = (headers: Record<string, string>) =>
@@ -71,7 +71,7 @@ test.skipIf(isMissing('nginx'))(
   'the nginx example carries WebSockets, which are not timed as requests',
   async () => {
     const { token, entry } = makeToken('olga', ['read']);
-    const { http, call } = await site({ agents, http: { tokens: [entry] } });
+    const { http, call } = await (await common()).another({ tokens: [entry] });
     const folder = mkdtempSync(join(tmpdir(), 'nginx-'));
     const socketPath = join(folder, 'socket');
     const example = readFileSync('infra/nginx/conclave.conf', 'utf8')
@@ -113,7 +113,7 @@ test.skipIf(isMissing('nginx'))(
 );
 
 test.skipIf(isMissing('promtool'))('promtool reports only the released lag gauge', async () => {
-  const { call } = await site({ agents });
+  const { call } = await common();
   await call(`${root}/tasks`, { json: { task_type: 'email.send' } });
   const input = (await call('/metrics')).text;
   const { stderr } = await execa(pathOf('promtool'), ['check', 'metrics'], { input, reject: false });

@@ -1,24 +1,23 @@
 /**
- * The day the leader dies at peak load, seen from HTTP: 200 tasks a second are posted, each with a key and with
- * retries, while the leader is killed with SIGKILL. Every 201 is in the list, once; reads go on; and how long
- * writes were answered with 503 is printed.
+ * The leader dies at peak load, seen from HTTP: clients post tasks as fast as they can, each with a key and with retries, while the
+ * leader is killed with SIGKILL. `bench/measures/fail-over.ts` measures how long the fleet then takes no work.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { startHttpServer, type HttpServer } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
 import { sample } from '../support/sample.ts';
+import { patientSettings } from '../support/patient-settings.ts';
+import { httpOptions } from './site.ts';
 
-const PER_SECOND = 200;
-const SECONDS = sample({ large: 20, small: 6 });
-const KILL_AFTER = (PER_SECOND * SECONDS * 3) / 8;
-/** Posts that wait for their answer at once: on a slow machine the client becomes slower, not its queue longer. */
-const IN_FLIGHT_MAX = 40;
-/** The number of retries after a 503, before the test fails. */
-const TRIES_MAX = 100;
+const POSTS = sample({ large: 2_000, small: 400 });
+const KILL_AFTER = (POSTS * 3) / 8;
+/** Each has one post in flight. */
+const CLIENTS = 40;
 
 /** Far less than the server's default, which rides over a fail-over: here the client sees it. */
-const PATIENCE_MS = 200;
+const WRITE_TIMEOUT_MS = 200;
 
 const server = withServer();
 let http: HttpServer | undefined;
@@ -28,91 +27,60 @@ afterEach(async () => {
   await endAgents();
 });
 
-interface Posted {
-  readonly id: string;
-  readonly tries: number;
-  readonly at: number;
-}
-
-interface Refused {
-  readonly at: number;
-  readonly status: number;
-  readonly retryAfter: string | null;
-}
-
-test('a leader killed under 200 posts a second: every 201 is listed once, and reads never fail', async () => {
+test('a leader killed under load: every 201 is listed once, and reads never fail', async () => {
   const servers = server().url;
   const fleet = 'peak';
-  const start = (id: string): Promise<AgentProcess> => startAgent({ servers, fleet, id, slots: 64 });
+  const start = (id: string): Promise<AgentProcess> =>
+    startAgent({ servers, fleet, id, slots: 64, settings: patientSettings });
   // The first leads from when it is there.
   const leader = await start('a');
   await Promise.all(['b', 'c'].map(start));
-  // High enough for the burst that follows a stall of the machine.
-  const requestsPerSecond = 100_000;
-  http = await startHttpServer({ servers, fleet, port: 0, timeoutMs: PATIENCE_MS, requestsPerSecond });
+  http = await startHttpServer(httpOptions({ servers, fleet, timeoutMs: WRITE_TIMEOUT_MS }));
   const { url } = http;
-  const refused: Refused[] = [];
-  const reads: number[] = [];
 
-  const post = async (i: number): Promise<Posted> => {
-    const key = `key-${String(i)}`;
-    for (let tries = 1; tries <= TRIES_MAX; tries++) {
+  const post = async (i: number): Promise<string> => {
+    for (;;) {
       const answer = await fetch(`${url}/coordination/tasks`, {
         method: 'POST',
-        headers: { 'Content-Type': 'application/json', 'Idempotency-Key': key },
+        headers: { 'Content-Type': 'application/json', 'Idempotency-Key': `key-${String(i)}` },
         body: JSON.stringify({ task_type: 'echo', payload: { i } }),
       });
       const body = (await answer.json()) as { task_id: string };
-      if (answer.status === 201) return { id: body.task_id, tries, at: performance.now() };
-      refused.push({
-        at: performance.now(),
-        status: answer.status,
-        retryAfter: answer.headers.get('Retry-After'),
-      });
-      await pause(50);
+      if (answer.status === 201) return body.task_id;
+      expect([answer.status, answer.headers.get('Retry-After')]).toEqual([503, expect.any(String)]);
+      await delay(50);
     }
-    throw new Error(`${key} was never taken`);
   };
 
-  const over = new AbortController();
-  const reading = (async () => {
-    while (!over.signal.aborted) {
-      const answer = await fetch(`${url}/coordination/tasks?limit=50`);
-      const page = (await answer.json()) as { as_of?: unknown };
-      reads.push(page.as_of === undefined ? 0 : answer.status);
-      await pause(20);
-    }
-  })();
+  const termsRead = new Set<number>();
+  const read = async (): Promise<void> => {
+    const answer = await fetch(`${url}/coordination/tasks?limit=50`);
+    expect(answer.status).toBe(200);
+    termsRead.add(((await answer.json()) as { as_of: { term: number } }).as_of.term);
+  };
 
-  const startedAt = performance.now();
-  let killedAt = 0;
   let next = 0;
-  const posted: Posted[] = [];
+  const posted: string[] = [];
   const client = async (): Promise<void> => {
-    while (next < PER_SECOND * SECONDS) {
+    while (next < POSTS) {
       const i = next++;
-      const dueAt = startedAt + (i * 1_000) / PER_SECOND;
-      if (performance.now() < dueAt) await pause(dueAt - performance.now());
-      if (i === KILL_AFTER) {
-        killedAt = performance.now();
-        leader.signal('SIGKILL');
-      }
+      if (i === KILL_AFTER) leader.signal('SIGKILL');
       posted.push(await post(i));
     }
   };
-  await Promise.all(Array.from({ length: IN_FLIGHT_MAX }, client));
-  over.abort();
-  await reading;
+  const reader = async (): Promise<void> => {
+    while (posted.length < POSTS || termsRead.size < 2) await read().then(() => delay(20));
+  };
+  await read();
+  await Promise.all([reader(), ...Array.from({ length: CLIENTS }, client)]);
 
-  const listed = await everyTask(url);
+  // A consistent read asks the leader, so it needs a server that waits for the answer.
+  const patient = await startHttpServer(httpOptions({ servers, fleet }));
+  const listed = await everyTask(patient.url).finally(() => patient.close());
   expect(new Set(listed).size).toBe(listed.length);
-  expect(listed.toSorted()).toEqual(posted.map(({ id }) => id).toSorted());
-  expect(reads.filter((status) => status !== 200)).toEqual([]);
-  expect(reads.length).toBeGreaterThan(5 * SECONDS);
-  expect(refused.filter(({ status, retryAfter }) => status !== 503 || retryAfter === null)).toEqual([]);
-  const term = (await (await fetch(`${url}/coordination/election`)).json()) as { term: number };
-  expect(term.term).toBe(2);
-  report({ posted, refused, reads: reads.length, killedAt });
+  expect(listed.toSorted()).toEqual(posted.toSorted());
+  expect([...termsRead]).toEqual([1, 2]);
+  expect(await (await fetch(`${url}/coordination/election`)).json()).toMatchObject({ term: 2 });
 });
 
 /** Ids of all tasks, page by page. */
@@ -127,24 +95,4 @@ async function everyTask(url: string): Promise<string[]> {
     cursor = page.next_cursor;
   } while (cursor !== null);
   return ids;
-}
-
-function report(of: {
-  posted: readonly Posted[];
-  refused: readonly Refused[];
-  reads: number;
-  killedAt: number;
-}): void {
-  const { posted, refused, reads, killedAt } = of;
-  const taken = posted.map(({ at }) => at).filter((at) => at > killedAt && at < killedAt + 5_000);
-  const gaps = [killedAt, ...taken.toSorted((a, b) => a - b)].map((at, i, all) => at - (all[i - 1] ?? at));
-  const again = posted.filter(({ tries }) => tries > 1).length;
-  process.stderr.write(
-    `posted ${posted.length}, repeated by their client ${again}, reads ${reads}; ` +
-      `503s ${refused.length}; after the kill no write was taken for ${Math.round(Math.max(...gaps))} ms\n`,
-  );
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -28,8 +28,10 @@ async function start(http: Partial<HttpOptions> = {}) {
   return { ...here, fleet, run, rented, continued };
 }
 
+const common = site.shared(start);
+
 test("over HTTP, a predecessor's id returns the last successor's result, and force ends a cleanup", async () => {
-  const { call, rented, continued } = await start();
+  const { call, rented, continued } = await common();
   const first = await continued();
   expect((await call(`${root}/tasks/${first}?consistent=true`)).body).toMatchObject({ result: 'liftoff' });
   expect((await call(`${root}/tasks/${first}?exact=true`)).body).toMatchObject({
@@ -52,7 +54,7 @@ test("over HTTP, a predecessor's id returns the last successor's result, and for
 });
 
 test('the option once prevents a second task, over HTTP and in the command', async () => {
-  const { call, run, fleet } = await start();
+  const { call, run, fleet } = await common();
   const json = { task_type: 'countdown', name: 'n', message: 1, or_start: { payload: 0 }, once: true };
   expect((await call(`${root}/tasks/messages`, { json })).status).toBe(201);
   await fleet.named('countdown', 'n').result();
@@ -76,7 +78,7 @@ test('the option once prevents a second task, over HTTP and in the command', asy
 });
 
 test('the command names the successor, says that a task is cleaning up, and forces its end', async () => {
-  const { run, rented, continued } = await start();
+  const { run, rented, continued } = await common();
   expect((await run('task', await continued())).stdout).toMatch(/^continued by +\w{26}$/m);
   const id = await rented();
   expect((await run('cancel', id)).stdout).toContain('is cleaning up; --force ends it now');

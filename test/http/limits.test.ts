@@ -5,6 +5,7 @@ import { connectFleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
 import { problemLike, root, withSites } from './site.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
 const agents = [{ id: 'ada', slots: 4, tasks: { scan: () => 'done' } }];
@@ -70,7 +71,9 @@ test('the command and plain NATS set the same limits', async () => {
   const set = await run('limit', 'type:scan', '--starts', '2', '--per', '1h');
   expect(set, set.stderr).toMatchObject({ exitCode: 0, stdout: 'type:scan is limited to 2 starts per 1h\n' });
   const nc = await connect({ servers });
-  const answer = await nc.request(`conclave.${fleet}.api.limit`, '{"name":"tenant:*","running":2}');
+  const answer = await nc.request(`conclave.${fleet}.api.limit`, '{"name":"tenant:*","running":2}', {
+    timeout: PATIENCE_MS,
+  });
   expect(answer.json()).toEqual({ name: 'tenant:*' });
   await run('submit', 'scan', '--group', 'tenant:acme', '--cost', '2', '--wait');
   const client = await connectFleet({ servers, fleet, log: silentLog });

@@ -4,9 +4,11 @@ import { problemLike, root, withSites } from './site.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
+/** For tests that look only at their own tasks. */
+const working = open.shared(() => open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] }));
 
 test('the charts of tasks, proposals and members show their current state and transitions', async () => {
-  const { call } = await open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
+  const { call } = await working();
   const { body } = await call(`${root}/tasks`, { json: { task_type: 'scan', target: 'web_1' } });
   const id = String(body['task_id']);
   await vi.waitFor(async () => {
@@ -29,7 +31,7 @@ test('the charts of tasks, proposals and members show their current state and tr
 });
 
 test('a chart shows its state at a past entry', async () => {
-  const { call } = await open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
+  const { call } = await working();
   const { body } = await call(`${root}/tasks`, { json: { task_type: 'scan' } });
   const path = `${root}/machines/task/${String(body['task_id'])}`;
   await vi.waitFor(async () => {
@@ -106,7 +108,7 @@ test('an unknown agent has no chart, and a departed one cannot be queried', asyn
 });
 
 test('a message is stored once per key, and an unknown task, chart or reserved event is refused', async () => {
-  const { call } = await open({ agents: [{ id: 'ada' }] });
+  const { call } = await working();
   const { body } = await call(`${root}/tasks`, { json: { task_type: 'nobody_runs_it' } });
   const path = `${root}/tasks/${String(body['task_id'])}`;
   const alarm = {

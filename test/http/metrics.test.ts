@@ -6,6 +6,7 @@ import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { Listener, startEventServer, type EventServer } from '../support/event-server.ts';
 import { withServer } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
+import { agentOptions } from './site.ts';
 
 const nats = withServer();
 const agents: Agent[] = [];
@@ -19,7 +20,7 @@ afterEach(async () => {
 });
 
 async function join(options: Omit<JoinOptions, 'servers'>): Promise<Agent> {
-  const agent = await joinFleet({ servers: nats().url, handleSignals: false, ...options });
+  const agent = await joinFleet(agentOptions({ servers: nats().url, ...options }));
   agents.push(agent);
   return agent;
 }
@@ -58,7 +59,7 @@ test("metrics report the fleet's activity under the documented names", async () 
       throw new Error('never');
     },
   };
-  const ada = await join({ fleet, id: 'ada', priority: 1, tasks, settings: { retryBackoffMs: 10 } });
+  const ada = await join({ fleet, id: 'ada', priority: 1, tasks });
   await join({ fleet, id: 'bob', tasks, vote: () => 'approve' });
   const scans = await ada.fleet.submitMany(Array.from({ length: 5 }, () => ({ type: 'scan' })));
   await Promise.all(scans.map((task) => task.result()));

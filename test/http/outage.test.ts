@@ -5,6 +5,7 @@ import { startPrivateServer, type PrivateServer } from '../../src/nats/server/pr
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { binary } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 
 const ends: (() => Promise<void>)[] = [];
 
@@ -23,7 +24,14 @@ async function open(): Promise<Site> {
   const nats = await startPrivateServer({ binary });
   ends.push(() => nats.stop());
   const settings = { heartbeatIntervalMs: 200 };
-  const options: Partial<JoinOptions> = { servers: nats.url, settings, handleSignals: false, log: silentLog };
+  // The server alone would find the agents silent. If the leader could too, a stall just before the outage would be in the ledger.
+  const { suspectAfterIntervals, deadAfterIntervals } = patientSettings;
+  const options: Partial<JoinOptions> = {
+    servers: nats.url,
+    settings: { ...settings, suspectAfterIntervals, deadAfterIntervals },
+    handleSignals: false,
+    log: silentLog,
+  };
   for (const id of ['ada', 'bob', 'cyd']) {
     const agent = await joinFleet({ ...options, id });
     ends.push(() => agent.leave());

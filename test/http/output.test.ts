@@ -21,7 +21,7 @@ const site = withSites();
 
 const largeValues = ['short ', '€'.repeat(20_000), '\u0001'.repeat(10_000), { rows: 'x'.repeat(40_000) }];
 
-/** `gated` writes, waits for `open`, and writes again. `flaky` fails once. */
+/** `gated` writes, waits for `open`, and writes again, so only one test can use it. `flaky` fails once. */
 async function start(http: Partial<HttpOptions> = {}) {
   let open = (): void => undefined;
   const gate = new Promise<void>((resolve) => (open = resolve));
@@ -48,9 +48,8 @@ async function start(http: Partial<HttpOptions> = {}) {
     write('continued');
     throw new DoNotRetry('enough');
   };
-  const settings = { retryBackoffMs: 10 };
   const here = await site({
-    agents: [{ id: 'ada', tasks: { gated, flaky, long, large, family }, settings }],
+    agents: [{ id: 'ada', tasks: { gated, flaky, long, large, family } }],
     http,
   });
   const fleet = here.agents[0]?.fleet as Fleet;
@@ -60,8 +59,10 @@ async function start(http: Partial<HttpOptions> = {}) {
   return { here, open, submit, get, address: ['--servers', here.servers, '--fleet', here.fleet] };
 }
 
+const common = site.shared(start);
+
 test('a stream that its server ends at shutdown is resumed on another', async () => {
-  const { here, open, submit, get } = await start();
+  const { here, open, submit, get } = await common();
   const [id, other] = [await submit('gated'), await here.another()];
   const response = await get(id, {}, other.http);
   expect(response.headers.get('content-type')).toBe('text/event-stream');
@@ -85,7 +86,7 @@ test('a stream that its server ends at shutdown is resumed on another', async ()
 });
 
 test('a stream includes children and successors, and is resumed among them', async () => {
-  const { here, submit, get } = await start();
+  const { here, submit, get } = await common();
   const id = await submit('family');
   const query = '&chain=true&descendants=true';
   const events = await allEvents(await get(id, {}, here.http, query));
@@ -100,7 +101,7 @@ test('a stream includes children and successors, and is resumed among them', asy
 });
 
 test('bad requests are refused before the stream begins, and HEAD has no body', async () => {
-  const { submit, get, here } = await start();
+  const { submit, get, here } = await common();
   const id = await submit('nobody');
   expect((await get('unknown')).status).toBe(404);
   expect((await get(id, {}, here.http, '&after=x')).status).toBe(400);
@@ -118,7 +119,7 @@ test('a stream ends with its token', async () => {
 });
 
 test('MCP reads output in pages, as untrusted text', async () => {
-  const { here, submit } = await start();
+  const { here, submit } = await common();
   const transport = new StreamableHTTPClientTransport(new URL('/mcp', here.http.url));
   const { call } = await assistantOn(transport, { revision: '2025-11-25' });
   const id = await submit('long');
@@ -133,7 +134,7 @@ test('MCP reads output in pages, as untrusted text', async () => {
 });
 
 test('MCP reads a value of more than 16 KiB in parts', async () => {
-  const { here, submit } = await start();
+  const { here, submit } = await common();
   const transport = new StreamableHTTPClientTransport(new URL('/mcp', here.http.url));
   const { call } = await assistantOn(transport, { revision: '2025-11-25' });
   const id = await submit('large');
@@ -149,7 +150,7 @@ test('MCP reads a value of more than 16 KiB in parts', async () => {
 });
 
 test('`submit --follow` prints escaped output and the result, and `output` the same pieces', async () => {
-  const { address } = await start();
+  const { address } = await common();
   const { stdout, stderr, exitCode } = await conclave(['submit', 'flaky', '--follow', ...address]);
   expect([exitCode, stdout.trimEnd()]).toEqual([0, 'Hello\nHello, \\u001b[2Jworld\n7']);
   expect(stderr).toMatch(/log: half \{"attempt":1\}\nrestart: .* attempt 1 .*\nlog: half \{"attempt":2\}/);
@@ -160,7 +161,7 @@ test('`submit --follow` prints escaped output and the result, and `output` the s
 });
 
 test("a program's standard error is its log, and `task` shows the stored end", async () => {
-  const { address } = await start();
+  const { address } = await common();
   const folder = mkdtempSync(join(tmpdir(), 'conclave-output-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'job.sh');

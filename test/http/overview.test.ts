@@ -47,7 +47,8 @@ test('shows who leads, who works, what waits and why', async () => {
 test('shows how long there has been no leader, and what runs and waits', async () => {
   const { call, agents } = await open({
     agents: [
-      { id: 'ada', tasks: {} },
+      // It must have the time to hand over.
+      { id: 'ada', tasks: {}, settings: { leaveGraceMs: PATIENCE_MS } },
       { id: 'bob', electable: false, tasks: { scan: () => new Promise<never>(() => undefined) } },
     ],
   });

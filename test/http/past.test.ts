@@ -1,14 +1,9 @@
-/**
- * Reads of past states with `at`, on a real agent and nats-server. There are few tests, because each starts a thread that loads
- * the sources again.
- */
+/** Reads of past states with `at`, on a real agent and nats-server. */
 import { expect, test, vi } from 'vitest';
 import { problemLike, root, withSites, type Site } from './site.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
-/** On a slow machine the sources take long to read. */
-const timeout = 90_000;
 
 const site = (): Promise<Site> =>
   open({ agents: [{ id: 'ada', labels: { kind: 'cook' }, tasks: { boil: () => 'soft' } }] });
@@ -25,7 +20,7 @@ async function boiled({ call }: Site): Promise<{ id: string; submitted: number; 
   return { id, submitted: Number(created.headers.get('Conclave-Sequence')), completed };
 }
 
-test('every read can show the fleet at a retained past entry', { timeout }, async () => {
+test('every read can show the fleet at a retained past entry', async () => {
   const here = await site();
   const first = await boiled(here);
   const second = await boiled(here);
@@ -58,7 +53,7 @@ test('every read can show the fleet at a retained past entry', { timeout }, asyn
   expect(await here.call(`${root}/status?at=0`)).toMatchObject(problemLike(400, 'INVALID'));
 });
 
-test('summarises a span, describes its entries, and resolves a time to an entry', { timeout }, async () => {
+test('summarises a span, describes its entries, and resolves a time to an entry', async () => {
   const here = await site();
   const { id, completed } = await boiled(here);
   const { status, body: history } = await here.call(`${root}/history?steps=4`);

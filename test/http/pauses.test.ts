@@ -6,6 +6,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { conclave } from '../support/command.ts';
 import { problemLike, root, withSites } from './site.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
 const agents = [{ id: 'ada', tasks: { scan: () => 'done' } }];
@@ -49,7 +50,9 @@ test('the command, the SDK and plain NATS create the same pause', async () => {
   const client = await connectFleet({ servers, fleet, log: silentLog });
   await client.pause('*');
   const nc = await connect({ servers });
-  const answer = await nc.request(`conclave.${fleet}.api.pause`, '{"id":"capability:gpu"}');
+  const answer = await nc.request(`conclave.${fleet}.api.pause`, '{"id":"capability:gpu"}', {
+    timeout: PATIENCE_MS,
+  });
   expect(answer.json()).toEqual({ id: 'capability:gpu' });
   expect((await client.status()).pauses.map(({ name }) => name)).toEqual([
     'type:scan',

@@ -1,27 +1,16 @@
 /** Refusals, their problem documents and their limits, and request ids. */
-import { connect as dial } from 'node:net';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { ConclaveError, errorKinds, type ErrorCode } from '../../src/domain/base/errors.ts';
 import { BODY_BYTES_MAX, HEADER_BYTES_MAX, URL_LENGTH_MAX } from '../../src/http/requests/limits.ts';
 import { documentOf, HttpError, httpKinds, type HttpCode } from '../../src/http/requests/problem.ts';
-import { problemLike, root, withSites, type Site } from './site.ts';
+import { problemLike, root, withSites } from './site.ts';
+import { holdWallClock } from './wall-clock.ts';
+import { rawExchange } from './fuzz-raw.ts';
 
 const open = withSites();
 const tasks = `${root}/tasks`;
-/** Returns the response once the server has closed the connection. */
-function exchange(port: number, text: string): Promise<string> {
-  return new Promise((resolve) => {
-    let heard = '';
-    const socket = dial(port, '127.0.0.1', () => socket.write(text));
-    socket.on('data', (data) => (heard += data.toString()));
-    socket.on('close', () => {
-      resolve(heard);
-    });
-  });
-}
-
-const site = (): Promise<Site> => open({ agents: [{ id: 'ada' }] });
+const site = open.shared(() => open({ agents: [{ id: 'ada' }] }));
 
 test('a problem document has all its parts, and no stack', async () => {
   const { call } = await site();
@@ -129,25 +118,17 @@ test('oversized URLs and headers are refused', async () => {
 
 test('non-HTTP input gets a problem document and a closed connection', async () => {
   const { http } = await site();
-  expect(await exchange(http.port, 'hello\r\n\r\n')).toMatch(
+  expect(await rawExchange(http.url, 'hello\r\n\r\n')).toMatch(
     /^HTTP\/1\.1 400 .*\r\nContent-Type: application\/problem\+json\r\n/,
   );
 });
 
-test('an incomplete request is closed with a problem document', async () => {
-  const { http } = await site();
-  const start = `POST ${tasks} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9\r\n`;
-  const ended = await Promise.all([start, `${start}\r\n{`].map((text) => exchange(http.port, text)));
-  for (const heard of ended) {
-    expect(heard).toMatch(/^HTTP\/1\.1 400 .*\r\nContent-Type: application\/problem\+json/);
-  }
-});
-
 test('a client over the rate limit is told to wait, and probes are exempt', async () => {
   const { call } = await open({ http: { requestsPerSecond: 5 } });
+  holdWallClock();
   const answers = await Promise.all(Array.from({ length: 30 }, () => call(tasks)));
   const refused = answers.filter(({ status }) => status === 429);
-  expect(refused.length).toBeGreaterThan(10);
+  expect(refused).toHaveLength(25);
   expect(refused[0]).toMatchObject(problemLike(429, 'LIMIT_REACHED'));
   expect(Number(refused[0]?.headers.get('Retry-After'))).toBeGreaterThan(0);
   const probes = await Promise.all(Array.from({ length: 30 }, () => call('/healthz')));

@@ -6,6 +6,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { root, withSites, type Site } from './site.ts';
 
 const open = withSites();
+const common = open.shared(() => open({ agents: [{ id: 'a' }] }));
 const publicUrl = 'https://ops.example.org/conclave';
 const forwarded = { 'X-Forwarded-For': '203.0.113.7' };
 
@@ -24,7 +25,9 @@ function statusWithHost({ http }: Site, host: string): Promise<number | undefine
 }
 
 test('a forwarded request is refused, names the option, and stores nothing', async () => {
-  const site = await open({ agents: [{ id: 'a' }] });
+  const site = await common();
+  const total = async () => (await site.call(`${root}/tasks?consistent=true`)).body['total'];
+  const before = await total();
   const names = ['Forwarded', 'Via', 'X-Forwarded-For', 'X-Forwarded-Proto', 'X-Real-IP', 'CF-Connecting-IP'];
   for (const name of names) {
     const { status, body } = await submit(site, { [name]: '203.0.113.7' });
@@ -32,14 +35,14 @@ test('a forwarded request is refused, names the option, and stores nothing', asy
     expect(body['detail']).toContain('--proxy-authenticates');
   }
   expect((await site.call(`${root}/tasks`, { headers: forwarded })).status).toBe(403);
-  expect((await site.call(`${root}/tasks?consistent=true`)).body['total']).toBe(0);
+  expect(await total()).toBe(before);
   expect((await submit(site)).status).toBe(201);
 });
 
 test('with a public address that is not local, every request is refused and the log says why', async () => {
   const errors: string[] = [];
   const log = { ...silentLog, error: (_: object, message: string) => void errors.push(message) };
-  const site = await open({ agents: [{ id: 'a' }], http: { publicUrl, log } });
+  const site = await (await common()).another({ publicUrl, log });
   for (const { status, body } of [await submit(site), await site.call('/readyz'), await site.call('/')]) {
     expect(status).toBe(403);
     expect(body['detail']).toContain('proxyAuthenticates');
@@ -50,7 +53,7 @@ test('with a public address that is not local, every request is refused and the 
 });
 
 test('proxyAuthenticates admits forwarded requests, but no foreign host', async () => {
-  const site = await open({ agents: [{ id: 'a' }], http: { publicUrl, proxyAuthenticates: true } });
+  const site = await (await common()).another({ publicUrl, proxyAuthenticates: true });
   expect((await submit(site, forwarded)).status).toBe(201);
   expect(await statusWithHost(site, 'ops.example.org')).toBe(200);
   expect(await statusWithHost(site, 'other.example.org')).toBe(403);
@@ -59,7 +62,7 @@ test('proxyAuthenticates admits forwarded requests, but no foreign host', async 
 test('with tokens, a forwarded request needs a token whatever proxyAuthenticates says', async () => {
   const { token, entry } = makeToken('ci', ['read', 'operate']);
   const http = { publicUrl, proxyAuthenticates: true, tokens: [entry] };
-  const site = await open({ agents: [{ id: 'a' }], http });
+  const site = await (await common()).another(http);
   expect((await submit(site, forwarded)).status).toBe(401);
   expect((await submit(site, { ...forwarded, Authorization: `Bearer ${token}` })).status).toBe(201);
 });

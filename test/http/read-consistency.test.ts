@@ -5,7 +5,7 @@ import { joinFleet, startHttpServer } from '../../src/index.ts';
 import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { binary } from '../support/nats-server.ts';
-import { problemLike, root, withSites } from './site.ts';
+import { agentOptions, problemLike, root, withSites } from './site.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
@@ -55,15 +55,17 @@ test('a read at an unwritten sequence waits, then is refused with Retry-After', 
 });
 
 test('without a leader, reads work, and writes and consistent reads are refused with Retry-After', async () => {
-  const { call, agents } = await open({ agents: [{ id: 'ada' }] });
-  await call(tasks, scan);
+  const here = await open({ agents: [{ id: 'ada' }] });
+  await here.call(tasks, scan);
+  // This server gives up after its default time.
+  const { call, agents } = await here.another({ timeoutMs: undefined });
   await agents[0]?.leave();
   expect(await call(tasks)).toMatchObject({ status: 200, body: { total: 1 } });
-  for (const refused of [
-    await call(tasks, scan),
-    await call(`${tasks}?consistent=true`),
-    await call(`${root}/consensus/propose`, { json: { proposal_type: 'x' } }),
-  ]) {
+  for (const refused of await Promise.all([
+    call(tasks, scan),
+    call(`${tasks}?consistent=true`),
+    call(`${root}/consensus/propose`, { json: { proposal_type: 'x' } }),
+  ])) {
     expect(refused).toMatchObject(problemLike(503, 'NO_LEADER'));
     expect(refused.headers.get('Retry-After')).toBe('1');
   }
@@ -71,7 +73,7 @@ test('without a leader, reads work, and writes and consistent reads are refused 
 
 test('without NATS, reads work, writes are refused, and the server is not ready', async () => {
   const nats = await startPrivateServer({ binary });
-  const agent = await joinFleet({ servers: nats.url, id: 'ada', handleSignals: false, log: silentLog });
+  const agent = await joinFleet(agentOptions({ servers: nats.url, id: 'ada' }));
   const http = await startHttpServer({ servers: nats.url, port: 0, log: silentLog });
   try {
     await agent.leave();
@@ -89,7 +91,7 @@ test('without NATS, reads work, writes are refused, and the server is not ready'
 
 test('every read reports a replaced ledger as broken', async () => {
   const nats = await startPrivateServer({ binary });
-  const join = (id: string) => joinFleet({ servers: nats.url, id, handleSignals: false, log: silentLog });
+  const join = (id: string) => joinFleet(agentOptions({ servers: nats.url, id }));
   const first = await join('ada');
   const http = await startHttpServer({ servers: nats.url, port: 0, log: silentLog });
   const nc = await connect({ servers: nats.url });

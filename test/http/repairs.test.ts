@@ -33,7 +33,7 @@ test('a task that failed on a stored failure shows the step, and can be retried 
   const { call, fleet, run, ended, http } = await start();
   const first = await ended('saga');
   const path = `${root}/tasks/${first}`;
-  expect((await call(path)).body).toMatchObject({
+  expect((await call(`${path}?consistent=true`)).body).toMatchObject({
     attempts: [{ blame: { step: 'ship', is_stored: true } }],
     retry_advice: { allows: 'restart' },
   });

@@ -5,6 +5,7 @@ import { connectFleet, type RunningTask } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
 import { problemLike, root, withSites } from './site.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
 const agents = [{ id: 'ada', tasks: { scan: ({ tick, payload }: RunningTask) => ({ tick, payload }) } }];
@@ -27,6 +28,7 @@ test('a schedule is set, read, run, paused and removed over HTTP', async () => {
     tick: { schedule: 'nightly', isManual: true },
     payload: task.payload,
   });
+  await call(`${url}?consistent=true`);
   const metrics = (await call('/metrics')).text;
   expect(metrics).toContain('conclave_schedule_degraded{schedule="nightly"} 0');
   expect(metrics).toContain('conclave_type_ready_tasks{type="scan"} 0');
@@ -54,7 +56,7 @@ test('a schedule set with plain NATS ticks, and shows in events, metrics and the
   const ticked = nc.subscribe(`conclave.${fleet}.event.schedule.ticked`, { max: 1 });
   const request = '{"name":"sweep","everyMs":1000,"task":{"type":"scan"}}';
   const { schedule } = (
-    await nc.request(`conclave.${fleet}.api.schedule`, request, { timeout: 60_000 })
+    await nc.request(`conclave.${fleet}.api.schedule`, request, { timeout: PATIENCE_MS })
   ).json<{ schedule: { next: number[] } }>();
   for await (const event of ticked) expect(event.string()).toMatch(/"id":"sweep","tickAt":\d+/);
   await nc.close();

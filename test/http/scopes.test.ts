@@ -8,11 +8,10 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { mapTaskFilters } from '../../src/domain/tasks/filters.ts';
 import { makeToken, type Scope } from '../../src/http/access/tokens.ts';
 import { joinFleet, type Fleet, type Handlers } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { assistantOn } from '../support/mcp-client.ts';
 import { readDocument } from './fuzz-document.ts';
 import { notingRoutes } from './guarded-site.ts';
-import { root, withSites, type Called, type Site } from './site.ts';
+import { agentOptions, root, withSites, type Called, type Site } from './site.ts';
 
 const MARKER = 'zq7secret';
 const withoutRead: readonly Scope[][] = [['operate'], ['admin'], ['operate', 'admin']];
@@ -45,6 +44,9 @@ async function startSite(): Promise<{ readonly site: Site; readonly fleet: Fleet
   return { site, fleet: site.agents[0]!.fleet };
 }
 
+/** For tests that change nothing but what they have planted. */
+const common = start.shared(() => notingRoutes(startSite));
+
 /** The values of each path parameter that name something planted, and the name of an open task. */
 interface Planted {
   readonly ids: Readonly<Record<string, readonly string[]>>;
@@ -56,15 +58,7 @@ let plantings = 0;
 async function plant({ site, fleet }: { readonly site: Site; readonly fleet: Fleet }): Promise<Planted> {
   const name = `open-${(plantings += 1)}`;
   const secret = { payload: { card: `a ${MARKER}` }, target: `a ${MARKER}`, group: `tenant:a${MARKER}` };
-  const { servers } = site;
-  const joining = {
-    servers,
-    fleet: site.fleet,
-    id: name,
-    electable: false,
-    handleSignals: false,
-    log: silentLog,
-  };
+  const joining = agentOptions({ servers: site.servers, fleet: site.fleet, id: name, electable: false });
   const [agent, open, other, failed, completed, proposal] = await Promise.all([
     joinFleet({ ...joining, labels: { site: MARKER } }),
     fleet.submit({ ...secret, type: 'wait', name }),
@@ -76,6 +70,7 @@ async function plant({ site, fleet }: { readonly site: Site; readonly fleet: Fle
       description: MARKER,
       data: MARKER,
       people: [...tokens.keys(), MARKER],
+      timeoutMs: 600_000,
     }),
     fleet.schedule(name, { cron: '0 0 1 1 *', task: { ...secret, type: 'wait' } }),
   ]);
@@ -83,6 +78,7 @@ async function plant({ site, fleet }: { readonly site: Site; readonly fleet: Fle
   await Promise.all([failed.outcome(), completed.outcome()]);
   await expect.poll(() => fleet.task(open.id)).toMatchObject({ status: 'suspended' });
   for (const paused of [`schedule:${name}`, `type:${name}`]) await fleet.pause(paused, { reason: MARKER });
+  await site.call(`${root}/status?consistent=true`, { headers: bearer(everything) });
   const task_id = [open.id, other.id, failed.id, completed.id];
   return { name, ids: { task_id, proposal_id: [proposal], agent_id: [name], name: [name, `type:${name}`] } };
 }
@@ -147,7 +143,7 @@ describe.each(['operate', 'admin'] as const)('a token with %s', (scope) => {
   });
 
   test('is refused by every read, and finds nothing on the open routes', async () => {
-    const { result: started, routes } = await notingRoutes(startSite);
+    const { result: started, routes } = await common();
     const planted = await plant(started);
     const reads = routes.filter(({ method, url }) => isRead(method) && !url.startsWith('/assets/'));
     expect(reads.length).toBeGreaterThan(20);
@@ -161,7 +157,7 @@ describe.each(['operate', 'admin'] as const)('a token with %s', (scope) => {
 });
 
 test('a token that may also read gets the whole task from a write', async () => {
-  const started = await startSite();
+  const { result: started } = await common();
   const json = { task_type: 'wait', name: (await plant(started)).name };
   const submit = (scopes: Scope[]) => started.site.call(`${root}/tasks`, { json, headers: bearer(scopes) });
   expect((await submit(everything)).text).toContain(MARKER);
@@ -171,7 +167,7 @@ test('a token that may also read gets the whole task from a write', async () => 
 test.each(['cancel', 'retry'])(
   "without the read scope, no filter of %s reveals a task's text",
   async (change) => {
-    const started = await startSite();
+    const { result: started } = await common();
     await plant(started);
     const count = async (scopes: Scope[], filter: object): Promise<unknown> => {
       const json = { ...filter, dry_run: true };
@@ -191,7 +187,7 @@ test.each(['cancel', 'retry'])(
 );
 
 test('every MCP tool needs the scope read, and those that write also need operate', async () => {
-  const started = await startSite();
+  const { result: started } = await common();
   // A task that has ended, so that no tool waits for it.
   const id = (await plant(started)).ids['task_id']?.at(-1);
   const url = new URL('/mcp', started.site.http.url);

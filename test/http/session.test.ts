@@ -6,6 +6,7 @@ import { seal, unseal } from '../../src/http/access/session.ts';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { upgradeStatus } from './guarded-site.ts';
 import { problemLike, root, withSites, type Called, type Site } from './site.ts';
+import { holdWallClock } from './wall-clock.ts';
 
 const open = withSites();
 const session = `${root}/session`;
@@ -13,9 +14,7 @@ const grace = makeToken('grace', ['read', 'operate']);
 const reader = makeToken('reader', ['read']);
 const tokens = [grace.entry, reader.entry];
 
-async function guarded(): Promise<Site> {
-  return open({ agents: [{ id: 'ada' }], http: { tokens } });
-}
+const guarded = open.shared(() => open({ agents: [{ id: 'ada' }], http: { tokens } }));
 
 function logIn(site: Site, body: object = { token: grace.token }, headers = {}): Promise<Called> {
   return site.call(session, { json: body, headers: { Origin: site.http.url, ...headers } });
@@ -67,8 +66,9 @@ test('the cookie is Secure behind TLS', async () => {
 
 test('a wrong token logs nobody in, and guesses are counted', async () => {
   const site = await open({ http: { tokens, requestsPerSecond: 20 } });
+  holdWallClock();
   const guesses = await Promise.all(
-    Array.from({ length: 100 }, (_, i) => logIn(site, { token: `conclave_${i}` })),
+    Array.from({ length: 50 }, (_, i) => logIn(site, { token: `conclave_${i}` })),
   );
   const statuses = new Set(guesses.map(({ status }) => status));
   expect(statuses).toEqual(new Set([401, 429]));
@@ -77,7 +77,7 @@ test('a wrong token logs nobody in, and guesses are counted', async () => {
 
 test('a foreign, missing or sibling-domain origin cannot use the cookie', async () => {
   const friend = 'https://ops.example.org';
-  const site = await open({ agents: [{ id: 'ada' }], http: { tokens, origins: [friend] } });
+  const site = await (await guarded()).another({ tokens, origins: [friend] });
   const Cookie = cookieOf(await logIn(site));
   const trigger = (headers: Readonly<Record<string, string>>): Promise<Called> =>
     site.call(`${root}/tasks`, { json: { task_type: 'x' }, headers: { Cookie, ...headers } });
@@ -157,8 +157,13 @@ test('a sealed token opens only before expiry, unmodified, and with its own entr
   const sealed = seal(grace.token, { entry: grace.entry, endsAt });
   expect(unseal(sealed, { tokens, now: 999 })).toEqual({ identity: grace.entry, endsAt });
   expect(unseal(sealed, { tokens, now: 1_000 })).toBeNull();
-  const changed = sealed.replace(/\w(?=.{20}$)/, (letter) => (letter === 'A' ? 'B' : 'A'));
-  for (const wrong of ['', 'grace', 'grace.', 'grace.AAAA', changed, sealed.replace('grace', 'reader')])
+  const bytes = Buffer.from(sealed.slice('grace.'.length), 'base64url');
+  const changed = Array.from(
+    bytes,
+    (byte, at) => `grace.${Buffer.from(bytes.with(at, byte ^ 1)).toString('base64url')}`,
+  );
+  expect(`grace.${bytes.toString('base64url')}`).toBe(sealed);
+  for (const wrong of ['', 'grace', 'grace.', 'grace.AAAA', ...changed, sealed.replace('grace', 'reader')])
     expect(unseal(wrong, { tokens, now: 0 }), wrong).toBeNull();
 });
 

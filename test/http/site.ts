@@ -1,9 +1,9 @@
 /**
  * A fleet with its HTTP server, for the tests of one file: a real nats-server, agents of this process, a free port,
- * and calls with fetch. Everything is ended after the test that started it.
+ * and calls with fetch. Everything is ended after the test that started it, unless it is shared.
  */
 import { connect } from 'nats';
-import { afterEach } from 'vitest';
+import { afterAll, afterEach } from 'vitest';
 import {
   joinFleet,
   startHttpServer,
@@ -14,6 +14,9 @@ import {
 } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+import { useBuiltPast } from './built-past.ts';
 
 export interface Called {
   readonly status: number;
@@ -52,68 +55,107 @@ export interface SiteOptions {
 /** The path prefix of the API. */
 export const root = '/coordination';
 
-/** Call it at the top of a file; the returned function starts a fleet, inside tests. */
-export function withSites(): (options?: SiteOptions) => Promise<Site> {
-  const nats = withServer();
-  const agents: Agent[] = [];
-  const servers: HttpServer[] = [];
-  const fleets = new Set<string>();
-  let count = 0;
+export interface Sites {
+  /** Starts a fleet and its server, inside a test. */
+  (options?: SiteOptions): Promise<Site>;
+  /**
+   * For tests that cannot disturb each other. The returned function runs `start` for the first test that calls it, and gives later
+   * tests the same result. The sites that `start` opens last until the end of the file.
+   */
+  shared<T>(start: () => Promise<T>): () => Promise<T>;
+}
 
-  afterEach(async () => {
-    await Promise.all(servers.splice(0).map((each) => each.close()));
-    await Promise.all(agents.splice(0).map((each) => each.leave().catch(() => undefined)));
-    await forget(nats().url, fleets);
-  });
+/** What has to be ended at the same time. */
+interface Started {
+  readonly servers: HttpServer[];
+  readonly agents: Agent[];
+  readonly fleets: string[];
+}
 
-  return async ({ agents: wanted = [], http: given = {}, fleet } = {}) => {
-    count += 1;
-    const name = fleet ?? `site_${count}`;
-    fleets.add(name);
-    const joined: Agent[] = [];
-    for (const each of wanted) {
-      const agent = await joinFleet({
-        servers: nats().url,
-        fleet: name,
-        handleSignals: false,
-        settings: { leaveGraceMs: 200, retryBackoffMs: 10 },
-        log: silentLog,
-        ...each,
-      });
-      joined.push(agent);
-      agents.push(agent);
-    }
-    const start = async (options: Partial<HttpOptions>): Promise<Site> => {
-      const http = await startHttpServer({
-        servers: nats().url,
-        fleet: name,
-        port: 0,
-        log: silentLog,
-        ...options,
-      });
-      servers.push(http);
-      const call = (path: string, how?: CallOptions) => callOf(http.url + path, how);
-      return {
-        fleet: name,
-        servers: nats().url,
-        http,
-        agents: joined,
-        call,
-        another: (more = {}) => start(more),
-      };
-    };
-    return start(given);
+/** Agents that a slow machine does not disturb, and that retry and leave without delay. */
+export function agentOptions(given: Partial<JoinOptions>): JoinOptions {
+  return {
+    handleSignals: false,
+    log: silentLog,
+    timeoutMs: PATIENCE_MS,
+    ...given,
+    settings: { ...patientSettings, leaveGraceMs: 200, retryBackoffMs: 10, ...given.settings },
   };
 }
 
+/** A server on a free port, whose writes do not time out on a slow machine, and whose rate limits a fast one does not reach. */
+export function httpOptions(given: HttpOptions): HttpOptions {
+  return {
+    port: 0,
+    log: silentLog,
+    timeoutMs: PATIENCE_MS,
+    settings: patientSettings,
+    requestsPerSecond: 1e6,
+    taskRequestsPerSecond: 1e6,
+    ...given,
+  };
+}
+
+/** Call it at the top of a file. */
+export function withSites(): Sites {
+  const nats = withServer();
+  useBuiltPast();
+  const ofTest: Started = { servers: [], agents: [], fleets: [] };
+  const ofFile: Started = { servers: [], agents: [], fleets: [] };
+  let started = ofTest;
+  let count = 0;
+
+  afterEach(() => end(nats().url, ofTest));
+  afterAll(() => end(nats().url, ofFile));
+
+  const open = async ({
+    agents: wanted = [],
+    http: given = {},
+    fleet: name,
+  }: SiteOptions = {}): Promise<Site> => {
+    count += 1;
+    const fleet = name ?? `site_${count}`;
+    const servers = nats().url;
+    started.fleets.push(fleet);
+    const agents: Agent[] = [];
+    for (const each of wanted) {
+      const agent = await joinFleet(agentOptions({ servers, fleet, ...each }));
+      agents.push(agent);
+      started.agents.push(agent);
+    }
+    const another = async (options: Partial<HttpOptions> = {}): Promise<Site> => {
+      const http = await startHttpServer(httpOptions({ servers, fleet, ...options }));
+      started.servers.push(http);
+      return { fleet, servers, http, agents, call: (path, how) => callOf(http.url + path, how), another };
+    };
+    return another(given);
+  };
+
+  const shared = <T>(start: () => Promise<T>): (() => Promise<T>) => {
+    let result: Promise<T> | undefined;
+    const startForFile = (): Promise<T> => {
+      started = ofFile;
+      return start().finally(() => (started = ofTest));
+    };
+    return () => (result ??= startForFile());
+  };
+
+  return Object.assign(open, { shared });
+}
+
+async function end(url: string, { servers, agents, fleets }: Started): Promise<void> {
+  await Promise.all(servers.splice(0).map((each) => each.close()));
+  await Promise.all(agents.splice(0).map((each) => each.leave().catch(() => undefined)));
+  if (fleets.length > 0) await forget(url, fleets.splice(0));
+}
+
 /** Each ledger reserves room at the broker. */
-async function forget(url: string, fleets: Set<string>): Promise<void> {
+async function forget(url: string, fleets: readonly string[]): Promise<void> {
   const nc = await connect({ servers: url });
-  const manager = await nc.jetstreamManager();
+  const manager = await nc.jetstreamManager({ timeout: PATIENCE_MS });
   for (const fleet of fleets)
     for (const stream of [`CONCLAVE_${fleet}`, `CONCLAVE-VALUES_${fleet}`])
       await manager.streams.delete(stream).catch(() => undefined);
-  fleets.clear();
   await nc.close();
 }
 

@@ -1,21 +1,41 @@
-/** Browsers open connections before they need them. */
-import { connect } from 'node:net';
-import { text } from 'node:stream/consumers';
-import { expect, onTestFinished, test } from 'vitest';
-import { startHttpServer } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { withServer } from '../support/nats-server.ts';
+/** Connections that never complete a request. The server's deadline is ten seconds, so the tests share one wait for it. */
+import { expect, test } from 'vitest';
+import { rawExchange } from './fuzz-raw.ts';
+import { root, withSites } from './site.ts';
 
-const server = withServer();
+const open = withSites();
+const post = `POST ${root}/tasks HTTP/1.1\r\nHost: localhost\r\n`;
+const typed = `${post}Content-Type: application/json\r\nContent-Length: 9\r\n`;
+const beginnings = {
+  nothing: '',
+  'a part of its line': 'GET /coord',
+  'its line': 'GET /healthz HTTP/1.1\r\n',
+  'its headers, without their end': typed,
+  'a part of its body': `${typed}\r\n{`,
+  'a part of a body without a type': `${post}Content-Length: 9\r\n\r\n{`,
+};
 
-test('a connection that sent nothing is closed without a response, and a stalled request gets 400', async () => {
-  const http = await startHttpServer({ servers: server().url, port: 0, log: silentLog });
-  onTestFinished(() => http.close());
-  const open = () => connect(Number(new URL(http.url).port), '127.0.0.1');
-  const [unused, stalled] = [open(), open()];
-  stalled.write('GET /healthz HTTP/1.1\r\n');
-  expect(await Promise.all([text(unused), text(stalled)])).toEqual([
-    '',
-    expect.stringMatching(/^HTTP\/1.1 400/),
+/** What each connection received until the server closed it. */
+const answers = open.shared(async () => {
+  const { http } = await open();
+  const ended = Object.entries(beginnings).map(async ([sent, text]) => [
+    sent,
+    await rawExchange(http.url, text),
   ]);
+  return Object.fromEntries(await Promise.all(ended));
+});
+
+test('a connection that sent nothing, as browsers open them in advance, is closed without a response', async () => {
+  expect((await answers())['nothing']).toBe('');
+});
+
+test.each(['a part of its line', 'its line', 'its headers, without their end', 'a part of its body'])(
+  'a request that stalls after %s is closed with a problem document',
+  async (sent) => {
+    expect((await answers())[sent]).toMatch(/^HTTP\/1\.1 400 .*\r\nContent-Type: application\/problem\+json/);
+  },
+);
+
+test('a request that is refused before its body has arrived is closed too', async () => {
+  expect((await answers())['a part of a body without a type']).toMatch(/^HTTP\/1\.1 415 /);
 });

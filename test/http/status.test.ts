@@ -2,11 +2,11 @@
 import { connect } from 'nats';
 import { expect, test, vi } from 'vitest';
 import { joinFleet } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { problemLike, root, withSites } from './site.ts';
+import { agentOptions, problemLike, root, withSites } from './site.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
+const idle = open.shared(() => open({ agents: [{ id: 'ada' }] }));
 
 async function greetingOf(servers: string): Promise<{ readonly version: string }> {
   const nc = await connect({ servers });
@@ -44,7 +44,7 @@ test('a fleet with agents is healthy and names its leader', async () => {
 });
 
 test('reports the known durability of acknowledgements and the source of that knowledge', async () => {
-  const { call, another, servers } = await open({ agents: [{ id: 'ada' }] });
+  const { call, another, servers } = await idle();
   const { version } = await greetingOf(servers);
   const seen = { version, replicas: 1, storage: 'file' };
   expect((await call(status)).body['durability']).toMatchObject({
@@ -141,7 +141,7 @@ test('an agent can be drained and resumed', async () => {
 
 test('a server started before its fleet follows it', async () => {
   const { call, fleet, servers } = await open();
-  const agent = await joinFleet({ servers, fleet, id: 'ada', handleSignals: false, log: silentLog });
+  const agent = await joinFleet(agentOptions({ servers, fleet, id: 'ada' }));
   await vi.waitFor(
     async () => expect((await call(status)).body).toMatchObject({ leader: 'ada', health: 'healthy' }),
     { timeout: PATIENCE_MS, interval: 50 },
@@ -151,7 +151,7 @@ test('a server started before its fleet follows it', async () => {
 });
 
 test('the liveness and readiness probes pass', async () => {
-  const { call } = await open({ agents: [{ id: 'ada' }] });
+  const { call } = await idle();
   expect(await call('/healthz')).toMatchObject({ status: 200, body: { status: 'ok' } });
   expect(await call('/readyz')).toMatchObject({ status: 200, body: { ready: true, reasons: [] } });
   const metrics = await call('/metrics');

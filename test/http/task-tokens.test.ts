@@ -10,6 +10,7 @@ import { assistantOn } from '../support/mcp-client.ts';
 import { notingRoutes, upgradeStatus } from './guarded-site.ts';
 import { allEvents, eventsOf } from './server-sent-events.ts';
 import { problemLike, root, withSites } from './site.ts';
+import { holdWallClock } from './wall-clock.ts';
 
 const SECRET = 'zq7secret';
 const [KEY, NEXT_KEY] = ['k'.repeat(32), 'n'.repeat(32)];
@@ -54,22 +55,41 @@ const endless = defineTask('endless').handle(async (_, { receive, continueAsNew 
 const site = withSites();
 const bearer = (token) => ({ Authorization: `Bearer ${token}` });
 const add = { type: 'add' };
-const own = { type: 'order', name: 'own' };
-const address = { task_type: 'order', name: 'own' };
 
-async function start(http = {}) {
-  const agents = [{ id: 'ada', tasks: [order.handle(), child, parent, endless], slots: 10 }];
-  const options = { tokens, signingKeys: [KEY], taskRequestsPerSecond: 10_000, ...http };
-  const here = await site({ agents, http: options });
+const guarding = { tokens, signingKeys: [KEY] };
+const common = site.shared(() =>
+  site({
+    agents: [{ id: 'ada', tasks: [order.handle(), child, parent, endless], slots: 10 }],
+    http: guarding,
+  }),
+);
+let starts = 0;
+
+/**
+ * The tests share a fleet, and each gets two names of its own in it: `own` and `other`. A test that changes its server, or needs
+ * other options, passes `http` and gets a server of its own.
+ */
+async function start(http?) {
+  const shared = await common();
+  const here = http === undefined ? shared : await shared.another({ ...guarding, ...http });
   const { url } = here.http;
   const { fleet } = here.agents[0];
+  starts += 1;
+  const [own, other] = ['own', 'other'].map((name) => ({ type: 'order', name: `${name}-${starts}` }));
+  const address = { task_type: 'order', name: own.name };
   const mint = async (grants) => (await mintTaskToken({ url, token: backend.token, ...grants })).token;
   const call = (token, path, json?, headers = {}) =>
     here.call(`${root}/tasks${path}`, { json, headers: { ...bearer(token), ...headers } });
-  const stream = (token, path = '/snapshots?task_type=order&name=own') =>
+  const stream = (token, path = `/snapshots?task_type=order&name=${own.name}`) =>
     fetch(`${url}${root}/tasks${path}`, { headers: bearer(token) });
-  const begin = async (name) => (await fleet.named(order, name).request(add, { orStart: SECRET })).id;
-  return { here, url, fleet, mint, call, stream, begin };
+  /** Resolves when the server knows everything that the fleet has stored. */
+  const caughtUp = () => call(backend.token, '?consistent=true&limit=1');
+  const begin = async ({ name }) => {
+    const { id } = await fleet.named(order, name).request(add, { orStart: SECRET });
+    await caughtUp();
+    return id;
+  };
+  return { here, url, fleet, own, other, address, mint, call, stream, caughtUp, begin };
 }
 
 /** The claims of one token with the signature of another. */
@@ -84,7 +104,8 @@ const closingOf = (response) => response.text().catch(() => '');
 
 async function expiredToken({ mint, call }, grants) {
   const token = await mint({ ...grants, ttlMs: 1_000 });
-  await expect.poll(async () => (await call(token, '')).body.detail).toBe('the task token has expired');
+  holdWallClock(Date.now() + 2_000);
+  expect((await call(token, '')).body.detail).toBe('the task token has expired');
   return token;
 }
 
@@ -106,10 +127,11 @@ describe.each([
   ['without tokens', { tokens: undefined, signingKeys: undefined }],
 ])('a server %s', (_, http) => {
   test('lets a task token use only the listed routes, for its own task, while it is valid', async () => {
+    await common();
     const { result: started, routes } = await notingRoutes(() => start(http));
-    const { url, mint, begin, fleet } = started;
-    const mine = { name: 'own', id: await begin('own') };
-    const other = { name: 'other', id: await begin('other') };
+    const { url, own, mint, begin, fleet } = started;
+    const mine = { name: own.name, id: await begin(own) };
+    const other = { name: started.other.name, id: await begin(started.other) };
     const grants = { send: ['add'], context: ['total'], descendants: true };
     const [byName, byId] = [await mint({ ...own, ...grants }), await mint({ id: mine.id, ...grants })];
     const expired = await expiredToken(started, { ...own, ...grants });
@@ -143,7 +165,7 @@ describe.each([
         'other by name': [byName, other, 403],
         'other by id': [byId, other, 403],
         expired: [expired, mine, 401],
-        altered: [altered(byName, { name: 'other' }), other, 401],
+        altered: [altered(byName, { name: other.name }), other, 401],
       };
       await Promise.all(
         Object.entries(cases).map(async ([title, [token, task, expected]]) => {
@@ -155,7 +177,7 @@ describe.each([
     };
     // A few at a time, because each refusal of another id takes a second.
     while (all.length > 0) await Promise.all(all.splice(0, 10).map(check));
-    expect((await fleet.named(order, 'other').snapshot()).context.total).toBe(1);
+    expect((await fleet.named(order, other.name).snapshot()).context.total).toBe(1);
     for (const path of ['events', 'live', 'recent'])
       expect(await upgradeStatus(started.here.http, bearer(byName), `${root}/${path}`)).toBe(403);
   });
@@ -163,13 +185,13 @@ describe.each([
 
 test('no MCP tool accepts a task token, and it cannot log in or name its minter', async () => {
   const started = await start();
-  const { here, url, mint, begin } = started;
-  const ids = [await begin('own'), await begin('other')];
+  const { here, url, own, other, mint, begin } = started;
+  const ids = [await begin(own), await begin(other)];
   const token = await mint({ ...own, send: ['*'] });
   const refusals = [
     [token, 403],
     [await expiredToken(started, own), 401],
-    [altered(token, { name: 'other' }), 401],
+    [altered(token, { name: other.name }), 401],
   ];
   const requestInit = { headers: bearer(backend.token) };
   const transport = new StreamableHTTPClientTransport(new URL('/mcp', url), { requestInit });
@@ -188,8 +210,8 @@ test('no MCP tool accepts a task token, and it cannot log in or name its minter'
 });
 
 test('a token is refused after any change, and by another fleet', async () => {
-  const { mint, call, begin } = await start();
-  const path = `/${await begin('own')}`;
+  const { mint, call, begin, own } = await start();
+  const path = `/${await begin(own)}`;
   const token = await mint(own);
   const [prefix, header, payload] = token.split('.');
   const none = { ...JSON.parse(Buffer.from(header, 'base64url').toString()), alg: 'none' };
@@ -198,12 +220,13 @@ test('a token is refused after any change, and by another fleet', async () => {
   for (const each of [spareBits, unsigned, altered(token, { context: true }), `${prefix}.`, `${token}A`])
     expect(await call(each, path)).toMatchObject(problemLike(401, 'UNAUTHENTICATED'));
   expect((await call(token, path)).status).toBe(200);
-  expect((await (await start()).call(token, path)).status).toBe(401);
+  const foreign = await site({ http: guarding });
+  expect((await foreign.call(`${root}/tasks${path}`, { headers: bearer(token) })).status).toBe(401);
 });
 
 test('the context is a grant, and never shows the address of another task', async () => {
-  const { mint, call, stream, begin } = await start();
-  await begin('own');
+  const { mint, call, stream, begin, own, address } = await start();
+  await begin(own);
   const contexts = [
     [undefined, null],
     [['input', 'absent'], { input: SECRET }],
@@ -223,7 +246,7 @@ test('logs, errors, the payload, children and the parent stay hidden', async () 
   const { fleet, mint, call, stream } = await start();
   const task = await fleet.submit({ type: 'parent', payload: SECRET, target: SECRET, maxRetries: 0 });
   await task.outcome();
-  const [{ id: childId }] = (await fleet.tasks({ type: 'child' })).tasks;
+  const [{ id: childId }] = (await fleet.tasks({ type: 'child', order: 'newest' })).tasks;
   const token = await mint({ id: task.id });
   const { body } = await call(token, `/${task.id}?consistent=true`);
   expect(body).toEqual({
@@ -249,9 +272,10 @@ test('logs, errors, the payload, children and the parent stay hidden', async () 
 });
 
 test('the output of descendants is a grant, which includes neither their logs nor their state', async () => {
-  const { fleet, mint, call, stream } = await start();
+  const { fleet, mint, call, stream, caughtUp } = await start();
   const task = await fleet.submit({ type: 'parent', maxRetries: 0 });
   await task.outcome();
+  await caughtUp();
   const path = `/${task.id}/output?descendants=true&chain=true`;
   expect(await call(await mint({ id: task.id }), path)).toMatchObject(problemLike(403, 'FORBIDDEN'));
   const token = await mint({ id: task.id, descendants: true });
@@ -262,8 +286,8 @@ test('the output of descendants is a grant, which includes neither their logs no
 });
 
 test("the text of an instance's failure reaches neither a request nor a stream", async () => {
-  const { mint, call, stream, begin } = await start();
-  await begin('own');
+  const { mint, call, stream, begin, own, address } = await start();
+  await begin(own);
   const token = await mint({ ...own, send: ['boom'] });
   const failed = await call(token, '/requests', { ...address, message: { type: 'boom' } });
   expect(failed).toMatchObject(problemLike(409, 'ALREADY_ENDED'));
@@ -275,8 +299,8 @@ test("the text of an instance's failure reaches neither a request nor a stream",
 });
 
 test('a token sends only the granted types, within its size, and without references or options', async () => {
-  const { url, fleet, mint, call, begin } = await start();
-  const id = await begin('own');
+  const { url, fleet, mint, call, begin, own, address } = await start();
+  const id = await begin(own);
   const token = await mint({ ...own, send: ['add', 'note:*', 'x*'], messageBytes: 100 });
   const sent = async (body, by = token) => (await call(by, '/messages', { ...address, ...body })).status;
   const padded = (bytes) => ({
@@ -304,19 +328,19 @@ test('a token sends only the granted types, within its size, and without referen
     duplex: 'half',
   });
   expect(chunked.status).toBe(413);
-  expect((await fleet.named(order, 'own').request({ type: 'look' })).context.total).toBe(2);
+  expect((await fleet.named(order, own.name).request({ type: 'look' })).context.total).toBe(2);
 });
 
 test('a token may be granted messages of megabytes', async () => {
-  const { mint, call, begin } = await start();
-  await begin('own');
+  const { mint, call, begin, own, address } = await start();
+  await begin(own);
   const token = await mint({ ...own, send: ['add'], context: ['total'], messageBytes: 6_000_000 });
   const message = { ...add, file: 'a'.repeat(5_000_000) };
   expect((await call(token, '/requests', { ...address, message })).body.context).toEqual({ total: 2 });
 });
 
 test('starting is a grant, with the payload and options that the backend chose', async () => {
-  const { fleet, mint, call } = await start();
+  const { fleet, mint, call, own, address } = await start();
   const request = async (grants, type) =>
     call(await mint({ ...own, send: ['*'], ...grants }), '/requests', { ...address, message: { type } });
   expect(await request({}, 'add')).toMatchObject(problemLike(404, 'NOT_FOUND'));
@@ -328,8 +352,8 @@ test('starting is a grant, with the payload and options that the backend chose',
 });
 
 test('idempotency keys are shared by the tokens of one task, and by nobody else', async () => {
-  const { mint, call, begin } = await start();
-  const ids = [await begin('own'), await begin('other')];
+  const { mint, call, begin, own, other } = await start();
+  const ids = [await begin(own), await begin(other)];
   const numberWith = async (token, id) =>
     (await call(token, `/${id}/messages`, { message: add }, { 'Idempotency-Key': 'k' })).body.number;
   const sendTo = async (id, ttlMs?) => numberWith(await mint({ id, send: ['add'], ttlMs }), id);
@@ -338,8 +362,9 @@ test('idempotency keys are shared by the tokens of one task, and by nobody else'
 });
 
 test('a token for an id follows its task through continueAsNew', async () => {
-  const { fleet, mint, call } = await start();
+  const { fleet, mint, call, caughtUp } = await start();
   const { id } = await fleet.submit({ type: 'endless' });
+  await caughtUp();
   const token = await mint({ id, send: ['next'] });
   await call(token, `/${id}/messages`, { message: { type: 'next' } });
   const latest = async () => String((await call(token, `/${id}`)).body.task_id);
@@ -348,8 +373,8 @@ test('a token for an id follows its task through continueAsNew', async () => {
 });
 
 test('servers share a key that can be rotated, and removing it closes the streams of its tokens', async () => {
-  const { here, mint, call, stream, begin } = await start();
-  const path = `/${await begin('own')}`;
+  const { here, mint, call, stream, begin, own } = await start({});
+  const path = `/${await begin(own)}`;
   const second = await here.another({ tokens, signingKeys: [KEY, NEXT_KEY] });
   const old = await mint(own);
   const closed = closingOf(await stream(old));
@@ -369,8 +394,8 @@ test.each([
   ['rotating', [makeToken('shop', ['read', 'operate']).entry, reader.entry]],
   ['narrowing', [{ ...backend.entry, scopes: ['read'] }, reader.entry]],
 ])('%s the minting token revokes its task tokens and closes their streams', async (_, next) => {
-  const { here, mint, call, stream, begin } = await start();
-  const path = `/${await begin('own')}`;
+  const { here, mint, call, stream, begin, own } = await start({});
+  const path = `/${await begin(own)}`;
   const [revoked, kept] = [await mint(own), await mint({ ...own, token: reader.token })];
   const closed = closingOf(await stream(revoked));
   here.http.setTokens(next);
@@ -379,16 +404,23 @@ test.each([
 });
 
 test('a stream is closed when its token expires', async () => {
-  const { mint, stream } = await start();
+  const { mint, stream, own } = await start();
+  const mintedAt = Math.floor(Date.now() / 1_000) * 1_000;
+  holdWallClock(mintedAt);
   const token = await mint({ ...own, ttlMs: 1_000 });
-  await stream(token).then(closingOf, () => undefined);
-  await expect.poll(async () => (await stream(token)).status).toBe(401);
+  // The token is valid however late the request arrives, and its stream has 100 ms left. It can be cut before its headers are sent.
+  holdWallClock(mintedAt + 900);
+  const response = await stream(token).catch(() => null);
+  expect(response?.status ?? 200).toBe(200);
+  if (response !== null) await closingOf(response);
+  holdWallClock(mintedAt + 1_000);
+  expect((await stream(token)).status).toBe(401);
 });
 
 test('only an allowed origin may use a token', async () => {
   const origin = 'https://shop.example.org';
-  const { mint, call, begin } = await start({ origins: [origin] });
-  const path = `/${await begin('own')}`;
+  const { mint, call, begin, own } = await start({ origins: [origin] });
+  const path = `/${await begin(own)}`;
   const token = await mint(own);
   for (const [each, status] of [
     [token, 200],
@@ -401,18 +433,20 @@ test('only an allowed origin may use a token', async () => {
 });
 
 test('the tokens of one task share a rate limit, which spares other tasks and the backend', async () => {
-  const { mint, call, begin } = await start({ taskRequestsPerSecond: 1 });
-  const [mine, other] = [`/${await begin('own')}`, `/${await begin('other')}`];
+  const { mint, call, begin, own, other } = await start({ taskRequestsPerSecond: 1 });
+  const [mine, theirs] = [`/${await begin(own)}`, `/${await begin(other)}`];
   const minted = await Promise.all([1, 2, 3, 4, 5, 6].map((i) => mint({ ...own, ttlMs: i * 600_000 })));
-  const statuses = async () =>
-    (await Promise.all(minted.map((each) => call(each, mine)))).map(({ status }) => status);
-  await expect.poll(statuses).toContain(429);
-  expect((await call(await mint({ ...own, name: 'other' }), other)).status).toBe(200);
+  holdWallClock();
+  const answers = await Promise.all(minted.map((each) => call(each, mine)));
+  expect(answers.map(({ status }) => status).toSorted((a, b) => a - b)).toEqual([
+    200, 429, 429, 429, 429, 429,
+  ]);
+  expect((await call(await mint(other), theirs)).status).toBe(200);
   expect((await call(backend.token, mine)).status).toBe(200);
 });
 
 test('the tokens of one task hold a bounded number of streams', async () => {
-  const { mint, stream } = await start();
+  const { mint, stream, own } = await start();
   const token = await mint(own);
   const open = await Promise.all(Array.from({ length: TASK_OPEN_REQUESTS_MAX }, () => stream(token)));
   expect(new Set(open.map(({ status }) => status))).toEqual(new Set([200]));
@@ -422,7 +456,7 @@ test('the tokens of one task hold a bounded number of streams', async () => {
 });
 
 test('minting names a bad option, and grants no more than the minter has', async () => {
-  const { here, mint } = await start();
+  const { here, mint, own } = await start();
   const sending = { ...own, send: ['add'] };
   const refusals = [
     [{}, 'INVALID', /task_type is required/],

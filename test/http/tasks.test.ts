@@ -16,7 +16,16 @@ function site(): Promise<Site> {
         reject(new Error('told to stop'));
       });
     });
-  return open({ agents: [{ ...ada, tasks: { echo: (task) => task.payload, wait } }] });
+  return open({ agents: [{ ...ada, tasks: { echo: (task) => task.payload, wait }, vote: () => 'approve' }] });
+}
+
+/** For tests that look only at their own tasks. */
+const common = open.shared(site);
+/** For tests that store nothing. */
+const empty = open.shared(site);
+
+async function totalOf({ call }: Site): Promise<number> {
+  return Number((await call(tasks)).body['total']);
 }
 
 async function submitted(of: Site, task: object): Promise<string> {
@@ -35,7 +44,7 @@ function until(of: Site, id: string, status: string): Promise<Called> {
 }
 
 test('creating a task returns 201 with the task and its location', async () => {
-  const here = await site();
+  const here = await common();
   const given = {
     task_type: 'scan',
     priority: 9,
@@ -56,7 +65,7 @@ test('creating a task returns 201 with the task and its location', async () => {
 });
 
 test('a task belongs to the trace of its request, unless it names another', async () => {
-  const here = await site();
+  const here = await common();
   const [ofRequest, own] = ['a', 'b'].map((digit) => `00-${digit.repeat(32)}-${digit.repeat(16)}-01`);
   const ask = async (headers: Record<string, string>, more = {}): Promise<unknown> =>
     (await here.call(tasks, { headers, json: { task_type: 'scan', ...more } })).body['traceparent'];
@@ -66,7 +75,7 @@ test('a task belongs to the trace of its request, unless it names another', asyn
 });
 
 test('a task with nothing but its type is created with the defaults', async () => {
-  const here = await site();
+  const here = await common();
   expect(await here.call(tasks, { json: { task_type: 'scan' } })).toMatchObject({
     status: 201,
     body: { task_type: 'scan', priority: 5, target: null, payload: null, max_retries: 3 },
@@ -74,7 +83,7 @@ test('a task with nothing but its type is created with the defaults', async () =
 });
 
 test('an invalid task is refused with every bad field under its HTTP name, and nothing is stored', async () => {
-  const here = await site();
+  const here = await empty();
   const bad = {
     priority: 99,
     required_capabilities: ['a b'],
@@ -97,7 +106,7 @@ test('an invalid task is refused with every bad field under its HTTP name, and n
 });
 
 test('every task has an id of its own', async () => {
-  const here = await site();
+  const here = await common();
   const made = await Promise.all(
     Array.from({ length: 50 }, () => here.call(tasks, { json: { task_type: 'scan' } })),
   );
@@ -105,7 +114,7 @@ test('every task has an id of its own', async () => {
 });
 
 test('the list of a fleet without tasks is empty', async () => {
-  const { call } = await site();
+  const { call } = await empty();
   expect(await call(tasks)).toMatchObject({
     status: 200,
     body: {
@@ -178,7 +187,7 @@ test('the list is paginated by skip and limit or by cursor, in either order', as
 });
 
 test('returns a task with its result and attempts', async () => {
-  const here = await site();
+  const here = await common();
   const id = await submitted(here, { task_type: 'echo', payload: { aB: 1 } });
   const { body } = await until(here, id, 'completed');
   expect(body).toMatchObject({
@@ -231,12 +240,12 @@ test('explains what a task waits for, and why each agent cannot take it', async 
 });
 
 test('an unknown task is not found', async () => {
-  const { call } = await site();
+  const { call } = await common();
   expect(await call(`${tasks}/nothing`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
 test('a waiting task is cancelled at once, and an ended task cannot be cancelled', async () => {
-  const here = await site();
+  const here = await common();
   const id = await submitted(here, { task_type: 'scan' });
   expect(await here.call(`${tasks}/${id}`, { method: 'DELETE' })).toMatchObject({
     status: 200,
@@ -248,7 +257,7 @@ test('a waiting task is cancelled at once, and an ended task cannot be cancelled
 });
 
 test('a running task becomes cancelling, then cancelled', async () => {
-  const here = await site();
+  const here = await common();
   const id = await submitted(here, { task_type: 'wait' });
   await until(here, id, 'running');
   const { status, body } = await here.call(`${tasks}/${id}`, { method: 'DELETE' });
@@ -258,7 +267,7 @@ test('a running task becomes cancelling, then cancelled', async () => {
 });
 
 test('cancelling an unknown task: not found', async () => {
-  const { call } = await site();
+  const { call } = await common();
   expect(await call(`${tasks}/nothing`, { method: 'DELETE' })).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
@@ -283,19 +292,24 @@ test('a failed task can be retried, one that has not failed cannot', async () =>
 });
 
 test('a task may need the approval of the fleet', async () => {
-  const here = await open({ agents: [{ ...ada, tasks: { echo: () => 1 }, vote: () => 'approve' }] });
-  const approval = { proposal_type: 'risky', timeout_seconds: 5, people: ['grace'] };
+  const here = await common();
+  const earlier = await here.call(tasks, { json: { task_type: 'scan' } });
+  const approval = { proposal_type: 'risky', timeout_seconds: 600, people: ['grace'] };
   const id = await submitted(here, { task_type: 'echo', approval });
   const { body } = await here.call(`${tasks}/${id}`);
   const proposal = await here.call(`${root}/consensus/proposals/${String(body['proposal'])}`);
   const { opened_at: openedAt, deadline_at: deadlineAt } = proposal.body;
   expect(proposal.body).toMatchObject({ proposal_type: 'risky', task: id });
-  expect(Number(deadlineAt) - Number(openedAt)).toBeGreaterThan(4_000);
-  expect(Number(deadlineAt) - Number(openedAt)).toBeLessThanOrEqual(5_000);
+  // The timeout counts from the leader's decision, which lies between the entry before and the proposal's own.
+  expect(Number(deadlineAt) - 600_000).toBeGreaterThanOrEqual(
+    Math.floor(Number(earlier.body['submitted_at'])),
+  );
+  expect(Number(deadlineAt) - 600_000).toBeLessThanOrEqual(Number(openedAt));
 });
 
 test('a batch of tasks is submitted atomically', async () => {
-  const here = await site();
+  const here = await common();
+  const before = await totalOf(here);
   const good = await here.call(tasks, { json: { tasks: [{ task_type: 'scan' }, { task_type: 'probe' }] } });
   expect(good).toMatchObject({ status: 201, body: { task_ids: [expect.any(String), expect.any(String)] } });
   const bad = await here.call(tasks, {
@@ -304,13 +318,14 @@ test('a batch of tasks is submitted atomically', async () => {
   expect(bad).toMatchObject(problemLike(400, 'INVALID'));
   const fields = (bad.body['errors'] as { field: string }[]).map(({ field }) => field).sort();
   expect(fields).toEqual(['tasks.1.task_type', 'tasks.1.x']);
-  expect((await here.call(tasks)).body['total']).toBe(2);
+  expect(await totalOf(here)).toBe(before + 2);
   const tooMany = { tasks: Array.from({ length: 1_001 }, () => ({ task_type: 'scan' })) };
   expect(await here.call(tasks, { json: tooMany })).toMatchObject(problemLike(413, 'TOO_LARGE'));
 });
 
 test('the same key returns the same task or batch, and a different body is refused', async () => {
-  const here = await site();
+  const here = await common();
+  const before = await totalOf(here);
   const headers = { 'Idempotency-Key': 'nightly 7' };
   const first = await here.call(tasks, { json: { task_type: 'scan' }, headers });
   const again = await here.call(tasks, { json: { task_type: 'scan' }, headers });
@@ -324,7 +339,7 @@ test('the same key returns the same task or batch, and a different body is refus
   };
   const ids = (await here.call(tasks, many)).body['task_ids'];
   expect((await here.call(tasks, many)).body['task_ids']).toEqual(ids);
-  expect((await here.call(tasks)).body['total']).toBe(3);
+  expect(await totalOf(here)).toBe(before + 3);
   const long = await here.call(tasks, {
     json: { task_type: 'scan' },
     headers: { 'Idempotency-Key': 'x'.repeat(256) },
@@ -334,7 +349,7 @@ test('the same key returns the same task or batch, and a different body is refus
 });
 
 test('a key works across all servers of the fleet', async () => {
-  const here = await site();
+  const here = await common();
   const there = await here.another();
   const how = { json: { task_type: 'scan', payload: { a: 1 } }, headers: { 'Idempotency-Key': 'k' } };
   const first = await here.call(tasks, how);
@@ -343,7 +358,7 @@ test('a key works across all servers of the fleet', async () => {
 });
 
 test('a task for each agent keeps its options and trace, and an unknown option gets a suggestion', async () => {
-  const of = await site();
+  const of = await common();
   const post = async (body: object, headers = {}) => {
     const init = { method: 'POST', headers: { 'content-type': 'application/json', ...headers } };
     return (

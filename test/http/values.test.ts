@@ -11,6 +11,7 @@ const site = withSites();
 const tasks = `${root}/tasks`;
 const json = { 'Content-Type': contentTypes.json };
 const agents = [{ id: 'ada', tasks: { echo: ({ payload }: { readonly payload: unknown }) => payload } }];
+const common = site.shared(() => site({ agents }));
 
 const connections: NatsConnection[] = [];
 afterEach(async () => {
@@ -32,7 +33,7 @@ async function asker({ servers, fleet }: Site): Promise<(body: Uint8Array | stri
 }
 
 test('JSON values arrive as documented, or are refused naming the field', async () => {
-  const here = await site({ agents });
+  const here = await common();
   const ask = await asker(here);
   for (const [text, arrives] of valueRows('As JSON')) {
     const refusal = refusalIn(arrives);
@@ -51,7 +52,7 @@ test('JSON values arrive as documented, or are refused naming the field', async 
 });
 
 test('MessagePack values arrive as documented, or are refused naming the field', async () => {
-  const ask = await asker(await site({ agents }));
+  const ask = await asker(await common());
   for (const [what, arrives, hex] of valueRows('As MessagePack')) {
     // {"type":"echo","payload":…}
     const head = '82 a4 74 79 70 65 a4 65 63 68 6f a7 70 61 79 6c 6f 61 64';
@@ -63,7 +64,7 @@ test('MessagePack values arrive as documented, or are refused naming the field',
 });
 
 test('no request body causes a 500, however wide, deep or long it is', async () => {
-  const { call } = await site({ agents });
+  const { call } = await common();
   const wide = (keys: number): object =>
     Object.fromEntries(Array.from({ length: keys }, (_, i) => [i.toString(36), 0]));
   const bodies: readonly (readonly [string, number])[] = [

@@ -39,5 +39,5 @@ test('the command gives programs a version, shows versions and lowers them', asy
   const { id } = JSON.parse(await run('submit', 'order', '--min-version', '3', '--json')) as { id: string };
   expect(await run('status')).toContain(`conclave lower-version --fleet ${fleet} order 2`);
   expect(await run('lower-version', 'order', '2')).toBe('1 task of type order lowered to version 2\n');
-  await expect.poll(() => run('task', id), { timeout: 30_000 }).toMatch(/version +2\nstatus +completed/);
+  await expect.poll(() => run('task', id)).toMatch(/version +2\nstatus +completed/);
 });

@@ -39,7 +39,7 @@ test('a failing task type gets the same reason on every interface', async () => 
 test('a full snapshot stream degrades the fleet until it has room again', async () => {
   const warnings: string[] = [];
   const log = { ...silentLog, warn: (_: object, message: string) => void warnings.push(message) };
-  const settings = { snapshotEntries: 5, snapshotLookMs: 20, heartbeatIntervalMs: 200, leaveGraceMs: 200 };
+  const settings = { snapshotEntries: 5, snapshotLookMs: 20, heartbeatIntervalMs: 200 };
   const site = await open({ agents: [{ id: 'a', settings, log }] });
   const submit = (): Promise<unknown> => site.call(`${root}/tasks`, { json: { task_type: 'x' } });
   await site.agents[0]?.fleet.pause('*');
@@ -65,7 +65,7 @@ test('a full snapshot stream degrades the fleet until it has room again', async 
 });
 
 test('a nearly full fleet shows in the status and the metrics of a server', async () => {
-  const settings = { tasksMax: 10, endedTasksMax: 2, heartbeatIntervalMs: 200, leaveGraceMs: 200 };
+  const settings = { tasksMax: 10, endedTasksMax: 2, heartbeatIntervalMs: 200 };
   const site = await open({ agents: [{ id: 'a', settings }] });
   await site.agents[0]?.fleet.pause('*');
   for (let i = 0; i < 9; i += 1) await site.call(`${root}/tasks`, { json: { task_type: 'x' } });

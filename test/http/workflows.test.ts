@@ -78,6 +78,7 @@ test('a message by name starts its task once, and the metrics count the wait', a
 
   await call(path, { json: { ...json, message: { type: 'closed' } } });
   expect(await task.result()).toEqual([{ camelCase: 1 }, { type: 'closed' }]);
+  await call(`${root}/status?consistent=true`);
   const { text } = await call('/metrics');
   expect(text).toMatch(/^conclave_task_suspensions_total\S* 1$/m);
   expect(text).toMatch(/^conclave_task_wakeups_total\{.*cause="message".*\} 1$/m);

@@ -14,6 +14,7 @@ import { ElectionWatch } from '../../src/runtime/reads/election-watch.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
+import { patientSettings } from './patient-settings.ts';
 
 export interface EventServer {
   readonly url: string;
@@ -41,7 +42,12 @@ export async function startEventServer(options: {
     mayCreate: false,
   });
   const subjects = subjectsOf(fleet);
-  const readReplica = new ReadReplica({ ...ports, subjects, settings: settingsFrom({}), log: silentLog });
+  const readReplica = new ReadReplica({
+    ...ports,
+    subjects,
+    settings: settingsFrom(patientSettings),
+    log: silentLog,
+  });
   const log = new EventLog({ readReplica, ...kept });
   const counts = newSocketCounts();
   const app = Fastify();
