@@ -1,29 +1,34 @@
 /** Earlier releases, built from their commits and cached in `.local/releases`. */
 import { execa } from 'execa';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
+import { makeOnce } from './make-once.ts';
 
 /** Found by the package's name, because the benchmark runs a copy of this file from `dist`. */
 const root = dirname(createRequire(import.meta.url).resolve('conclave/package.json'));
 const cache = join(root, '.local/releases');
 
+/** `build` is a script in `node_modules`, and its arguments. */
 const releases = {
   '0.1.0': {
     commit: '688384a',
-    build: ['tsc', '-p', 'tsconfig.build.json', '--noCheck'],
+    build: [
+      'typescript-native/bin/tsc',
+      ...'-p tsconfig.build.json --noCheck --declaration false --declarationMap false'.split(' '),
+    ],
     index: 'dist/src/index.js',
     command: 'dist/src/cli/main.js',
   },
   '0.2.0': {
     commit: 'c4dd4a9',
-    build: ['rolldown', '-c', 'rolldown.config.ts'],
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
   '0.3.0': {
     commit: 'ac2d228f',
-    build: ['rolldown', '-c', 'rolldown.config.ts'],
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
@@ -47,41 +52,54 @@ export async function oldRelease(version: keyof typeof releases): Promise<OldRel
       );
       return null;
     }
-    await buildInto(folder, commit, build);
+    await makeOnce(folder, (cwd) => buildIn(cwd, commit, build));
   }
   return { index: join(folder, index), command: join(folder, command) };
 }
 
-/**
- * Builds beside `folder` and renames, so that concurrent tests never see half a build. A release whose locked packages are all
- * installed in this checkout uses them, which saves most of the time.
- */
-async function buildInto(
-  folder: string,
+async function buildIn(
+  cwd: string,
   commit: string,
   [tool, ...args]: readonly [string, ...string[]],
-): Promise<void> {
-  mkdirSync(cache, { recursive: true });
-  const cwd = mkdtempSync(`${folder}-`);
-  try {
-    await execa('git', ['archive', commit], { cwd: root, buffer: false }).pipe('tar', ['-x'], { cwd });
-    const installed = lockedPackages(root);
+): Promise<string> {
+  await execa('git', ['archive', commit], { cwd: root, buffer: false }).pipe('tar', ['-x'], { cwd });
+  const installed = lockedPackages(root);
+  await installOthers(cwd, installed);
+  for (const path of installed.keys()) {
+    const link = join(cwd, path);
+    if (path.includes('/node_modules/') || existsSync(link) || !existsSync(join(root, path))) continue;
+    mkdirSync(dirname(link), { recursive: true });
     // The build folder and the release's folder are equally deep, so a relative link survives the rename.
-    if ([...lockedPackages(cwd)].every((each) => installed.has(each)))
-      symlinkSync(relative(cwd, join(root, 'node_modules')), join(cwd, 'node_modules'));
-    else await execa('npm', ['ci', '--ignore-scripts', '--prefer-offline'], { cwd });
-    await execa(join(cwd, 'node_modules/.bin', tool), args, { cwd });
-    if (!existsSync(folder)) renameSync(cwd, folder);
-  } finally {
-    rmSync(cwd, { recursive: true, force: true });
+    symlinkSync(relative(dirname(link), join(root, path)), link);
   }
+  await execa(process.execPath, [join('node_modules', tool), ...args], { cwd });
+  return cwd;
 }
 
-/** The place and version of each package in the lock file of `folder`. */
-function lockedPackages(folder: string): Set<string> {
+/**
+ * Installs, in their locked versions, those dependencies of the release that are not `installed` in this checkout. Linters and
+ * formatters are left out. A full install would take many times longer than the build.
+ */
+async function installOthers(cwd: string, installed: ReadonlyMap<string, string>): Promise<void> {
+  const file = join(cwd, 'package.json');
+  const text = readFileSync(file, 'utf8');
+  const { dependencies, devDependencies } = JSON.parse(text) as Record<string, Record<string, string>>;
+  const locked = lockedPackages(cwd);
+  const others = Object.entries({ ...dependencies, ...devDependencies }).filter(([name]) => {
+    const path = `node_modules/${name}`;
+    return locked.get(path) !== installed.get(path) && !/eslint|prettier/.test(name);
+  });
+  if (others.length === 0) return;
+  writeFileSync(file, JSON.stringify({ dependencies: Object.fromEntries(others) }));
+  await execa('npm', ['install', '--ignore-scripts', '--prefer-offline'], { cwd });
+  writeFileSync(file, text);
+}
+
+/** The version of each package in the lock file of `folder`, by its path. */
+function lockedPackages(folder: string): Map<string, string> {
   const { packages } = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')) as {
     packages: Record<string, { version?: string }>;
   };
   const dependencies = Object.entries(packages).filter(([path]) => path !== '');
-  return new Set(dependencies.map(([path, { version = '' }]) => `${path}@${version}`));
+  return new Map(dependencies.map(([path, { version = '' }]) => [path, version]));
 }

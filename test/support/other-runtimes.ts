@@ -1,7 +1,7 @@
 /** Other versions of Node and XState, and Deno, from npm. They are kept in `.local`. */
-import { execa } from 'execa';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { execa, ExecaError } from 'execa';
 import { join } from 'node:path';
+import { makeOnce } from './make-once.ts';
 
 const folder = join(import.meta.dirname, '../../.local/nodes');
 const platform = `${process.platform}-${process.arch}`;
@@ -34,19 +34,16 @@ export async function newestXState(range: string): Promise<string | null> {
 /** The path of one member of a package's archive. Prints `SKIPPED` and returns null if the package cannot be fetched. */
 async function fetched(name: string, spec: string, member: string): Promise<string | null> {
   const path = join(folder, name);
-  if (existsSync(path)) return path;
-  mkdirSync(folder, { recursive: true });
-  const cwd = mkdtempSync(`${path}-`);
   try {
-    const got = await execa('npm', ['pack', '--loglevel=error', spec], { cwd, reject: false });
-    if (got.failed) {
-      process.stdout.write(`SKIPPED: ${spec} cannot be fetched: ${got.stderr.split('\n')[0]}\n`);
-      return null;
-    }
-    await execa('tar', ['-xzf', got.stdout, member], { cwd });
-    renameSync(join(cwd, member), path);
+    await makeOnce(path, async (cwd) => {
+      const { stdout: archive } = await execa('npm', ['pack', '--loglevel=error', spec], { cwd });
+      await execa('tar', ['-xzf', archive, member], { cwd });
+      return join(cwd, member);
+    });
     return path;
-  } finally {
-    rmSync(cwd, { recursive: true });
+  } catch (error) {
+    if (!(error instanceof ExecaError && error.command.startsWith('npm '))) throw error;
+    process.stdout.write(`SKIPPED: ${spec} cannot be fetched: ${String(error.stderr).split('\n')[0]}\n`);
+    return null;
   }
 }
