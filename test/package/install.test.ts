@@ -34,12 +34,15 @@ const projects = { 'a git URL': join(folder, 'from-git'), '`npm pack`': join(fol
 const project = projects['`npm pack`'];
 const [, example = ''] = /^```ts\n([\s\S]*?)^```$/m.exec(textOf('README.md')) ?? [];
 const exampleOutput = /^hello world, says (ada|bob)\nthe fleet agrees$/;
+/** The largest of the packages that only checks and tests use. They have no install scripts, and would double the time of an install. */
+const unusedByBuild =
+  /^(@ai-sdk\/|@opentelemetry\/sdk|@redocly\/|@modelcontextprotocol\/client|knip|kubernetes|oxfmt|oxlint|playwright|react-dom|vitest)/;
 let npmEnv: Record<string, string> = {};
 let natsServer = '';
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-// Each install downloads the build tools and builds the package.
+// Each install downloads the build tools.
 beforeAll(async () => {
   const { path } = await findNatsServer({ binary });
   natsServer = path.includes('/') ? path : await pathOf(path);
@@ -49,13 +52,13 @@ beforeAll(async () => {
     npm_config_prefer_offline: 'true',
   };
   await commitWorkingTree();
-  const installs = [
-    installInto(projects['a git URL'], `git+${pathToFileURL(repository).href}`),
-    packClone().then((archive) => installInto(project, archive)),
-  ];
-  // If one fails, the other must still end before its folder is removed.
-  await Promise.allSettled(installs);
-  await Promise.all(installs);
+  await installInto(project, await packClone());
+  // The clone has shown that every step of the build works from nothing, and npm runs the same script for a git URL. With the
+  // library and its types in the repository, that install only has to fetch the tools and build the console.
+  for (const path of ['dist/lib', 'dist/schemas', 'dist/.stamps'])
+    cpSync(join(clone, path), join(repository, path), { recursive: true });
+  await commitAll();
+  await installInto(projects['a git URL'], `git+${pathToFileURL(repository).href}`);
 }, 8 * PATIENCE_MS);
 
 describe.each(Object.entries(projects))('installed from %s', (_, cwd) => {
@@ -211,15 +214,29 @@ async function up(cwd: string, env: Record<string, string>, words: readonly stri
   return JSON.parse(first.value) as UpDocument;
 }
 
-/** The repository gets what a commit of the working tree would contain. */
+/** The repository gets what a commit of the working tree would contain, but does not ask for the `unusedByBuild` packages. */
 async function commitWorkingTree(): Promise<void> {
   const listed = await execa('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     cwd: root,
   });
   for (const file of listed.stdout.split('\0').filter((each) => each !== '' && existsSync(join(root, each))))
     cpSync(join(root, file), join(repository, file));
+  const manifest = JSON.parse(textOf('package.json')) as { readonly devDependencies: object };
+  const used = Object.entries(manifest.devDependencies).filter(([name]) => !unusedByBuild.test(name));
+  writeFileSync(
+    join(repository, 'package.json'),
+    JSON.stringify({ ...manifest, devDependencies: Object.fromEntries(used) }),
+  );
+  await execa('git', ['init'], { cwd: repository });
+  await commitAll();
+}
+
+async function commitAll(): Promise<void> {
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.org', '-c', 'commit.gpgsign=false'];
-  for (const words of [['init'], ['add', '--all'], [...author, 'commit', '--no-verify', '--message=test']])
+  for (const words of [
+    ['add', '--all', '--force'],
+    [...author, 'commit', '--no-verify', '--message=test'],
+  ])
     await execa('git', words, { cwd: repository });
 }
 

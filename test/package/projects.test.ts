@@ -10,10 +10,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fileSchema } from '../../src/cli/commands/config.ts';
 import { otherNode } from '../support/other-runtimes.ts';
+import { installPackage } from '../support/packed-package.ts';
 
 const root = join(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'conclave-projects-'));
-/** Each project begins as a copy of this one. */
+/** The projects are folders in this one, and find its packages. */
 const installed = join(folder, 'installed');
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -60,23 +61,7 @@ const projects = {
   'bundled code': { type: 'module', module: 'esnext', moduleResolution: 'bundler' },
 };
 
-beforeAll(async () => {
-  // Without `prepare`: other tests are running from this dist.
-  const { stdout: archive } = await execa(
-    'npm',
-    ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder],
-    {
-      cwd: root,
-    },
-  );
-  mkdirSync(installed);
-  write(installed, 'package.json', { name: 'theirs', private: true });
-  await execa(
-    'npm',
-    ['install', '--prefer-offline', '--ignore-scripts', '--engine-strict', join(folder, archive)],
-    { cwd: installed },
-  );
-});
+beforeAll(() => installPackage(installed));
 
 test('it declares the packages that users may audit, patch and share, and of nats only the tested version', () => {
   const { dependencies } = JSON.parse(
@@ -168,60 +153,70 @@ async function main() {
 void main();
 `;
 
-describe.each(Object.entries(projects))('a project of %s', (name, { type, ...options }) => {
-  const project = folderOf(name);
+type Kind = keyof typeof projects;
+const kinds = Object.keys(projects) as Kind[];
+const compiled = new Map<Kind, Promise<string>>();
 
+describe.each(kinds)('a project of %s', (kind) => {
   test('compiles with its types, and runs', async () => {
-    await execa('cp', ['-RP', installed, project]);
-    write(project, 'package.json', { name: 'theirs', private: true, type });
-    symlinkSync(join(root, 'node_modules/@types'), join(project, 'node_modules/@types'));
-    writeFileSync(join(project, 'main.ts'), program);
-    writeFileSync(join(project, 'machine.ts'), machineProgram);
+    const project = await compiledProject(kind);
+    expect(await run(process.execPath, project)).toBe(printed);
+    expect((await execa(process.execPath, ['dist/machine.js'], { cwd: project })).stdout).toBe('42 true');
+  });
+});
+
+test.for([22, 24])('the same programs run on Node %i', async (version, { skip }) => {
+  const node = (await otherNode(version)) ?? skip();
+  expect((await execa(node, ['--version'])).stdout).toMatch(new RegExp(`^v${version}\\.`));
+  for (const kind of kinds) expect(await run(node, await compiledProject(kind))).toBe(printed);
+});
+
+/** The folder of the project. It is compiled for the first test that asks. */
+function compiledProject(kind: Kind): Promise<string> {
+  const project = compiled.get(kind) ?? compile(kind);
+  compiled.set(kind, project);
+  return project;
+}
+
+async function compile(kind: Kind): Promise<string> {
+  const { type, ...options } = projects[kind];
+  const project = join(installed, kind.replaceAll(' ', '-'));
+  mkdirSync(join(project, 'node_modules'), { recursive: true });
+  write(project, 'package.json', { name: 'theirs', private: true, type });
+  symlinkSync(join(root, 'node_modules/@types'), join(project, 'node_modules/@types'));
+  writeFileSync(join(project, 'main.ts'), program);
+  writeFileSync(join(project, 'machine.ts'), machineProgram);
+  // Users have TypeScript 6 or 7; only 6 knows `node10`.
+  const isOld = kind === 'ES modules' || options.moduleResolution === 'node10';
+  const tsc = join(root, 'node_modules', isOld ? 'typescript' : 'typescript-native', 'bin/tsc');
+  const check = async (files: readonly string[], skipLibCheck: boolean): Promise<void> => {
     const compilerOptions = {
       ...options,
       target: 'es2023',
       types: ['node'],
-      // Its declarations are the same for all: once is enough.
-      skipLibCheck: name !== 'ES modules',
+      skipLibCheck,
+      skipDefaultLibCheck: true,
       strict: true,
       exactOptionalPropertyTypes: true,
       declaration: true,
       outDir: 'dist',
       rootDir: '.',
     };
-    // XState's own declarations fail the strictest checks.
-    write(project, 'machine.json', {
-      compilerOptions: { ...compilerOptions, skipLibCheck: true },
-      files: ['machine.ts'],
-    });
-    write(project, 'tsconfig.json', { compilerOptions, files: ['main.ts'] });
-    // Users have TypeScript 6 or 7; only 6 knows `node10`.
-    const isOld = name === 'ES modules' || options.moduleResolution === 'node10';
-    const tsc = join(root, 'node_modules', isOld ? 'typescript' : 'typescript-native', 'bin/tsc');
-    const compiled = await execa(process.execPath, [tsc], { cwd: project, reject: false });
-    expect(compiled.stdout).toBe('');
-    expect(await run(process.execPath, project)).toBe(printed);
-    expect(
-      (await execa(process.execPath, [tsc, '-p', 'machine.json'], { cwd: project, reject: false })).stdout,
-    ).toBe('');
-    expect((await execa(process.execPath, ['dist/machine.js'], { cwd: project })).stdout).toBe('42 true');
-  });
-});
-
-test.each([22, 24])('the same programs run on Node %i', async (version) => {
-  const node = await otherNode(version);
-  if (node === null) return;
-  expect((await execa(node, ['--version'])).stdout).toMatch(new RegExp(`^v${version}\\.`));
-  for (const kind of Object.keys(projects)) expect(await run(node, folderOf(kind))).toBe(printed);
-});
+    write(project, 'tsconfig.json', { compilerOptions, files });
+    expect((await execa(process.execPath, [tsc], { cwd: project, reject: false })).stdout).toBe('');
+  };
+  // The package's declarations are the same for all projects, so one checks them. It does so without the machine, because
+  // XState's own declarations fail the strictest checks.
+  if (kind === 'ES modules') {
+    await check(['main.ts'], false);
+    await check(['machine.ts'], true);
+  } else await check(['main.ts', 'machine.ts'], true);
+  return project;
+}
 
 async function run(node: string, project: string): Promise<string> {
   const { stdout } = await execa(node, ['dist/main.js'], { cwd: project });
   return stdout;
-}
-
-function folderOf(kind: string): string {
-  return join(folder, kind.replaceAll(' ', '-'));
 }
 
 function write(project: string, name: string, content: object): void {

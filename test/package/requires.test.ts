@@ -33,11 +33,13 @@ interface Call {
 }
 
 /** Calls of functions and constructors in code: not in comments, nor in texts that become code. */
-function callsIn(node: unknown): Call[] {
-  if (Array.isArray(node)) return node.flatMap(callsIn);
-  if (!isRecord(node)) return [];
-  const { callee, arguments: given } = node;
-  const [first] = Array.isArray(given) ? (given as readonly unknown[]) : [];
-  const call = isRecord(callee) && isRecord(first) ? [{ name: callee['name'], first }] : [];
-  return [...call, ...Object.values(node).flatMap(callsIn)];
+function callsIn(node: unknown, calls: Call[] = []): Call[] {
+  if (typeof node !== 'object' || node === null) return calls;
+  if (isRecord(node) && Array.isArray(node['arguments'])) {
+    const { callee } = node;
+    const [first] = node['arguments'] as readonly unknown[];
+    if (isRecord(callee) && isRecord(first)) calls.push({ name: callee['name'], first });
+  }
+  for (const child of Object.values(node)) callsIn(child, calls);
+  return calls;
 }

@@ -7,7 +7,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { hasOpenssl, makeCertificates } from '../support/certificates.ts';
 import { root } from '../support/docs.ts';
 import { deno, otherNode, otherXState } from '../support/other-runtimes.ts';
+import { installPackage } from '../support/packed-package.ts';
 import { startRawServer } from '../support/raw-server.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-runtimes-'));
 const certificates = hasOpenssl() ? makeCertificates() : null;
@@ -21,10 +23,8 @@ const manual = (page: string): string => readFileSync(join(root, 'docs', page), 
 
 beforeAll(async () => {
   // Deno reads packages without a permission only inside node_modules, so a link would not do.
-  const packing = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder];
-  const { stdout: archive } = await execa('npm', packing, { cwd: root });
+  await installPackage(folder);
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-  await execa('npm', ['install', '--prefer-offline', '--ignore-scripts', `./${archive}`], { cwd: folder });
 });
 
 /** A folder of the project with this program, and optionally with an XState of its own. */
@@ -74,7 +74,7 @@ test.for([
   const run = async (config: string, options: object): Promise<void> => {
     const server = await startRawServer(`jetstream { store_dir: "$FOLDER/js" }\n${config}`);
     onTestFinished(() => server.stop());
-    const LOGIN = JSON.stringify({ servers: server.url, ...options });
+    const LOGIN = JSON.stringify({ servers: server.url, timeoutMs: PATIENCE_MS, ...options });
     const env = { LOGIN, NODE_OPTIONS: '', DENO_DIR: join(cwd, 'deno'), DENO_NO_UPDATE_CHECK: '1' };
     const { stdout } = await execa(runtime, [...flags, 'main.js'], { cwd, env, cancelSignal: signal });
     expect(stdout).toBe('20 42');

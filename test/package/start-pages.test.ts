@@ -3,7 +3,7 @@
  * describes how a page is read. A page that does not run `conclave up` itself finds it running.
  */
 import { execa } from 'execa';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -11,6 +11,7 @@ import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { blocksByHeading, root, textOf } from '../support/docs.ts';
 import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
+import { packedArchive } from '../support/packed-package.ts';
 import { outputPattern, stepsOf, withValues, type TutorialStep } from '../support/tutorial.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
@@ -31,9 +32,7 @@ let archive = '';
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 beforeAll(async () => {
-  // Without `prepare`: other tests are running from this dist.
-  const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder];
-  archive = join(folder, (await execa('npm', pack, { cwd: root })).stdout);
+  archive = await packedArchive();
   const [install = ''] = blocksByHeading(textOf('docs/start/install.md'), 'sh').get('In a project') ?? [];
   mkdirSync(installed);
   await execa('bash', ['-ec', fromArchive(install)], { cwd: installed, env: npmEnv });
@@ -47,7 +46,8 @@ test('README.md works as printed, in an empty folder', async () => {
 
 test.each(pages)('%s works as printed', async (page) => {
   const cwd = mkdtempSync(join(folder, 'page-'));
-  cpSync(installed, cwd, { recursive: true, verbatimSymlinks: true });
+  // Hard links, because no page changes an installed file.
+  await execa('cp', ['-RPl', `${installed}/.`, cwd]);
   const steps = stepsOf(textOf(page));
   await follow(steps.some(startsFleet) ? steps : [up, ...steps], cwd);
 });
