@@ -1,27 +1,36 @@
 /**
- * A fleet of real processes under faults of every kind. `make test-long` runs a short form under a seed of its own;
- * `make chaos MINUTES=n` runs a long one. `SEED=n` repeats a schedule.
+ * A fleet of real processes under faults of every kind. `make test-long` runs a short form under a fixed seed;
+ * `make chaos MINUTES=n` runs a long one under a seed that it draws and prints. `SEED=n` repeats a schedule.
  */
 import { expect, test } from 'vitest';
 import { binary } from '../support/nats-server.ts';
 import { launch } from './launch.ts';
 import { isLeaderInTime, isMostlyAtWork, problemsOf, textOf } from './report.ts';
+import { faultKinds } from './schedule.ts';
+
+/** Its short schedule has every kind of fault. After a change to `schedule.ts`, another seed may have to be found. */
+const SHORT_SEED = '7525';
 
 const asked = Number(process.env['CHAOS_MINUTES'] ?? 0);
 const isLong = asked > 0;
 const minutes = isLong ? asked : 1.25;
-const seed = process.env['SEED'] || String(Date.now() % 1_000_000);
+const seed = process.env['SEED'] || (isLong ? String(Date.now() % 1_000_000) : SHORT_SEED);
 const tasksPerSecond = Number(process.env['TASKS_PER_SECOND'] ?? (isLong ? 500 : 100));
 
 test(
   'a fleet loses no acknowledged write under mixed faults, and recovers unaided',
   async () => {
     process.stdout.write(`SEED=${seed}\n`);
-    const report = await launch({ seed, minutes, tasksPerSecond, isLowPriority: !isLong, binary });
+    const snapshotEntries = isLong ? 4_000 : 2_000;
+    const report = await launch({ seed, minutes, tasksPerSecond, snapshotEntries, binary });
     process.stdout.write(textOf(report));
     if (report.loopbackBecause !== null)
       process.stdout.write(`SKIPPED: cuts between servers and full disks: ${report.loopbackBecause}\n`);
     expect(problemsOf(report)).toEqual([]);
+    if (seed === SHORT_SEED)
+      expect(Object.keys(report.faults)).toEqual(
+        expect.arrayContaining(faultKinds(report.loopbackBecause === null)),
+      );
     // Timings mean nothing on a busy machine, so only the long run checks them.
     if (isLong) expect([isLeaderInTime(report), isMostlyAtWork(report)]).toEqual([true, true]);
   },

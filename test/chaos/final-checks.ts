@@ -1,11 +1,12 @@
 /**
  * The checks after the last fault: there is a leader, all work ends, all states agree, and every server's replica of the ledger
- * matches. A step that times out is a finding, and the remaining checks still run.
+ * matches. A step that stops making progress is a finding, and the remaining checks still run.
  */
 import { verifyLedger, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { compareHashes, compareReplicas, compareWithRead } from './comparison.ts';
 import type { AgentSupervisor } from './agent-supervisor.ts';
+import type { Audit } from './audit.ts';
 import { Finding, type Check } from './finding.ts';
 import type { Load } from './load.ts';
 import type { Recorder } from './recorder.ts';
@@ -17,6 +18,7 @@ export interface FinalChecksOptions {
   readonly supervisor: AgentSupervisor;
   readonly load: Load;
   readonly recorder: Recorder;
+  readonly audit: Audit;
   readonly say: (line: string) => void;
 }
 
@@ -27,23 +29,34 @@ export interface FinalChecks {
   readonly checks: readonly Check[];
 }
 
-/** The timeout of each step, far above what it takes on a busy machine. */
+/** A step is given up when the fleet has worked off nothing for this long. A slow machine may need far longer for the whole step. */
 const PATIENCE_MS = 240_000;
 const POLL_MS = 100;
 
 /** Ends the agents. */
 export async function settle(options: FinalChecksOptions): Promise<FinalChecks> {
-  const { load, recorder, supervisor, fleet, servers, say } = options;
+  const { load, recorder, audit, supervisor, fleet, servers, say } = options;
   const unrest = new Finding('final steps that timed out');
-  const step = async (what: string, run: () => Promise<unknown>): Promise<number | null> => {
-    const ms = await timed(run);
+  // Only what the load asked for counts, because the tasks of the schedule would look like progress for ever.
+  const answered = (): number =>
+    Object.values(load.figures.calls).reduce((sum, calls) => sum + calls.answered, 0);
+  const step = async (
+    what: string,
+    run: () => Promise<unknown>,
+    progress = (): number => 0,
+  ): Promise<number | null> => {
+    const ms = await timed(run, progress);
     say(`${what}: ${ms === null ? 'not in time' : `${(ms / 1_000).toFixed(1)} s`}`);
     if (ms === null) unrest.note(what);
     return ms;
   };
-  const leaderAfterMs = await step('a request is acknowledged', () => load.untilAcknowledged());
-  const answeredMs = await step('every request is answered', () => load.stop());
-  const endedMs = await step('nothing is open any more', () => untilNothingIsOpen(fleet));
+  const leaderAfterMs = await step('a request is acknowledged', () => load.untilAcknowledged(), answered);
+  const answeredMs = await step('every request is answered', () => load.stop(), answered);
+  const endedMs = await step(
+    'nothing is open any more',
+    () => untilNothingIsOpen(fleet),
+    () => audit.figures.ended,
+  );
   let states: Awaited<ReturnType<typeof statesAtRest>> = new Map();
   const sameMs = await step('all agents have every entry', async () => {
     states = await statesAtRest(supervisor, recorder);
@@ -73,16 +86,20 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
   };
 }
 
-/** Returns null if `run` timed out; it may still be running. */
-async function timed(run: () => Promise<unknown>): Promise<number | null> {
+/** Returns how long `run` took, or null once `progress` has stayed the same for `PATIENCE_MS`; then `run` may still be running. */
+async function timed(run: () => Promise<unknown>, progress: () => number): Promise<number | null> {
   const from = performance.now();
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<'late'>((resolve) => {
-    timer = setTimeout(() => resolve('late'), PATIENCE_MS);
+  const stuck = new Promise<'stuck'>((resolve) => {
+    let before = progress();
+    timer = setInterval(() => {
+      if (progress() === before) resolve('stuck');
+      before = progress();
+    }, PATIENCE_MS);
   });
-  const first = await Promise.race([run(), late]);
-  clearTimeout(timer);
-  return first === 'late' ? null : Math.round(performance.now() - from);
+  const first = await Promise.race([run(), stuck]);
+  clearInterval(timer);
+  return first === 'stuck' ? null : Math.round(performance.now() - from);
 }
 
 const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, POLL_MS));

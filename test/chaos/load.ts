@@ -2,7 +2,7 @@
  * The clients of a chaos run. They submit proposals and tasks at a steady rate (an open loop with a bound on outstanding tasks),
  * including tasks that need approval, workflows, and workflows with large values. Every reply goes to the audit.
  */
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
@@ -54,8 +54,8 @@ export interface Load {
 
 const SCHEDULE = 'each_second';
 const TURN_MS = 20;
-/** At most the tasks of this many seconds are unacknowledged or unfinished, so that a slow machine can catch up. */
-const OUTSTANDING_SECONDS = 10;
+/** The limit on tasks that are unacknowledged or unfinished. */
+const OUTSTANDING_MAX = 5_000;
 const APPROVAL_MS = 8_000;
 /** The largest batch that a fleet accepts. */
 const BATCH_MAX = 1_000;
@@ -95,7 +95,6 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
   let stoppedAt: number | null = null;
   let mark = 0;
   let outstanding = 0;
-  const outstandingMax = OUTSTANDING_SECONDS * tasksPerSecond;
   let due = { tasks: 0, proposals: 0 };
 
   const refuse = (error: unknown): void => {
@@ -184,7 +183,9 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     }
   };
   const runArchive = async (): Promise<void> => {
-    const file = randomBytes(FILE_BYTES / 2).toString('hex');
+    const file = createHash('shake256', { outputLength: FILE_BYTES / 2 })
+      .update(random.id())
+      .digest('hex');
     const handle = await askOne('workflow', { sleepMs: ARCHIVE_SLEEP_MS, file });
     await persistently(() => handle.send({ file }, { idempotencyKey: 'file' }));
   };
@@ -197,7 +198,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     const tasks = Math.floor(due.tasks);
     const proposals = Math.floor(due.proposals);
     due = { tasks: due.tasks - tasks, proposals: due.proposals - proposals };
-    const room = Math.min(tasks, Math.max(0, outstandingMax - outstanding));
+    const room = Math.min(tasks, Math.max(0, OUTSTANDING_MAX - outstanding));
     heldBack += tasks - room;
     const batched = Math.floor(room * BATCHED_SHARE);
     for (let left = batched; left > 0; left -= BATCH_MAX) track(submit(Math.min(left, BATCH_MAX)));
@@ -206,7 +207,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
       archivedAt = performance.now();
       track(runArchive());
     }
-    if (room > 0 || outstanding < outstandingMax) for (let i = 0; i < proposals; i++) track(propose());
+    if (room > 0 || outstanding < OUTSTANDING_MAX) for (let i = 0; i < proposals; i++) track(propose());
   };
   let latest = startedAt;
   const timer = setInterval(() => {

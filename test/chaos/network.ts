@@ -5,7 +5,7 @@
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
+import { open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -44,6 +44,8 @@ const ip = async (...words: readonly string[]): Promise<void> => {
 const HUB = 'hub';
 const NETWORK = '10.77.0';
 const DISK_BYTES = 384 * 1024 ** 2;
+/** The room that a disk keeps when it is shrunk. It cannot shrink below its contents, and its server is still writing. */
+const SPARE_BYTES = 32 * 1024 ** 2;
 
 /** Must run in private namespaces. Mounts over `/run`, where `ip` keeps its state. */
 export async function prepareNamespaces(): Promise<Network> {
@@ -99,7 +101,11 @@ async function unplug({ name }: Place): Promise<Undo> {
   return () => ip('link', 'set', cableOf(name), 'up');
 }
 
+/** Shrinks the disk first, because writing hundreds of megabytes would take longer than a round of faults. */
 async function fill(disk: string): Promise<Undo> {
+  const resize = (bytes: number): Promise<unknown> => run('mount', ['-o', `remount,size=${bytes}`, disk]);
+  const { blocks, bfree, bsize } = await statfs(disk);
+  await resize((blocks - bfree) * bsize + SPARE_BYTES);
   const path = join(disk, 'ballast');
   const file = await open(path, 'w');
   for (const size of [16 * 1024 ** 2, 64 * 1024, 4096]) {
@@ -107,7 +113,10 @@ async function fill(disk: string): Promise<Undo> {
     while (await file.write(piece).then(({ bytesWritten }) => bytesWritten === size, isNoRoom));
   }
   await file.close();
-  return () => rm(path);
+  return async () => {
+    await rm(path);
+    await resize(DISK_BYTES);
+  };
 }
 
 function isNoRoom(error: unknown): false {

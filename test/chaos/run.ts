@@ -3,7 +3,6 @@
  * parent. launch.ts starts it, in namespaces if possible. Everything that it starts ends with it.
  */
 import { rmSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { connectFleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
@@ -32,8 +31,7 @@ export interface RunOptions {
   readonly seed: string;
   readonly minutes: number;
   readonly tasksPerSecond: number;
-  /** Runs at low priority. */
-  readonly isLowPriority: boolean;
+  readonly snapshotEntries: number;
   readonly binary: string | undefined;
   readonly loopbackBecause: string | null;
   readonly folder: string;
@@ -47,8 +45,7 @@ const PROPOSALS_PER_SECOND = 3;
  * entry. Tasks are kept until their clients have the outcome. Idle tasks move to the value stream within seconds, and a long run
  * writes several times its size, so it is compacted and purged.
  */
-const settingsFor = (isLowPriority: boolean): Record<string, number> => ({
-  snapshotEntries: isLowPriority ? 2_000 : 4_000,
+const settings = {
   ledgerKeptMs: 0,
   snapshotLookMs: 1_000,
   endedTasksMax: 20_000,
@@ -56,13 +53,11 @@ const settingsFor = (isLowPriority: boolean): Record<string, number> => ({
   valueGraceMs: 10_000,
   coldAfterMs: 2_000,
   warmBytes: 1,
-});
+};
 
 const options = JSON.parse(process.argv[2] ?? '') as RunOptions;
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
 process.on('disconnect', () => process.exit(1));
-// Any lower, and the tests beside it starve the fleet on two cores.
-if (options.isLowPriority) setPriority(4);
 const report = await run(options);
 process.send?.(report, () => process.exit());
 
@@ -73,7 +68,7 @@ async function run({
   tasksPerSecond,
   loopbackBecause,
   binary,
-  isLowPriority,
+  snapshotEntries,
 }: RunOptions): Promise<Report> {
   const random = new SeededRandom(seed);
   const startedAt = performance.now();
@@ -104,7 +99,7 @@ async function run({
     seed,
     places: agentPlaces,
     servers: targets,
-    settings: settingsFor(isLowPriority),
+    settings: { ...settings, snapshotEntries },
     folder,
     onStart: (start) => {
       audit.started(start);
@@ -162,7 +157,7 @@ async function run({
   );
   supervisor.heal();
   say('everything is healed');
-  const finalChecks = await settle({ servers: servers.urls, fleet, supervisor, load, recorder, say });
+  const finalChecks = await settle({ servers: servers.urls, fleet, supervisor, load, recorder, audit, say });
   const { version } = await findNatsServer({ binary });
   const agentEnds = Object.fromEntries(supervisor.ends);
   const found: Report = {

@@ -122,12 +122,20 @@ const ofAgents: Readonly<Record<string, Draw>> = {
   }),
 };
 
+const serverDraws = (hasLinks: boolean): Readonly<Record<string, Draw>> => ({
+  ...ofServers,
+  ...(hasLinks ? ofLinks : {}),
+});
+
+export const faultKinds = (hasLinks: boolean): string[] =>
+  Object.keys({ ...serverDraws(hasLinks), ...ofAgents });
+
 /**
  * Fills the duration with rounds, using every kind of fault once before repeating any. After a final calm round, it kills the
  * leader and a server, and restarts both before a new leader is elected.
  */
 export function scheduleOf({ random, ms, agents, hasLinks }: ScheduleOptions): readonly Round[] {
-  const fromServers = deck(random.fork('servers'), { ...ofServers, ...(hasLinks ? ofLinks : {}) }, agents);
+  const fromServers = deck(random.fork('servers'), serverDraws(hasLinks), agents);
   const fromAgents = deck(random.fork('agents'), ofAgents, agents);
   const rounds: Round[] = [];
   let spent = 0;
