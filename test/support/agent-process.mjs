@@ -7,6 +7,7 @@
  * `wallSkewMs` offsets its wall clock, from the start or on command.
  */
 import { createHash, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { problemOf } from '../../src/domain/base/errors.ts';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
@@ -139,6 +140,12 @@ const handlers = withSteps({
   flaky: ({ attempt, payload }) => {
     if (attempt <= payload.failures) throw new Error(`attempt ${attempt} fails`);
     return payload.value ?? attempt;
+  },
+  // Runs until the test creates a file with this agent's id in the folder `payload.gate`, also if it is told to stop.
+  gated: async (task, { signal }) => {
+    signal.addEventListener('abort', () => tell({ kind: 'aborted', task: task.id, attempt: task.attempt }));
+    while (!existsSync(`${task.payload.gate}/${id}`)) await new Promise((resolve) => setTimeout(resolve, 10));
+    return null;
   },
   slow: (task, { signal, progress }) =>
     new Promise((resolve, reject) => {

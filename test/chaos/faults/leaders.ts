@@ -174,7 +174,7 @@ export const leaders: readonly Fault[] = [
         when: 'one in five, on a real server',
         tests: scenario(
           'delayed-appends',
-          'losing one acknowledgement in five causes no duplicate task and no election, and throughput recovers',
+          'losing one acknowledgement in five causes no duplicate task and no election, and the resends end with the losses',
         ),
       },
       {

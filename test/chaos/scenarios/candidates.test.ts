@@ -2,12 +2,19 @@
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { charts } from '../../../actors/table.ts';
-import { joinFleet, type Agent } from '../../../src/index.ts';
+import { joinFleet, type Agent, type TaskHandle } from '../../../src/index.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../../src/simulation/index.ts';
 import { InvariantChecker } from '../../simulation/support/invariant-checker.ts';
 import { withServer } from '../../support/nats-server.ts';
-import { until } from '../../support/until.ts';
-import { expectEachOnce, keepWorking, leadersOf, withStage } from './stage.ts';
+import { PATIENCE_MS, until } from '../../support/until.ts';
+import {
+  echoes,
+  expectEachOnce,
+  leadersOf,
+  noAppendTimeout,
+  noHeartbeatTimeout,
+  withStage,
+} from './stage.ts';
 
 const server = withServer();
 const stage = withStage('candidates');
@@ -44,7 +51,12 @@ test('a leader with flapping health stays leader', async () => {
       fleet,
       id,
       handleSignals: false,
-      settings: { heartbeatIntervalMs: 100 },
+      settings: {
+        heartbeatIntervalMs: 100,
+        ...noHeartbeatTimeout,
+        ...noAppendTimeout,
+        leaderSilenceMs: PATIENCE_MS,
+      },
       tasks: {
         echo: ({ id: task, attempt, fencingToken, payload }) => {
           scene.starts.push({ agent: id, life: 1, task, attempt, fencingToken });
@@ -68,13 +80,13 @@ test('a leader with flapping health stays leader', async () => {
       said.health = health;
     },
   });
-  const work = keepWorking(client);
+  const handles: TaskHandle[] = [];
   for (const health of [0, 1, 0, 1, 0]) {
     ada.health = health;
     // Longer than a leader observes before preemption.
     await until(() => said.health === health && said.times >= 10);
-    await work.goesOn(5);
+    handles.push(...(await echoes(client, 5)));
   }
-  const report = await expectEachOnce(scene, await work.stop(), server().url);
+  const report = await expectEachOnce(scene, handles, server().url);
   expect(leadersOf(report)).toEqual(['1 ada']);
 });

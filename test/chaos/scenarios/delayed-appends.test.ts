@@ -3,6 +3,7 @@
  * through a proxy.
  */
 import { expect, test } from 'vitest';
+import { SeededRandom } from '../../../src/simulation/engine/random.ts';
 import { startHoldingProxy } from '../../support/holding-proxy.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';
@@ -13,42 +14,35 @@ import {
   isAppend,
   keepWorking,
   leadersOf,
+  noAppendTimeout,
+  noHeartbeatTimeout,
   untilLeads,
   untilSame,
+  watchful,
   withStage,
 } from './stage.ts';
 
 const server = withServer();
 const stage = withStage('slots');
-/** A silent leader is soon replaced, an append without an answer soon sent again. */
-const settings = { leaderSilenceMs: 1_000, appendTimeoutMs: 300 };
 
-async function trio() {
+async function trio(settings: Record<string, number>, ofSecond = {}) {
   const scene = await stage.scene(server().url, settings);
   const proxy = stage.ending(await startHoldingProxy(server()));
   const first = await scene.start({ id: 'first', priority: 3, servers: proxy.url });
   const [second, third] = await Promise.all([
-    scene.start({ id: 'second', priority: 2 }),
+    scene.start({ id: 'second', priority: 2, settings: ofSecond }),
     scene.start({ id: 'third', priority: 1 }),
   ]);
   return { scene, proxy, first, second, third };
 }
 
-async function timed(run: () => Promise<void>): Promise<number> {
-  const from = performance.now();
-  await run();
-  return performance.now() - from;
-}
-
 test('a delayed append is refused and has no effects once another term has taken its sequence', async () => {
-  const { scene, proxy, first, second, third } = await trio();
+  const { scene, proxy, first, second, third } = await trio(noAppendTimeout, watchful);
   const held = proxy.holdNext(isAppend);
   const submitted = echoes(scene.client, 20);
   await held.taken;
   first.signal('SIGSTOP');
-  // On a slow machine, the better candidate may miss its turn.
-  const successor = await untilLeads(scene, (leader) => leader !== 'first');
-  expect(successor).toMatch(/^(?:second|third)$/);
+  expect(await untilLeads(scene, (leader) => leader !== 'first')).toBe('second');
   const handles = [...(await submitted), ...(await echoes(scene.client, 20))];
   await Promise.all(handles.map((handle) => handle.outcome()));
   // 10071: wrong last sequence.
@@ -56,13 +50,13 @@ test('a delayed append is refused and has no effects once another term has taken
   first.signal('SIGCONT');
   handles.push(...(await echoes(scene.client, 20)));
   const report = await expectEachOnce(scene, handles, server().url);
-  expect(leadersOf(report)).toEqual(['1 first', `2 ${successor}`]);
+  expect(leadersOf(report)).toEqual(['1 first', '2 second']);
   const copies = await untilSame([first, second, third]);
   expect(new Set(copies.map(({ hash }) => hash)).size).toBe(1);
 });
 
 test('the next leader builds on an append that lands after its leader was killed', async () => {
-  const { scene, proxy, first, second, third } = await trio();
+  const { scene, proxy, first, second, third } = await trio(noAppendTimeout);
   const held = proxy.holdNext(isAppend);
   const submitted = echoes(scene.client, 20);
   await held.taken;
@@ -81,7 +75,7 @@ test('the next leader builds on an append that lands after its leader was killed
 });
 
 test('a stalled append is resent at the same sequence, and the late copy changes nothing', async () => {
-  const { scene, proxy } = await trio();
+  const { scene, proxy } = await trio(noHeartbeatTimeout);
   const held = proxy.holdNext(isAppend);
   const handles = await echoes(scene.client, 20);
   await held.taken;
@@ -92,27 +86,30 @@ test('a stalled append is resent at the same sequence, and the late copy changes
   expect(leadersOf(report)).toEqual(['1 first']);
 });
 
-test('losing one acknowledgement in five causes no duplicate task and no election, and throughput recovers', async () => {
-  const { scene, proxy } = await trio();
+test('losing one acknowledgement in five causes no duplicate task and no election, and the resends end with the losses', async () => {
+  const { scene, proxy } = await trio(noHeartbeatTimeout);
   const work = keepWorking(scene.client);
-  // Processes are slow at first.
-  await work.goesOn(100);
-  const beforeMs = await timed(() => work.goesOn(300));
-  let draw = 1;
+  let isLossy = true;
   let lost = 0;
+  let refused = 0;
+  const random = new SeededRandom('acknowledgements');
   proxy.swallow((frame) => {
-    if (!isAcknowledgement(frame)) return false;
-    // Numerical Recipes' generator: the same run every time.
-    draw = (Math.imul(draw, 1_664_525) + 1_013_904_223) >>> 0;
-    if (draw / 2 ** 32 >= 0.2) return false;
+    // An entry that is sent again after it was stored has the wrong last sequence.
+    if (frame.includes('"err_code":10071')) refused += 1;
+    if (!isLossy || !isAcknowledgement(frame) || random.next() >= 0.2) return false;
     lost += 1;
     return true;
   });
   await until(() => lost >= 10);
-  proxy.swallow(null);
-  await work.goesOn(100);
-  // A third of its own pace at least, as soon as the machine lets it: a loss costs many times that.
-  await until(async () => (await timed(() => work.goesOn(300))) < 3 * beforeMs);
+  isLossy = false;
+  expect(refused).toBeGreaterThan(0);
+  // A loss costs a timeout and a resend. Once these have stopped, the leader writes at its former pace.
+  const resendsInHundredTasks = async (): Promise<number> => {
+    const before = refused;
+    await work.goesOn(100);
+    return refused - before;
+  };
+  await expect.poll(resendsInHundredTasks).toBe(0);
   const report = await expectEachOnce(scene, await work.stop(), server().url);
   expect(leadersOf(report)).toEqual(['1 first']);
 });

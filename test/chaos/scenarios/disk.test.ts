@@ -8,7 +8,7 @@ import { startCluster } from '../../support/nats-cluster.ts';
 import { makePoweredDisk, whyNoPoweredDisk, type PoweredDisk } from '../../support/powered-disk.ts';
 import { until } from '../../support/until.ts';
 import { servers, untilWhole } from './ledger-replicas.ts';
-import { expectEachOnce, isLong, keepWorking, untilSame, withStage } from './stage.ts';
+import { expectEachOnce, isLong, keepWorking, untilSame, watchful, withStage } from './stage.ts';
 
 const why = whyNoPoweredDisk();
 const stage = withStage('disk');
@@ -35,7 +35,7 @@ test.runIf(isLong)(
     const disk = { one: makePoweredDisk(), two: makePoweredDisk(), three: makePoweredDisk() };
     for (const each of Object.values(disk)) stage.ending(each);
     const cluster = stage.ending(await startCluster({ storeOf: (name) => disk[name].folder }));
-    const settings = { appendTimeoutMs: 500, appendResignReplicatedMs: 3_000 };
+    const settings = { ...watchful, appendTimeoutMs: 500, appendResignReplicatedMs: 3_000 };
     const scene = await stage.scene(cluster.urls, settings);
     const agents = await Promise.all(
       ['first', 'second', 'third'].map((id) => scene.start({ id, replicas: 3 })),

@@ -5,7 +5,7 @@ import { openLedgerGauge } from '../../../bench/ledger-size.ts';
 import type { Fleet } from '../../../src/index.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';
-import { untilSame, withStage } from './stage.ts';
+import { noAppendTimeout, untilSame, withStage } from './stage.ts';
 
 const server = withServer();
 const stage = withStage('blocked');
@@ -32,7 +32,7 @@ async function flood(client: Fleet, bytes: number): Promise<void> {
 }
 
 test('a standby frozen during a flood catches up without buffering the backlog in memory', async () => {
-  const scene = await stage.scene(server().url, settings);
+  const scene = await stage.scene(server().url, { ...settings, ...noAppendTimeout });
   const first = await scene.start({ id: 'first', priority: 3 });
   const [second, third] = await Promise.all([
     scene.start({ id: 'second', handles: [] }),

@@ -1,7 +1,7 @@
 /** The three replicas of a fleet's ledger: which server leads, and whether all are current. */
 import { connect } from 'nats';
 import type { NatsCluster, ServerName } from '../../support/nats-cluster.ts';
-import { until } from '../../support/until.ts';
+import { PATIENCE_MS, until } from '../../support/until.ts';
 
 export const servers: readonly ServerName[] = ['one', 'two', 'three'];
 
@@ -33,7 +33,7 @@ export async function moveLeaderFrom(
     const leader = await leaderOf(cluster, stream);
     if (leader !== server) return leader;
     const nc = await connect({ servers: [...cluster.urls] });
-    await nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`);
+    await nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`, '', { timeout: PATIENCE_MS });
     await nc.close();
   }
 }

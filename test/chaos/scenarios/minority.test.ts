@@ -7,7 +7,16 @@ import { connectFleet, startHttpServer } from '../../../src/index.ts';
 import { withCluster, type ServerName } from '../../support/nats-cluster.ts';
 import { startTcpProxy, type TcpProxy } from '../../support/tcp-proxy.ts';
 import { until } from '../../support/until.ts';
-import { echoes, expectEachOnce, isLong, leadersOf, untilLeads, untilSame, withStage } from './stage.ts';
+import {
+  echoes,
+  expectEachOnce,
+  isLong,
+  leadersOf,
+  untilLeads,
+  untilSame,
+  watchful,
+  withStage,
+} from './stage.ts';
 
 interface Link {
   readonly ends: readonly ServerName[];
@@ -23,7 +32,6 @@ const cluster = withCluster({
   },
 });
 const stage = withStage('minority');
-const settings = { leaderSilenceMs: 1_000, appendTimeoutMs: 1_000 };
 
 afterAll(async () => {
   await Promise.all(links.map(({ proxy }) => proxy.stop()));
@@ -34,11 +42,12 @@ test.runIf(isLong)(
   async () => {
     const alone = cluster().urlOf('one');
     const others = [cluster().urlOf('two'), cluster().urlOf('three')];
-    const scene = await stage.scene(others, { ...settings, appendResignReplicatedMs: 4_000 });
+    const scene = await stage.scene(others);
     const first = await scene.start({ id: 'first', priority: 3, replicas: 3, servers: alone });
-    const rest = await Promise.all(
-      ['second', 'third'].map((id, i) => scene.start({ id, priority: 2 - i, replicas: 3, servers: others })),
-    );
+    const rest = await Promise.all([
+      scene.start({ id: 'second', priority: 2, replicas: 3, settings: watchful }),
+      scene.start({ id: 'third', priority: 1, replicas: 3 }),
+    ]);
     const http = await startHttpServer({ servers: alone, fleet: scene.fleet, port: 0, timeoutMs: 1_000 });
     const lonely = await connectFleet({ servers: alone, fleet: scene.fleet, timeoutMs: 3_000 });
     const handles = await echoes(scene.client, 20);
@@ -53,7 +62,7 @@ test.runIf(isLong)(
     const refused = expect(lonely.submit({ type: 'echo', payload: 'lost' })).rejects.toMatchObject({
       isRetryable: true,
     });
-    expect(await untilLeads(scene, (leader) => leader !== 'first')).toMatch(/^(?:second|third)$/);
+    expect(await untilLeads(scene, (leader) => leader !== 'first')).toBe('second');
     handles.push(...(await echoes(scene.client, 20)));
     await Promise.all(handles.map((handle) => handle.outcome()));
     await refused;

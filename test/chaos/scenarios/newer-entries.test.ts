@@ -8,7 +8,7 @@ import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { hashOf } from '../../../src/wire/encoding/entry.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';
-import { echoes, withStage, type Scene } from './stage.ts';
+import { echoes, noHeartbeatTimeout, withStage, type Scene } from './stage.ts';
 
 const server = withServer();
 const stage = withStage('newer');
@@ -43,7 +43,7 @@ test.each([
 ])(
   'an entry %s stops every agent that cannot read it, and nothing is appended after it',
   async (_, change, says) => {
-    const scene = await stage.scene(server().url, { heartbeatIntervalMs: 200 });
+    const scene = await stage.scene(server().url, { heartbeatIntervalMs: 200, ...noHeartbeatTimeout });
     const agents = [
       await scene.start({ id: 'first', priority: 3 }),
       ...(await Promise.all(['second', 'third'].map((id) => scene.start({ id })))),

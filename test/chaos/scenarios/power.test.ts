@@ -17,7 +17,7 @@ import { expectEachOnce, isLong, keepWorking, withStage, type Scene } from './st
 const why = whyNoPoweredDisk();
 const stage = withStage('power');
 /** A ledger that is too short is not waited for as long as several servers would need. */
-const hasty = { appendTimeoutMs: 500, appendResignReplicatedMs: 3_000 };
+const hasty = { appendResignReplicatedMs: 3_000 };
 
 async function pair(scene: Scene, replicas: 1 | 3): Promise<readonly AgentProcess[]> {
   const first = await scene.start({ id: 'first', priority: 3, replicas });

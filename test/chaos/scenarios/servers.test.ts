@@ -5,13 +5,22 @@ import { verifyLedger } from '../../../src/index.ts';
 import { withValues } from '../../../src/wire/encoding/codec.ts';
 import { recordLedger } from '../../support/ledger-record.ts';
 import { withCluster } from '../../support/nats-cluster.ts';
+import { PATIENCE_MS, until } from '../../support/until.ts';
 import { moveLeaderFrom, servers, untilWhole } from './ledger-replicas.ts';
-import { expectEachOnce, isLong, keepWorking, leadersOf, withStage, type Scene } from './stage.ts';
+import {
+  expectEachOnce,
+  isLong,
+  keepWorking,
+  leadersOf,
+  noHeartbeatTimeout,
+  withStage,
+  type Scene,
+} from './stage.ts';
 
 const cluster = withCluster();
 const stage = withStage('servers');
 /** A fail-over of the broker's always takes longer than a ledger of one copy would be waited for. */
-const settings = { appendTimeoutMs: 1_000, appendResignReplicatedMs: 25_000 };
+const settings = { ...noHeartbeatTimeout, appendTimeoutMs: 1_000, appendResignReplicatedMs: PATIENCE_MS };
 
 /** `first` leads; it is connected to `one`. */
 async function trio(): Promise<Scene> {
@@ -41,9 +50,8 @@ test('killing and restarting all servers keeps every entry, and the fleet recove
   const work = keepWorking(scene.client);
   await work.goesOn();
   const record = await recordLedger(cluster().urls, scene.fleet);
-  await work.goesOn();
+  await until(() => record.entries.length > 20);
   const delivered = record.entries.map((entry) => ({ ...entry, events: entry.events.map(withValues) }));
-  expect(delivered.length).toBeGreaterThan(20);
   await Promise.all(servers.map((name) => cluster().kill(name)));
   await Promise.all(servers.map((name) => cluster().restart(name)));
   await work.goesOn();

@@ -3,7 +3,13 @@
  * that every acknowledged task is in the ledger exactly once.
  */
 import { afterEach, expect } from 'vitest';
-import { connectFleet, type Fleet, type HistoryReport, type TaskHandle } from '../../../src/index.ts';
+import {
+  connectFleet,
+  defaultSettings,
+  type Fleet,
+  type HistoryReport,
+  type TaskHandle,
+} from '../../../src/index.ts';
 import {
   endAgents,
   startAgent,
@@ -12,11 +18,21 @@ import {
   type Copy,
   type Start,
 } from '../../support/agent-process.ts';
-import { until } from '../../support/until.ts';
+import { PATIENCE_MS, until } from '../../support/until.ts';
 import { verifyStarts } from '../../support/verify-starts.ts';
 
 /** Whether to run the slow scenarios too. */
 export const isLong = process.env['FAULTS'] === 'all';
+
+/**
+ * On a slow machine, a healthy process can be silent for longer than the default timeouts. So a scenario turns off those that its
+ * fault does not need. No scenario's agents suspect a silent leader unless they are given `watchful`.
+ */
+const patient = { leaderSilenceMs: PATIENCE_MS };
+export const watchful = { leaderSilenceMs: defaultSettings.leaderSilenceMs };
+export const noAppendTimeout = { appendTimeoutMs: PATIENCE_MS, appendResignReplicatedMs: 2 * PATIENCE_MS };
+/** The leader still notices a member whose process has ended. */
+export const noHeartbeatTimeout = { deadAfterIntervals: 1_000 };
 
 type Servers = string | readonly string[];
 
@@ -26,7 +42,7 @@ export interface Scene {
   readonly client: Fleet;
   /** The handler starts that its agents reported. */
   readonly starts: Start[];
-  /** Resolves when the agent has joined. `servers` overrides the address, for example with a proxy. */
+  /** Resolves when the agent has joined. `servers` overrides the address, for example with a proxy, and `settings` adds to the scene's. */
   start(
     options: Omit<AgentProcessOptions, 'servers' | 'fleet'> & { readonly servers?: Servers },
   ): Promise<AgentProcess>;
@@ -54,12 +70,15 @@ export function withStage(prefix: string): Stage {
     scene: async (servers, settings = {}) => {
       count += 1;
       const fleet = `${prefix}_${count}`;
-      const client = await connectFleet({ servers, fleet, timeoutMs: 60_000 });
+      const client = await connectFleet({ servers, fleet, timeoutMs: PATIENCE_MS });
       clients.push(client);
       const starts: Start[] = [];
       const onStart = (each: Start): void => void starts.push(each);
       const start: Scene['start'] = (options) =>
-        startAgent({ servers, fleet, settings, ...options }, { onStart });
+        startAgent(
+          { servers, fleet, ...options, settings: { ...patient, ...settings, ...options.settings } },
+          { onStart },
+        );
       return { fleet, stream: `CONCLAVE_${fleet}`, client, starts, start };
     },
     ending: (begun) => {

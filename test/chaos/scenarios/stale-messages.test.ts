@@ -1,14 +1,34 @@
 /** Late and duplicate messages, and those of agents that were declared dead, do not affect newer work. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { connect, type Msg, type NatsConnection } from 'nats';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { verifyLedger } from '../../../src/index.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { PATIENCE_MS, until } from '../../support/until.ts';
-import { echoes, expectEachOnce, leadersOf, withStage, type Scene } from './stage.ts';
+import {
+  echoes,
+  expectEachOnce,
+  leadersOf,
+  noAppendTimeout,
+  noHeartbeatTimeout,
+  withStage,
+  type Scene,
+} from './stage.ts';
 
 const server = withServer();
 const stage = withStage('late');
-const settings = { heartbeatIntervalMs: 200, leaderSilenceMs: 1_000 };
+
+/** A task whose handler runs on each agent until the test opens the gate for that agent. */
+function newGate() {
+  const gate = mkdtempSync(join(tmpdir(), 'conclave-gate-'));
+  onTestFinished(() => rmSync(gate, { recursive: true }));
+  return {
+    task: { type: 'gated', payload: { gate } },
+    openFor: (agent: string) => writeFileSync(join(gate, agent), ''),
+  };
+}
 
 interface Tape {
   /** The captured agent messages of these operations. */
@@ -32,13 +52,16 @@ async function recordAgents({ fleet }: Scene): Promise<Tape> {
         if (reply === undefined || reply === '') nc.publish(subject, data, more);
         else await nc.request(subject, data, { timeout: PATIENCE_MS, ...more });
       }
-      await nc.request(`conclave.${fleet}.api.status`, '{}');
+      await nc.request(`conclave.${fleet}.api.status`, '{}', { timeout: PATIENCE_MS });
     },
   };
 }
 
 test('replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths', async () => {
-  const scene = await stage.scene(server().url, settings);
+  const scene = await stage.scene(server().url, {
+    ...noHeartbeatTimeout,
+    ...noAppendTimeout,
+  });
   const { client } = scene;
   const agents = new Map(
     [
@@ -47,20 +70,23 @@ test('replayed ballots, reports, heartbeats and candidacies are ignored after el
     ].map((agent) => [agent.id, agent]),
   );
   const tape = await recordAgents(scene);
-  const policy = { type: 'policy', voters: ['ann', 'bob'], quorum: 1, timeoutMs: 120_000 };
+  const policy = { type: 'policy', voters: ['ann', 'bob'], quorum: 1, timeoutMs: 3_600_000 };
   const open = await client.openProposal(policy);
   await client.vote({ proposal: open, voter: 'ann', decision: 'approve' });
+  await until(async () => (await client.proposal(open)).ballots.length === 4);
   const handles = await echoes(client, 20);
   await Promise.all(handles.map((handle) => handle.outcome()));
+  await until(() => tape.said('heartbeat').some(({ subject }) => subject.endsWith('.third')));
   await client.elect();
   await client.elect();
   // One dies, and one comes back as another process.
   agents.get('third')?.signal('SIGKILL');
   agents.get('second')?.signal('SIGKILL');
   await until(async () => (await client.agents({ state: 'dead' })).length === 2);
-  const second = await scene.start({ id: 'second' });
-  const [long] = await client.submitMany([{ type: 'slow', payload: { ms: 2_000 }, maxRetries: 0 }]);
-  await long?.assigned();
+  const second = await scene.start({ id: 'second', handles: ['gated'] });
+  const gate = newGate();
+  const long = await client.submit({ ...gate.task, maxRetries: 0 });
+  await long.assigned();
   const before = await client.proposal(open);
   const { term } = await client.status();
 
@@ -85,30 +111,30 @@ test('replayed ballots, reports, heartbeats and candidacies are ignored after el
     },
   });
   expect(cast.sort()).toEqual(['ann', 'bob', 'first', 'second', 'third']);
-  const report = await expectEachOnce(scene, long === undefined ? handles : [...handles, long], server().url);
+  gate.openFor('second');
+  const report = await expectEachOnce(scene, [...handles, long], server().url);
   expect(report.retries).toBe(0);
   expect(report.terms).toHaveLength(term);
   expect(second.aborted).toEqual([]);
 });
 
 test('late reports of a frozen agent are refused, and another agent completes each task once', async () => {
-  // The handlers take less than the failure timeout, so they finish as it thaws, before it learns that its tasks were
-  // reassigned.
-  const scene = await stage.scene(server().url, { ...settings, deadAfterIntervals: 12 });
+  const scene = await stage.scene(server().url, noAppendTimeout);
   const { client } = scene;
+  const gate = newGate();
+  const startsOf = (id: string): number => scene.starts.filter(({ agent }) => agent === id).length;
   await scene.start({ id: 'first', priority: 3, handles: ['echo'] });
-  const second = await scene.start({ id: 'second', slots: 6 });
-  const payload = { ms: 2_000, value: 'done' };
-  const handles = await client.submitMany(Array.from({ length: 6 }, () => ({ type: 'slow', payload })));
-  await Promise.all(handles.map((handle) => handle.assigned()));
+  const second = await scene.start({ id: 'second', slots: 6, handles: ['gated'] });
+  const handles = await client.submitMany(Array.from({ length: 6 }, () => gate.task));
+  await until(() => startsOf('second') === handles.length);
   second.signal('SIGSTOP');
-  await scene.start({ id: 'third', slots: 6 });
-  await until(async () => {
-    const { tasks } = await client.tasks({ type: 'slow', status: 'running' });
-    return tasks.filter(({ agent }) => agent === 'third').length === handles.length;
-  });
+  await scene.start({ id: 'third', slots: 6, handles: ['gated'] });
+  await until(() => startsOf('third') === handles.length);
+  // Its handlers finish as it thaws, before it learns that their tasks were reassigned.
+  gate.openFor('second');
   second.signal('SIGCONT');
   await until(async () => (await client.agent('second')).state === 'alive');
+  gate.openFor('third');
   const outcomes = await Promise.all(handles.map((handle) => handle.outcome()));
   expect(outcomes.map(({ agent, attempt }) => [agent, attempt])).toEqual(handles.map(() => ['third', 2]));
   const report = await expectEachOnce(scene, handles, server().url);
