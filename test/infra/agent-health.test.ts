@@ -1,11 +1,12 @@
 /** The health probes of `conclave agent --health`, against a real nats-server. */
-import { expect, test } from 'vitest';
-import type { StatusView } from '../../src/index.ts';
-import { answerOf, conclave, startConclave, type Running } from '../support/command.ts';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { conclave, startConclave, type Running } from '../support/command.ts';
 import { freePort } from '../support/free-port.ts';
 import { withServer } from '../support/nats-server.ts';
-
-/** Many processes, on a machine that may be busy. */
+import { PATIENCE_MS } from '../support/until.ts';
 
 const server = withServer();
 let count = 0;
@@ -17,14 +18,17 @@ interface Probed {
   readonly until: (status: number | null) => Promise<void>;
 }
 
-async function start(id: string, words: readonly string[] = []): Promise<Probed> {
+async function start(id: string, words: readonly string[] = [], env = {}): Promise<Probed> {
   const port = await freePort();
-  const agent = startConclave([
-    'agent',
-    ...['--id', id, '--run', 'echo=cat', '--health', String(port)],
-    ...['--servers', server().url, '--fleet', `health_${count}`],
-    ...words,
-  ]);
+  const agent = startConclave(
+    [
+      'agent',
+      ...['--id', id, '--run', 'echo=cat', '--health', String(port)],
+      ...['--servers', server().url, '--fleet', `health_${count}`],
+      ...words,
+    ],
+    { env },
+  );
   const probe: Probed['probe'] = async (path) => {
     try {
       const answer = await fetch(`http://127.0.0.1:${port}${path}`);
@@ -72,15 +76,19 @@ test('an agent is not ready during a NATS outage, and is ready afterwards', asyn
 
 test('an agent is not ready while it leaves', async () => {
   count += 1;
-  const { agent, until } = await start('busy', ['--run', 'slow=sleep 4']);
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-health-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [started, gate] = [join(folder, 'started'), join(folder, 'gate')];
+  const script = `touch ${started}; while [ -e ${started} ] && [ ! -e ${gate} ]; do sleep 0.1; done`;
+  const env = { CONCLAVE_SETTINGS_LEAVE_GRACE_MS: String(PATIENCE_MS) };
+  const { agent, until } = await start('busy', ['--run', `slow=sh -c '${script}'`], env);
   await until(200);
   const where = ['--servers', server().url, '--fleet', `health_${count}`];
   expect((await conclave(['submit', 'slow', ...where])).exitCode).toBe(0);
-  const running = async (): Promise<number> =>
-    (await answerOf<StatusView>(['status', ...where])).tasks.byStatus.running;
-  while ((await running()) === 0) await new Promise((resolve) => setTimeout(resolve, 20));
+  await expect.poll(() => existsSync(started)).toBe(true);
   agent.signal('SIGTERM');
   await until(503);
+  writeFileSync(gate, '');
   await until(null);
   expect(await agent.ended).toMatchObject({ exitCode: 0 });
 });

@@ -12,8 +12,6 @@ import { checkConfiguration } from '../support/configured-servers.ts';
 import { newScratch, runWithoutNats } from '../support/deployed-command.ts';
 import { textOf } from '../support/docs.ts';
 
-/** A process for each command, on a machine that may be busy. */
-
 const scratch = newScratch();
 afterAll(() => {
   scratch.remove();

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { connect } from 'nats';
 import { afterEach, describe, expect, test } from 'vitest';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import {
   checkConfiguration,
   exampleEnvironment,
@@ -17,14 +18,6 @@ import {
 import { root } from '../support/docs.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
-/** A stream's new leader takes NATS up to ten seconds, on a machine that may be busy. */
-
-const silent = {
-  debug: () => undefined,
-  info: () => undefined,
-  warn: () => undefined,
-  error: () => undefined,
-};
 let running: ConfiguredServers | null = null;
 const agents: Agent[] = [];
 const clients: Fleet[] = [];
@@ -97,7 +90,7 @@ test('the user `system` can see the servers, and fleet users cannot', async () =
 describe('a fleet', () => {
   test('on one server keeps what was acknowledged when the server is killed', async () => {
     running = await startOneNode();
-    const where = { servers: running.urls(), fleet: 'one', log: silent };
+    const where = { servers: running.urls(), fleet: 'one', log: silentLog };
     await expect(connectFleet({ ...where, user: login.user, pass: 'another' })).rejects.toMatchObject({
       code: 'FORBIDDEN',
     });
@@ -115,7 +108,7 @@ describe('a fleet', () => {
 
   test("on three servers survives a kill of the ledger stream's leader", async () => {
     running = await startThreeNodes();
-    const where = { servers: running.urls(), fleet: 'three', log: silent };
+    const where = { servers: running.urls(), fleet: 'three', log: silentLog };
     for (const id of ['first', 'second']) await joined(where, id, { replicas: 3 });
     const client = await connected(where);
     const batch = (): Promise<readonly { result(): Promise<unknown> }[]> =>
@@ -134,7 +127,7 @@ describe('a fleet', () => {
 interface Where {
   readonly servers: readonly string[];
   readonly fleet: string;
-  readonly log: typeof silent;
+  readonly log: typeof silentLog;
 }
 
 async function joined(where: Where, id: string, options: { readonly replicas: 1 | 3 }): Promise<void> {
@@ -143,7 +136,7 @@ async function joined(where: Where, id: string, options: { readonly replicas: 1 
 }
 
 async function connected(where: Where): Promise<Fleet> {
-  const client = await connectFleet({ ...where, ...login, timeoutMs: 60_000 });
+  const client = await connectFleet({ ...where, ...login, timeoutMs: PATIENCE_MS });
   clients.push(client);
   return client;
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { connect, headers } from 'nats';
-import { test, type TestContext } from 'vitest';
+import { test, vi, type TestContext } from 'vitest';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
@@ -19,6 +19,9 @@ import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
 import { startRawServer } from '../support/raw-server.ts';
 import { startTcpProxy } from '../support/tcp-proxy.ts';
 import { until } from '../support/until.ts';
+
+// These tests wait for links and for the doctor nearly all the time.
+vi.setConfig({ maxConcurrency: 10 });
 
 const quiet = { log: silentLog, handleSignals: false, settings: { leaveGraceMs: 1_000 } };
 
@@ -52,6 +55,7 @@ async function streamsAt(url: string, remove = false): Promise<string[]> {
   return names;
 }
 
+/** It listens for a fixed time, in which a slow machine may deliver nothing. So a test asks until it has the finding. */
 async function doctor(servers: string) {
   return (await examine({ servers, listenMs: 1_500 })).find(({ check }) => check === 'one ledger');
 }
@@ -73,10 +77,12 @@ test.concurrent('an agent on a leaf node refuses to create a second ledger, and 
   const { hub, leaf } = await network(t);
   const first = await start(t, { servers: hub, id: 'hub' });
   t.expect(await refusalNaming(t, leaf, 'hub')).toMatchObject({ code: 'LEDGER_MISCONFIGURED' });
-  t.expect(await doctor(leaf)).toMatchObject({
-    verdict: 'error',
-    advice: t.expect.stringContaining('to hub'),
-  });
+  await t.expect
+    .poll(() => doctor(leaf))
+    .toMatchObject({
+      verdict: 'error',
+      advice: t.expect.stringContaining('to hub'),
+    });
   const options = { jetstreamDomain: 'hub', createLedger: false, tasks: { echo: () => 'from the edge' } };
   const edge = await start(t, { servers: leaf, id: 'edge', ...options });
   await first.leave();
@@ -138,8 +144,9 @@ test.concurrent("when a link returns, the newer of two ledgers stops but is kept
   await t
     .expect(start(t, { servers: leaf, id: 'edge' }).then(({ ended }) => ended))
     .rejects.toThrow(/superseded/);
-  const findings = await Promise.all([doctor(hub), doctor(leaf)]);
-  t.expect(findings).toMatchObject([{ verdict: 'error' }, { verdict: 'error' }]);
+  await t.expect
+    .poll(() => Promise.all([doctor(hub), doctor(leaf)]))
+    .toMatchObject([{ verdict: 'error' }, { verdict: 'error' }]);
 
   await recover(t, leaf, hub);
   await recover(t, leaf, hub);
@@ -269,7 +276,7 @@ test.concurrent('a newer duplicate ledger stops, is reported and can be recovere
   for (let i = 0; i < 20; i += 1) await client.submit({ type: 'later' });
   await until(async () => (await client.status()).reasons.some((reason) => reason.includes('two ledgers')));
   t.expect(await verifyLedger({ servers: leaf.url, log: silentLog })).toMatchObject({ ok: false });
-  t.expect(await doctor(hub.url)).toMatchObject({ verdict: 'error' });
+  await t.expect.poll(() => doctor(hub.url)).toMatchObject({ verdict: 'error' });
   await recover(t, leaf.url, hub.url);
   await until(async () => (await first.fleet.tasks({ status: 'completed' })).tasks.length === 10);
   t.expect(await verifyLedger({ servers: hub.url, log: silentLog })).toMatchObject({ ok: true });

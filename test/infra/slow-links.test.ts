@@ -1,8 +1,9 @@
 /** Large values cross slow links, long round trips work, and nothing exceeds a leaf node's `max_payload`. */
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { connect } from 'nats';
-import { test, type TestContext } from 'vitest';
+import { test, vi, type TestContext } from 'vitest';
 import {
+  ConclaveError,
   connectFleet,
   joinFleet,
   verifyLedger,
@@ -16,27 +17,43 @@ import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
+// These tests wait for their links nearly all the time.
+vi.setConfig({ maxConcurrency: 10 });
+
 /** 256 kbit/s. */
 const SLOW = 32_000;
-/** Takes over six seconds at that speed, which is longer than any of the fleet's default timeouts. */
-const large = randomBytes(150_000).toString('base64');
+/** Takes over six seconds at that speed, which is longer than any of the fleet's default timeouts. It cannot be compressed. */
+const large = createHash('shake256', { outputLength: 150_000 }).digest('base64');
 const tasks = { echo: ({ payload }: { payload: unknown }) => payload };
+
+/** Opening a connection has a fixed timeout, which a slow machine can overrun on a slow link. Its owner would start it again. */
+async function connected<T>(open: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await open();
+    } catch (error) {
+      if (!(error instanceof ConclaveError && error.code === 'NO_NATS')) throw error;
+    }
+  }
+}
 
 async function start({ onTestFinished }: TestContext, options: JoinOptions): Promise<Agent> {
   const settings = { leaveGraceMs: 500, ...options.settings };
-  const agent = await joinFleet({
-    log: silentLog,
-    handleSignals: false,
-    timeoutMs: PATIENCE_MS,
-    ...options,
-    settings,
-  });
+  const agent = await connected(() =>
+    joinFleet({
+      log: silentLog,
+      handleSignals: false,
+      timeoutMs: PATIENCE_MS,
+      ...options,
+      settings,
+    }),
+  );
   onTestFinished(() => agent.leave());
   return agent;
 }
 
 async function client({ onTestFinished }: TestContext, servers: string): Promise<Fleet> {
-  const fleet = await connectFleet({ servers, log: silentLog, timeoutMs: PATIENCE_MS });
+  const fleet = await connected(() => connectFleet({ servers, log: silentLog, timeoutMs: PATIENCE_MS }));
   onTestFinished(() => fleet.close());
   return fleet;
 }

@@ -9,8 +9,6 @@ import { newScratch, runWithoutNats } from '../support/deployed-command.ts';
 import { root, textOf } from '../support/docs.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 
-/** A process for each command, on a machine that may be busy. */
-
 const scratch = newScratch();
 const folder = mkdtempSync(join(tmpdir(), 'conclave-units-'));
 afterAll(() => {

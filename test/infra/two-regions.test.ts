@@ -11,19 +11,15 @@ import {
   type Agent,
   type Fleet,
 } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { login, startTwoRegions, type TwoRegions } from '../support/configured-servers.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
-/** Allows for server elections and failure timeouts on a busy machine. */
-
-const silent = {
-  debug: () => undefined,
-  info: () => undefined,
-  warn: () => undefined,
-  error: () => undefined,
+/** An agent in west never loses the ledger, so a slow machine must not make it give up. One in east does so soon. */
+const settingsIn = {
+  west: { appendResignReplicatedMs: PATIENCE_MS },
+  east: { appendResignReplicatedMs: 5_000 },
 };
-/** These timeouts are shorter than a JetStream fail-over, which never happens here. */
-const settings = { appendTimeoutMs: 1_000, appendResignReplicatedMs: 4_000 };
 const ledgerPlacement = { cluster: 'west', tags: ['region:west'] };
 
 let regions: TwoRegions;
@@ -55,13 +51,13 @@ interface Scene {
 async function scene(): Promise<Scene> {
   count += 1;
   const fleet = `regions_${count}`;
-  const clientIn = async (region: Region, timeoutMs = 30_000): Promise<Fleet> => {
+  const clientIn = async (region: Region, timeoutMs = PATIENCE_MS): Promise<Fleet> => {
     const client = await connectFleet({
       servers: regions.urls(region),
       fleet,
       ...login,
       timeoutMs,
-      log: silent,
+      log: silentLog,
     });
     clients.push(client);
     return client;
@@ -82,9 +78,10 @@ async function scene(): Promise<Scene> {
         slots: 4,
         replicas: 3,
         ledgerPlacement,
-        settings,
+        settings: settingsIn[region],
+        timeoutMs: PATIENCE_MS,
         handleSignals: false,
-        log: silent,
+        log: silentLog,
         tasks: { echo: (task) => ({ echo: task.payload, by: id }) },
       });
       agents.push(agent);
@@ -109,7 +106,7 @@ async function echoed(client: Fleet, capability?: Region): Promise<unknown> {
 }
 
 async function ledgerOf(fleet: string): Promise<{ problems: unknown; leaders: string[] }> {
-  const report = await verifyLedger({ servers: regions.urls('west'), fleet, ...login, log: silent });
+  const report = await verifyLedger({ servers: regions.urls('west'), fleet, ...login, log: silentLog });
   return {
     problems: [...report.problems],
     leaders: report.terms.map(({ term, leader }) => `${term} ${leader}`),
