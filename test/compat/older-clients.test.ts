@@ -11,7 +11,6 @@ import { oldRelease } from '../support/old-release.ts';
 
 const release = await oldRelease('0.2.0');
 const server = withServer();
-const patient = { timeout: 30_000 };
 
 test.skipIf(release === null)('old clients can await a suspended task, but never run it', async () => {
   const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
@@ -44,8 +43,8 @@ test.skipIf(release === null)('old clients can await a suspended task, but never
 
   const task = await worker.fleet.submit({ type: 'listen' });
   const result = task.result();
-  await expect.poll(() => task.status(), patient).toBe('scheduled');
-  await expect.poll(async () => (await leader.fleet.workflow(task.id)).messages.length, patient).toBe(1);
+  await expect.poll(() => task.status()).toBe('scheduled');
+  await expect.poll(async () => (await leader.fleet.workflow(task.id)).messages.length).toBe(1);
   expect((await worker.fleet.tasks({ status: 'open' })).tasks).toMatchObject([{ id: task.id }]);
   expect((await worker.fleet.explain(task.id)).text).toContain('is suspended');
   expect((await worker.fleet.status()).tasks.byStatus).toMatchObject({ scheduled: 1 });

@@ -1,8 +1,9 @@
 /** Handlers for agents of every release in the rolling upgrade. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
+/** Slow, so that tasks are always running and yet stay few: each of the many snapshots holds all of them. */
 async function echo({ payload }) {
-  await sleep(20);
+  await sleep(400);
   return payload;
 }
 

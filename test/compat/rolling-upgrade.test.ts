@@ -1,22 +1,22 @@
 /** Real processes of release 0.2.0 are replaced one by one under load, rolled back, and replaced again; then the format is raised. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
+import { openLedgerGauge } from '../../bench/ledger-size.ts';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave, startConclave, type Running } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 const release = await oldRelease('0.2.0');
 const server = withServer();
 
 /** Both releases get the same variables. Frequent snapshots and purges make each start from the other's snapshots. */
 const variables = {
-  CONCLAVE_SETTINGS_SNAPSHOT_ENTRIES: '40',
+  CONCLAVE_SETTINGS_SNAPSHOT_ENTRIES: '20',
   CONCLAVE_SETTINGS_SNAPSHOT_LOOK_MS: '200',
   CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '0',
   CONCLAVE_SETTINGS_FORMAT_DELAY_MS: '1000',
@@ -46,7 +46,7 @@ test.skipIf(release === null)(
         '--id',
         id,
         '--slots',
-        '4',
+        '12',
         '--module',
         module,
         '--servers',
@@ -57,11 +57,12 @@ test.skipIf(release === null)(
     };
     const agents = new Map<string, Running>(ids.map((id) => [id, start(id, oldProgram)]));
     const worker = start('worker', oldProgram, '--no-electable', '--capability', 'old');
-    const oldClient = await old.connectFleet({ ...address, timeoutMs: 100_000 });
-    const client = await current.connectFleet({ ...address, timeoutMs: 100_000 });
+    const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+    const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
     const http = await current.startHttpServer({ ...address, port: 0 });
+    const gauge = await openLedgerGauge(server().url, 'default');
     onTestFinished(async () => {
-      await Promise.all([oldClient.close(), client.close(), http.close()]);
+      await Promise.all([oldClient.close(), client.close(), http.close(), gauge.close()]);
     });
 
     // Each client keeps two kinds of task under way. Only the old worker can take the pinned ones.
@@ -85,7 +86,6 @@ test.skipIf(release === null)(
             load.submitted.set(id, { task: tasks[i] as current.TaskInput, payload: payloads[i] });
           expect(await Promise.all(handles.map((handle) => handle.result()))).toEqual(payloads);
           load.rounds[lane] = round + 1;
-          await sleep(30);
         }
       }),
     );
@@ -96,9 +96,10 @@ test.skipIf(release === null)(
         until(() => load.rounds.every((rounds, lane) => rounds > (before[lane] ?? 0) + 1)),
       ]);
     };
+    /** Waits until the present entries are purged, so that the next process has to start from a later snapshot. */
     const snapshotAhead = async () => {
       const { sequence } = await client.status();
-      await until(async () => (await current.verifyLedger(address)).snapshotSequence > sequence);
+      await expect.poll(async () => (await gauge.read()).first, { interval: 200 }).toBeGreaterThan(sequence);
     };
     /** The second one is killed; the others leave gracefully. */
     const replaceAll = async (how: { program?: string; env?: object }) => {
@@ -150,10 +151,14 @@ test.skipIf(release === null)(
     await loaded;
     // A consistent read takes an append, so only the first read is one: a slow machine submits thousands of tasks.
     await (await fetch(`${http.url}/coordination/status?consistent=true`)).arrayBuffer();
-    for (const [id, { payload }] of load.submitted) {
-      const response = await fetch(`${http.url}/coordination/tasks/${id}`);
-      expect(await response.json()).toMatchObject({ status: 'completed', payload, result: payload });
-    }
+    const unread = load.submitted.entries();
+    const read = async () => {
+      for (const [id, { payload }] of unread) {
+        const response = await fetch(`${http.url}/coordination/tasks/${id}`);
+        expect(await response.json()).toMatchObject({ status: 'completed', payload, result: payload });
+      }
+    };
+    await Promise.all(Array.from({ length: 16 }, read));
     const again = [...load.submitted].filter((_, i) => i % 25 === 0);
     for (const [id, { task }] of again) expect((await oldClient.submit(task)).id).toBe(id);
     const report = await current.verifyLedger(address);

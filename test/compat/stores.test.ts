@@ -66,7 +66,6 @@ describe.each([
     beforeAll(() => {
       was = store.expectedOf(fleet);
     });
-    afterAll(() => agent.leave());
 
     test('verifies', async () => {
       const { tasks, outcomes, proposals, retries, reassigned, deaths, genesis } = was.verify;
@@ -98,80 +97,87 @@ describe.each([
       for (const member of was.agents) expect(state.agent(member.id)).toMatchObject(member);
     });
 
-    test('is led by a new agent, which finishes its open tasks', async () => {
-      const tasks = { '*': ({ payload }: { payload: unknown }) => ({ got: payload }) };
-      agent = await joinFleet({
-        ...address(),
-        id: 'new',
-        slots: 8,
-        capabilities: ['later'],
-        tasks,
-        vote: () => 'approve',
-        settings,
-        handleSignals: false,
-      });
-      expect(await agent.fleet.status()).toMatchObject({
-        term: was.status.term + 1,
-        format: { current: formatAtStart },
-      });
-      await Promise.all(was.finish.map(finished));
-    });
-
-    test('accepts retries, resumes and ballots', async () => {
-      await agent.fleet.retry(was.failed);
-      await finished(was.failed);
-      for (const { name, task } of was.paused) {
-        await agent.fleet.resume(name);
-        await finished(task);
-      }
-      for (const { task, ...ballot } of was.ballots) {
-        if ((await agent.fleet.proposal(ballot.proposal)).deadlineAt < Date.now()) continue;
-        await agent.fleet.vote({ ...ballot, decision: 'approve' });
-        expect((await agent.fleet.decision(ballot.proposal)).status).toBe('approved');
-        if (task !== undefined) await finished(task);
-      }
-    });
-
-    test('knows its idempotency keys, and refuses them with another body', async () => {
-      for (const { task, id } of was.keyed) {
-        expect((await agent.fleet.submit(task)).id).toBe(id);
-        await expect(agent.fleet.submit({ ...task, payload: 'other' })).rejects.toMatchObject({
-          code: 'CONFLICT',
+    describe('under a new agent', () => {
+      beforeAll(async () => {
+        const tasks = { '*': ({ payload }: { payload: unknown }) => ({ got: payload }) };
+        agent = await joinFleet({
+          ...address(),
+          id: 'new',
+          slots: 8,
+          capabilities: ['later'],
+          tasks,
+          vote: () => 'approve',
+          settings,
+          handleSignals: false,
         });
-      }
-      for (const { path, key, body, field, token, answer } of was.requests) {
-        const sha256 = createHash('sha256')
-          .update(token ?? '')
-          .digest('hex');
-        const tokens =
-          token === undefined ? undefined : [{ name: 'ci', sha256, scopes: ['operate' as const] }];
-        const http = await startHttpServer({ ...address(), port: 0, tokens });
-        onTestFinished(() => http.close());
-        const login = token === undefined ? {} : { Authorization: `Bearer ${token}` };
-        const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key, ...login };
-        const response = await fetch(http.url + path, {
-          method: 'POST',
-          headers,
-          body: JSON.stringify(body),
-        });
-        expect(await response.json()).toMatchObject({ [field]: answer });
-      }
-    });
+      });
+      afterAll(() => agent.leave());
 
-    test('is compacted, and the next agent starts from a new snapshot', async () => {
-      await expect
-        .poll(async () => {
-          await (await agent.fleet.submit({ type: 'echo' })).result();
-          return (await verifyLedger(address())).snapshotSequence;
-        })
-        .toBeGreaterThan(was.status.sequence);
-      await agent.leave();
-      agent = await joinFleet({ ...address(), id: 'next', settings, handleSignals: false });
-      await Promise.all(was.finish.map(finished));
-      for (const { task, id } of was.keyed) expect((await agent.fleet.submit(task)).id).toBe(id);
-      expect((await verifyLedger(address())).problems).toEqual([]);
-      const { stdout } = await conclave(['doctor', '--servers', address().servers, '--fleet', fleet]);
-      expect(stdout).toMatch(/ok\s+snapshots/);
+      test('is led by that agent, which finishes its open tasks', async () => {
+        expect(await agent.fleet.status()).toMatchObject({
+          term: was.status.term + 1,
+          format: { current: formatAtStart },
+        });
+        await Promise.all(was.finish.map(finished));
+      });
+
+      test('accepts retries, resumes and ballots', async () => {
+        await agent.fleet.retry(was.failed);
+        await finished(was.failed);
+        for (const { name, task } of was.paused) {
+          await agent.fleet.resume(name);
+          await finished(task);
+        }
+        for (const { task, ...ballot } of was.ballots) {
+          if ((await agent.fleet.proposal(ballot.proposal)).deadlineAt < Date.now()) continue;
+          await agent.fleet.vote({ ...ballot, decision: 'approve' });
+          expect((await agent.fleet.decision(ballot.proposal)).status).toBe('approved');
+          if (task !== undefined) await finished(task);
+        }
+      });
+
+      test('knows its idempotency keys, and refuses them with another body', async () => {
+        for (const { task, id } of was.keyed) {
+          expect((await agent.fleet.submit(task)).id).toBe(id);
+          await expect(agent.fleet.submit({ ...task, payload: 'other' })).rejects.toMatchObject({
+            code: 'CONFLICT',
+          });
+        }
+        for (const { path, key, body, field, token, answer } of was.requests) {
+          const sha256 = createHash('sha256')
+            .update(token ?? '')
+            .digest('hex');
+          const tokens =
+            token === undefined ? undefined : [{ name: 'ci', sha256, scopes: ['operate' as const] }];
+          const http = await startHttpServer({ ...address(), port: 0, tokens });
+          onTestFinished(() => http.close());
+          const login = token === undefined ? {} : { Authorization: `Bearer ${token}` };
+          const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key, ...login };
+          const response = await fetch(http.url + path, {
+            method: 'POST',
+            headers,
+            body: JSON.stringify(body),
+          });
+          expect(await response.json()).toMatchObject({ [field]: answer });
+        }
+      });
+
+      test('is compacted, and the next agent starts from a new snapshot', async () => {
+        await expect
+          .poll(async () => {
+            await (await agent.fleet.submit({ type: 'echo' })).result();
+            return (await verifyLedger(address())).snapshotSequence;
+          })
+          .toBeGreaterThan(was.status.sequence);
+        await Promise.all(was.finish.map(finished));
+        await agent.leave();
+        agent = await joinFleet({ ...address(), id: 'next', settings, handleSignals: false });
+        await Promise.all(was.finish.map(finished));
+        for (const { task, id } of was.keyed) expect((await agent.fleet.submit(task)).id).toBe(id);
+        expect((await verifyLedger(address())).problems).toEqual([]);
+        const { stdout } = await conclave(['doctor', '--servers', address().servers, '--fleet', fleet]);
+        expect(stdout).toMatch(/ok\s+snapshots/);
+      });
     });
   });
 });

@@ -3,43 +3,39 @@ import { execa } from 'execa';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, type TestContext } from 'vitest';
+import { expect, onTestFinished, test, type TestContext } from 'vitest';
 import { root, textOf } from '../support/docs.ts';
 import { newestXState, otherXState } from '../support/other-runtimes.ts';
 
 const range: string = JSON.parse(textOf('package.json')).dependencies.xstate;
 const installed: string = JSON.parse(textOf('node_modules/xstate/package.json')).version;
 /** Tests of the protocol's own charts, which always run on Conclave's copy. */
-const ownCharts = ['agent', 'coordinator', 'election', 'records'].map(
-  (name) => `test/machines/${name}.test.ts`,
-);
-/** Parts of the run, each of which stays well inside the time limit of a test. */
-const shards = ['1/4', '2/4', '3/4', '4/4'];
+const ownCharts = ['agent', 'coordinator', 'election', 'records'];
+/**
+ * These are about what the fleet and its clients do with an instance. They use XState only in ways that the other files compare
+ * with a live actor, and they are the slowest.
+ */
+const aboutFleets = ['check', 'clients', 'deployment', 'fleet-equivalence'];
 
-describe.for([
+test.for([
   ['oldest', () => range.slice(1)],
   ['newest', () => newestXState(range)],
-] as const)('on the %s XState that package.json allows', ([, find]) => {
-  test.for(shards)('the machine tests pass (%s)', async (shard, context) => {
-    const version = (await find()) ?? context.skip();
-    // The rest of the suite has run them on this one.
-    if (version !== installed) await runOn(version, ['src', 'actors', 'test'], shard, context);
-  });
+] as const)('the machine tests pass on the %s XState that package.json allows', async ([, find], context) => {
+  const version = (await find()) ?? context.skip();
+  // The rest of the suite has run them on this one.
+  if (version !== installed) await runOn(version, ['src', 'actors', 'test'], context);
 });
 
-describe("when the user's machines come from the oldest XState that the guide names", () => {
-  test.for(shards)('the machine tests pass (%s)', async (shard, context) => {
-    const [, minor] = /XState machine \((5\.\d+) or a later/.exec(textOf('docs/guides/statecharts.md')) ?? [];
-    expect(minor).toBeDefined();
-    await runOn(`${minor}.0`, ['test'], shard, context);
-  });
+test("the machine tests pass when the user's machines come from the oldest XState that the guide names", async (context) => {
+  const [, minor] = /XState machine \((5\.\d+) or a later/.exec(textOf('docs/guides/statecharts.md')) ?? [];
+  expect(minor).toBeDefined();
+  await runOn(`${minor}.0`, ['test'], context);
 });
 
 /** Runs them in a copy of the project in which the folders `importers` find that version. */
 async function runOn(
   version: string,
   importers: readonly string[],
-  shard: string,
   { skip, signal }: TestContext,
 ): Promise<void> {
   const xstate = (await otherXState(version)) ?? skip();
@@ -47,7 +43,8 @@ async function runOn(
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   for (const name of ['src', 'actors', 'test', 'package.json', 'tsconfig.json', 'vitest.config.ts'])
     cpSync(join(root, name), join(cwd, name), { recursive: true });
-  if (!importers.includes('actors')) for (const file of ownCharts) rmSync(join(cwd, file));
+  for (const name of [...aboutFleets, ...(importers.includes('actors') ? [] : ownCharts)])
+    rmSync(join(cwd, `test/machines/${name}.test.ts`));
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
   const copy = join(cwd, 'other/node_modules');
   mkdirSync(copy, { recursive: true });
@@ -55,16 +52,12 @@ async function runOn(
   for (const folder of importers) symlinkSync(copy, join(cwd, folder, 'node_modules'));
 
   const words = ['run', 'test/machines/', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json'];
-  const { stderr, exitCode } = await execa(
-    join(root, 'node_modules/.bin/vitest'),
-    [...words, `--shard=${shard}`],
-    {
-      cwd,
-      env: { TESTS: 'all', SAMPLES: 'small' },
-      cancelSignal: signal,
-      reject: false,
-    },
-  );
+  const { stderr, exitCode } = await execa(join(root, 'node_modules/.bin/vitest'), words, {
+    cwd,
+    env: { TESTS: 'all', SAMPLES: 'small' },
+    cancelSignal: signal,
+    reject: false,
+  });
   const report = JSON.parse(readFileSync(join(cwd, 'report.json'), 'utf8')) as Report;
   const failures = report.testResults.flatMap(({ message, assertionResults }) => [
     ...(message === '' ? [] : [message]),
