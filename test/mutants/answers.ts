@@ -36,9 +36,11 @@ export const answers: readonly Mutant[] = [
     breaksAlso: [6],
     breaks: 'a read is answered before what it shows is in the ledger',
     file: 'src/runtime/leader/requests/request-queue.ts',
-    find: 'this.#wait(message.data.length + encoded.data.length, isConsistent, () => this.#send(message, encoded));',
+    find: `this.#wait(message.data.length + encoded.data.length, isConsistent, () =>
+      this.#send(message, encoded, headers),
+    );`,
     replace: `const say = () => {
-      this.#send(message, encoded);
+      this.#send(message, encoded, headers);
     };
     if (isConsistent) this.#wait(message.data.length + encoded.data.length, true, say);
     else say();`,

@@ -5,8 +5,8 @@ import { problemReason } from '../base/work-problems.ts';
 import {
   causes,
   reasonTable,
-  type Cause,
-  type Finding,
+  type HealthCause,
+  type HealthFinding,
   type HealthFacts,
   type ReasonRow,
 } from './reasons.ts';
@@ -16,14 +16,14 @@ export interface Health {
   /** Most severe first. Empty if and only if the fleet is healthy. */
   readonly reasons: readonly string[];
   /** The distinct causes, in the same order. It also has those whose reasons were only counted. */
-  readonly causes: readonly Cause[];
+  readonly causes: readonly HealthCause[];
 }
 
 /** A cause that holds. */
 export interface Reason extends Pick<ReasonRow, 'health' | 'page'> {
-  readonly cause: Cause;
+  readonly cause: HealthCause;
   /** Never empty. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly HealthFinding[];
   /** The number of further occurrences. */
   readonly omitted: number;
 }
@@ -55,7 +55,7 @@ export function reasonsFor(facts: HealthFacts, verb: InTense): Reason[] {
   ];
 }
 
-function reasonOf(cause: Cause, facts: HealthFacts, verb: InTense): Reason | null {
+function reasonOf(cause: HealthCause, facts: HealthFacts, verb: InTense): Reason | null {
   const row: ReasonRow = reasonTable[cause];
   const findings =
     'find' in row

@@ -37,7 +37,7 @@ export interface HealthFacts {
 }
 
 /** One occurrence of a cause. */
-export interface Finding {
+export interface HealthFinding {
   readonly text: string;
   /** What to do about this occurrence. It is shown wherever the text is. */
   readonly remedy?: string | undefined;
@@ -61,14 +61,14 @@ interface Row {
 
 interface DerivedRow extends Row {
   /** Returns no finding while all is well. `verb` chooses the tense, because the overview also shows past states. */
-  readonly find: (facts: HealthFacts, verb: InTense) => readonly Finding[];
+  readonly find: (facts: HealthFacts, verb: InTense) => readonly HealthFinding[];
   /** The number of further occurrences, for which `find` has no facts. Default 0. */
   readonly omitted?: (facts: HealthFacts) => number;
 }
 
 interface LeaderRow extends Row {
   readonly isFoundByLeader: true;
-  readonly link?: (problem: WorkProblem) => Pick<Finding, 'id' | 'filter'>;
+  readonly link?: (problem: WorkProblem) => Pick<HealthFinding, 'id' | 'filter'>;
 }
 
 export type ReasonRow = DerivedRow | LeaderRow;
@@ -160,7 +160,7 @@ export const reasonTable = {
     page: 'agents',
     advice: RESTART_AGENTS,
     find: ({ suspects, deaf }, verb) => {
-      const suspect = (id: string, why: string): Finding => ({
+      const suspect = (id: string, why: string): HealthFinding => ({
         id,
         text: `${id} ${verb('is', 'was')} suspect${why}`,
       });
@@ -197,16 +197,18 @@ export const reasonTable = {
   },
 } as const satisfies Record<string, ReasonRow>;
 
-export type Cause = keyof typeof reasonTable;
-export const causes = Object.keys(reasonTable) as Cause[];
+export type HealthCause = keyof typeof reasonTable;
+export const causes = Object.keys(reasonTable) as HealthCause[];
 
-export type LeaderCause = { [C in Cause]: (typeof reasonTable)[C] extends LeaderRow ? C : never }[Cause];
+export type LeaderCause = {
+  [C in HealthCause]: (typeof reasonTable)[C] extends LeaderRow ? C : never;
+}[HealthCause];
 export const leaderCauses = causes.filter(
   (cause): cause is LeaderCause => 'isFoundByLeader' in reasonTable[cause],
 );
 
 /** Whether this release knows a cause that another process has named. */
-export function isCause(name: string): name is Cause {
+export function isCause(name: string): name is HealthCause {
   return Object.hasOwn(reasonTable, name);
 }
 
@@ -215,12 +217,12 @@ export function problemWith(cause: LeaderCause, problems: readonly WorkProblem[]
   return problems.find((each) => each.cause === cause);
 }
 
-function problemsOfLaterRelease({ problems = [] }: HealthFacts): readonly Finding[] {
+function problemsOfLaterRelease({ problems = [] }: HealthFacts): readonly HealthFinding[] {
   return problems.filter(({ cause }) => !leaderCauses.some((known) => known === cause));
 }
 
 /** Links to the subject of a problem, unless the problem has several. */
-function onlySubject({ subject, count }: WorkProblem): Pick<Finding, 'id'> {
+function onlySubject({ subject, count }: WorkProblem): Pick<HealthFinding, 'id'> {
   return count === 1 ? { id: subject } : {};
 }
 
@@ -230,7 +232,7 @@ function averageBetween(
   below: number,
   { averageHealth }: HealthFacts,
   verb: InTense,
-): Finding[] {
+): HealthFinding[] {
   if (averageHealth === null || averageHealth < from || averageHealth >= below) return [];
   return [
     { text: `average health ${verb('is', 'was')} ${Math.floor(averageHealth * 100) / 100}, below ${below}` },

@@ -6,7 +6,7 @@
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
-import type { Cause, HealthFacts } from '../../domain/health/reasons.ts';
+import type { HealthCause, HealthFacts } from '../../domain/health/reasons.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import type { FleetState, Member, Proposal } from '../../domain/base/state.ts';
@@ -236,7 +236,11 @@ export class Queries {
   }
 
   /** The status, the causes of its reasons, and the facts that they were derived from. */
-  judged(): { readonly status: StatusView; readonly causes: readonly Cause[]; readonly facts: HealthFacts } {
+  judged(): {
+    readonly status: StatusView;
+    readonly causes: readonly HealthCause[];
+    readonly facts: HealthFacts;
+  } {
     const { fleet, ledgerNow, broker, fault } = this.#source;
     const hasLeader = this.#source.hasLeader();
     const state = this.#stateNow();

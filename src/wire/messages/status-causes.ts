@@ -3,14 +3,14 @@
  * view whose `reasons` are texts for people.
  */
 import { causesOfOlderStatus } from '../../compat/older-status.ts';
-import type { Cause } from '../../domain/health/reasons.ts';
+import type { HealthCause } from '../../domain/health/reasons.ts';
 import type { Headers } from '../../ports.ts';
 import type { StatusView } from '../views/views.ts';
 
 const CAUSES_HEADER = 'Conclave-Causes';
 
 /** A healthy fleet's reply has no such header. */
-export function causesHeader(causes: readonly Cause[]): Headers {
+export function causesHeader(causes: readonly HealthCause[]): Headers {
   return causes.length === 0 ? {} : { [CAUSES_HEADER]: causes.join(',') };
 }
 
@@ -24,7 +24,7 @@ export function causesIn({ value, headers }: StatusReply): readonly string[] {
   return headers[CAUSES_HEADER]?.split(',') ?? causesOfOlderStatus(value.reasons);
 }
 
-export function hasCause(reply: StatusReply, cause: Cause): boolean {
+export function hasCause(reply: StatusReply, cause: HealthCause): boolean {
   return causesIn(reply).includes(cause);
 }
 

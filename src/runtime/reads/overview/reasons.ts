@@ -5,7 +5,7 @@
 import { given } from '../../../domain/base/fields.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { reasonsFor, type Reason } from '../../../domain/health/health.ts';
-import type { Cause, HealthFacts } from '../../../domain/health/reasons.ts';
+import type { HealthCause, HealthFacts } from '../../../domain/health/reasons.ts';
 import type { InTense } from '../../../lib/tense.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
@@ -31,7 +31,7 @@ interface Judged {
 const FINDINGS_MAX = 3;
 
 /** The causes about which the overview says more than their findings do, or which it marks differently. */
-const ownLines: Partial<Record<Cause, (judged: Judged, reason: Reason) => Line[]>> = {
+const ownLines: Partial<Record<HealthCause, (judged: Judged, reason: Reason) => Line[]>> = {
   no_leader: leaderless,
   no_agents: (_, reason) => findingLines(reason, 'bad', 'none'),
   no_capable_agent: (_, reason) => findingLines(reason, 'bad', 'none'),
