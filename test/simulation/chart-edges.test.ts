@@ -1,34 +1,34 @@
 /**
- * Every transition of every chart is needed: for each, the behaviours that take it run without it, shortest first, until one
- * fails.
+ * Every transition of every chart is needed: for each, the behaviours that take it run without it until one fails.
  */
 import { beforeAll, expect, test } from 'vitest';
 import { behaviours } from './behaviours/all.ts';
 import { chartEdges, chartsWithout, recordingCharts, type ChartEdge } from './support/edges.ts';
 
 const SEED = 1;
-/** Edge → behaviours that take it, shortest first. */
+/** Edge → behaviours that take it, in the order in which they are tried. */
 const takers = new Map<ChartEdge, string[]>();
 
 beforeAll(async () => {
-  const played: { name: string; transitions: number; taken: Set<ChartEdge> }[] = [];
+  let taken: ChartEdge[] = [];
+  const charts = recordingCharts((edge) => taken.push(edge));
+  const played: { name: string; taken: ChartEdge[] }[] = [];
   for (const [name, behaviour] of Object.entries(behaviours)) {
-    const taken = new Set<ChartEdge>();
-    let transitions = 0;
-    await behaviour(
-      recordingCharts((edge) => {
-        taken.add(edge);
-        transitions += 1;
-      }),
-      SEED,
-    );
-    played.push({ name, transitions, taken });
+    taken = [];
+    await behaviour(charts, SEED);
+    played.push({ name, taken });
   }
-  played.sort((a, b) => a.transitions - b.transitions);
+  // The larger an edge's share of a behaviour's transitions, the shorter that behaviour is, or the more it is about that edge.
   for (const edge of chartEdges) {
+    const shares = played
+      .map(({ name, taken: all }) => ({
+        name,
+        share: all.filter((each) => each === edge).length / all.length,
+      }))
+      .filter(({ share }) => share > 0);
     takers.set(
       edge,
-      played.filter(({ taken }) => taken.has(edge)).map(({ name }) => name),
+      shares.sort((a, b) => b.share - a.share).map(({ name }) => name),
     );
   }
 });
