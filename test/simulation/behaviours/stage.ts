@@ -6,6 +6,8 @@ import { charts as wholeCharts } from '../../../actors/table.ts';
 import type { Settings } from '../../../src/domain/settings/settings.ts';
 import type { AgentId, TaskId } from '../../../src/domain/base/ids.ts';
 import type { FleetState, Task } from '../../../src/domain/base/state.ts';
+import { InvariantBroken } from '../../../src/lib/assert.ts';
+import { silentLog, type Log } from '../../../src/runtime/messaging/log.ts';
 import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler-context.ts';
 import type { FleetNode, NodeCharts } from '../../../src/runtime/node.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
@@ -189,10 +191,21 @@ export class Stage {
   }
 }
 
-/** Defines a behaviour that runs on a fresh stage. */
+/**
+ * Defines a behaviour that runs on a fresh stage. It fails as soon as a process logs a broken invariant. Otherwise each next leader
+ * would break it again, until the behaviour's wait ran out.
+ */
 export function play(options: StageOptions, run: (stage: Stage) => Promise<void>): Behaviour {
   return async (charts, seed) => {
-    const stage = new Stage(charts, seed, options);
+    const error: Log['error'] = (fields) => {
+      if (!('err' in fields) || !(fields.err instanceof InvariantBroken)) return;
+      const broken = fields.err;
+      // Thrown outside the process, which would catch it.
+      stage.world.after(0, () => {
+        throw broken;
+      });
+    };
+    const stage = new Stage(charts, seed, { log: () => ({ ...silentLog, error }), ...options });
     await run(stage);
     stage.over();
   };
