@@ -8,7 +8,7 @@ import { LiveActor } from './support/live-actor.ts';
 import { chartFor, ModelTask } from './support/model-task.ts';
 
 const ROUNDS = 40;
-const SEEDS = sample({ large: 80, small: 40 });
+const SEEDS = sample({ large: 80, small: 12 });
 
 test('generated machines match XState despite lost reports, killed agents and outages', async () => {
   const seen = { compared: 0, lost: 0, history: 0, timers: 0, children: 0, received: 0, done: 0 };

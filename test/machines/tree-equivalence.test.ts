@@ -8,6 +8,7 @@ import { sample } from '../support/sample.ts';
 import { outsideEvents } from './support/generator.ts';
 import { generateTree, type Census, type Leaves } from './support/tree-generator.ts';
 import { SEED } from '../support/seed.ts';
+import { fewProbes } from '../simulation/support/idle.ts';
 
 const SEEDS = Array.from({ length: sample({ large: 12, small: 4 }) }, (_, i) => SEED + i);
 const ROUNDS = 16;
@@ -86,7 +87,8 @@ test.each(SEEDS)('seed %i', async (seed) => {
   // Each agent has machines of its own, so nothing passes between them but what is stored.
   const define = (id: string) =>
     defineMachine('tree', build(ours.leavesOf(id)), { defaults: { maxRetries: 2 } });
-  const join = (id: string) => joinFleet({ id, slots: 200, tasks: [define(id).handle()] });
+  const join = (id: string) =>
+    joinFleet({ id, slots: 200, tasks: [define(id).handle()], settings: fewProbes });
   const agents = ['a0', 'a1'];
   for (const id of agents) await join(id);
   const fleet = await connectFleet({ timeoutMs: 2 * RECOVERY_MS });

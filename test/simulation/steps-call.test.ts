@@ -92,7 +92,7 @@ test('children start while a step beside the call still runs', async () => {
     parent: (_, { call, step }) =>
       Promise.all([
         call('a', list(1)),
-        step('b', () => simulation.sleep(HOUR).then(() => order.push('step'))),
+        step('b', () => simulation.sleep(10_000).then(() => order.push('step'))),
       ]),
   });
   expect((await simulation.outcome('parent')).result).toEqual([[1], 2]);
