@@ -5,6 +5,7 @@ import type { JoinOptions } from '../../src/index.ts';
 import { defineMachine, named } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { fewProbes } from '../simulation/support/idle.ts';
 
 const MINUTE = 60_000;
 
@@ -65,7 +66,12 @@ async function stage(settings: JoinOptions['settings'] = {}) {
   };
   const tasks = [sink.handle(), source.handle()];
   for (const id of ['ada', 'bob'])
-    await simulation.joinFleet({ id, tasks, settings, log: { ...silentLog, warn } });
+    await simulation.joinFleet({
+      id,
+      tasks,
+      settings: { ...fewProbes, ...settings },
+      log: { ...silentLog, warn },
+    });
   const fleet = await simulation.connectFleet();
   const [sender, a] = [fleet.named(source, 's'), fleet.named(sink, 'a')];
   const { pass } = simulation;

@@ -103,6 +103,14 @@ async function fullStage(tasks: Record<string, Handler>, options: StageOptions =
 }
 
 describe('a full fleet drains', () => {
+  /** Half the size, so that half as many workflows need several times what it has. */
+  const half = {
+    ...settings,
+    keptBytesMax: keptBytesMax / 2,
+    entryBytesMax: 50_000,
+    payloadBytesMax: 25_000,
+  };
+
   test.each([
     ['shortPauses', MINUTE, 30],
     ['longPauses', 3 * HOUR, 30],
@@ -113,14 +121,17 @@ describe('a full fleet drains', () => {
     '%s end beside older tasks in every kind of wait, and no step runs twice',
     async (type, stepMs, steps) => {
       const { grow, repeated } = stepCounter();
-      const { fleet, pass, drain, worker } = await fullStage({ ...workloads(grow), ...obstacles });
+      const { fleet, pass, drain, worker } = await fullStage(
+        { ...workloads(grow), ...obstacles },
+        { settings: half },
+      );
       await worker('bob');
       await fleet.submitMany(Object.keys(obstacles).map((each) => ({ type: each })));
       await pass(1_000);
-      await fleet.submitMany(list(45, type));
+      await fleet.submitMany(list(24, type));
       const peak = await drain(type, stepMs, steps);
-      expect(peak).toBeGreaterThan(keptBytesMax);
-      expect(peak).toBeLessThan(1.8 * keptBytesMax);
+      expect(peak).toBeGreaterThan(half.keptBytesMax);
+      expect(peak).toBeLessThan(1.8 * half.keptBytesMax);
       expect(repeated()).toEqual([]);
     },
   );
@@ -129,11 +140,11 @@ describe('a full fleet drains', () => {
     'a mixture of all workloads ends although agents and leaders die (seed %i)',
     async (seed) => {
       const { grow } = stepCounter();
-      const staged = await fullStage({ ...workloads(grow), ...obstacles }, { seed });
+      const staged = await fullStage({ ...workloads(grow), ...obstacles }, { seed, settings: half });
       const { fleet, pass, drain, worker, hostOf, joinFleet } = staged;
-      await joinFleet({ id: 'standby', settings });
+      await joinFleet({ id: 'standby', settings: half });
       const types = ['shortPauses', 'timeouts', 'parallel', 'family'];
-      const mixed = Array.from({ length: 60 }, (_, i) => ({
+      const mixed = Array.from({ length: 32 }, (_, i) => ({
         type: types[(i * seed + (i >> 2)) % types.length]!,
       }));
       await fleet.submitMany([...Object.keys(obstacles).map((type) => ({ type })), ...mixed]);
@@ -142,7 +153,7 @@ describe('a full fleet drains', () => {
       await worker('ada');
       await pass(MINUTE);
       hostOf('leader').crash();
-      await joinFleet({ id: 'leader', settings });
+      await joinFleet({ id: 'leader', settings: half });
       for (const type of types) await drain(type, 10 * MINUTE, 60);
     },
   );

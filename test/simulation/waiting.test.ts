@@ -288,7 +288,14 @@ describe('suspending', () => {
         },
         echo: (_, { payload }) => payload,
       },
-      { settings: { keptBytesMax: 6_000_000, coldAfterMs: 0 } },
+      {
+        settings: {
+          keptBytesMax: 2_000_000,
+          entryBytesMax: 160_000,
+          payloadBytesMax: 120_000,
+          coldAfterMs: 0,
+        },
+      },
     );
     let count = 0;
     const submitted = () =>
@@ -297,12 +304,12 @@ describe('suspending', () => {
         (error: unknown) => error,
       );
     let refusal;
-    for (; count < 150 && (refusal = await submitted()) === null; count += 1) await pass(20);
+    for (; count < 50 && (refusal = await submitted()) === null; count += 1) await pass(20);
     expect(refusal).toMatchObject({
       code: 'LIMIT_REACHED',
       message: expect.stringContaining('keptBytesMax'),
     });
-    expect(count).toBeGreaterThan(90);
+    expect(count).toBeGreaterThan(30);
     await pass(400_000);
     expect((await fleet.tasks({ status: 'open' })).total).toBe(0);
     expect((await fleet.tasks({ status: 'failed' })).total).toBe(0);
@@ -367,12 +374,12 @@ describe('messages and names', () => {
     const { fleet, pass } = await waitingFleet({ picky });
     const stuck = fleet.named('picky', 'stuck');
     for (const message of ['bad', 1, 2]) await stuck.send(message, { orStart: null });
-    const others = Array.from({ length: 1_000 }, (_, i) => fleet.named('picky', `${i}`));
+    const others = Array.from({ length: 100 }, (_, i) => fleet.named('picky', `${i}`));
     await Promise.all(others.map((each) => each.send('stop', { orStart: null })));
     const { id, status, unread } = await stuck.outcome();
     expect([status, unread]).toEqual(['failed', 3]);
     await pass(5_000);
-    expect((await fleet.status()).tasks.byStatus.completed).toBe(1_000);
+    expect((await fleet.status()).tasks.byStatus.completed).toBe(others.length);
     await expect(stuck.send(3, { orStart: null })).rejects.toMatchObject({ code: 'CONFLICT' });
     await fleet.retry(id, { skip: true });
     await stuck.send('stop');

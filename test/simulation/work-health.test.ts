@@ -5,6 +5,7 @@ import { statusText } from '../../src/cli/commands/status.ts';
 import type { Agent, Fleet, JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/sdk.ts';
+import { fewProbes } from './support/idle.ts';
 
 interface Scene extends Simulation {
   readonly join: (options: JoinOptions) => Promise<Agent>;
@@ -18,7 +19,11 @@ function scene(): Scene {
     if (message.startsWith('the fleet is degraded')) warnings.push(message);
   };
   const join = (options: JoinOptions): Promise<Agent> =>
-    simulation.joinFleet({ log: { ...silentLog, warn }, ...options });
+    simulation.joinFleet({
+      log: { ...silentLog, warn },
+      ...options,
+      settings: { ...fewProbes, ...options.settings },
+    });
   return { ...simulation, join, warnings };
 }
 
