@@ -22,7 +22,7 @@ export const agentFlaws: Readonly<Record<string, Flaw>> = {
   K3: {
     find: 'await join();\nbeat();',
     instead: 'await join();\nsetTimeout(beat, 2_000);',
-    told: 'it came 20',
+    told: ' ms after the join; the interval is 1000 ms',
   },
   K4: {
     find: 'intervalMs = orders.heartbeatIntervalMs',
@@ -32,7 +32,8 @@ export const agentFlaws: Readonly<Record<string, Flaw>> = {
   K5: { find: 'number += 1', instead: 'number = 1', told: 'heartbeat 1 came after heartbeat 1' },
   K6: {
     find: 'slow: ({ ms }, signal) => sleep(ms, null, { signal }),',
-    instead: 'slow: ({ ms }) => { for (const end = Date.now() + ms; Date.now() < end; ); return null; },',
+    instead:
+      'slow: ({ ms }) => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms); return null; },',
     told: 'it did not answer before it ran `slow`',
   },
   K7: {

@@ -25,6 +25,9 @@ const tell = (message) => process.send?.(message);
 const die = () => process.kill(process.pid, 'SIGKILL');
 let isArmed = false;
 let isDying = false;
+let release;
+/** Ends the `slow` tasks whose payload has `isHeld`, also those that start later. */
+const released = new Promise((resolve) => (release = resolve));
 let { wallSkewMs = 0 } = config;
 const wallNow = Date.now;
 Date.now = () => wallNow() + wallSkewMs;
@@ -150,7 +153,9 @@ const handlers = withSteps({
   slow: (task, { signal, progress }) =>
     new Promise((resolve, reject) => {
       if (task.payload.progress !== undefined) progress(task.payload.progress, `told by ${id}`);
-      const timer = setTimeout(() => resolve(task.payload.value ?? null), task.payload.ms);
+      const finish = () => resolve(task.payload.value ?? null);
+      const timer = setTimeout(finish, task.payload.ms);
+      if (task.payload.isHeld) void released.then(finish);
       signal.addEventListener('abort', () => {
         tell({ kind: 'aborted', task: task.id, attempt: task.attempt });
         clearTimeout(timer);
@@ -225,6 +230,7 @@ function run(real) {
   process.on('message', (message) => {
     if (message === 'show') tell({ kind: 'shown', copy: copyOfState() });
     if (message === 'arm') isArmed = true;
+    if (message === 'release') release();
     if (message === 'leave') node.leave();
     if (message.wallSkewMs !== undefined) wallSkewMs = message.wallSkewMs;
   });

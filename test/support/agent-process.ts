@@ -59,7 +59,7 @@ export interface AgentProcess {
   readonly ended: Promise<unknown>;
   /** Why it ended on its own; null if it is running or was told to end. */
   readonly problem: () => { readonly code: string } | null;
-  tell(message: 'arm' | 'leave'): void;
+  tell(message: 'arm' | 'release' | 'leave'): void;
   /** From now on its wall clock is ahead by this much. */
   setWallSkew(ms: number): void;
   /** Null if it is ahead of the ledger or has ended. */

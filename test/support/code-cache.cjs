@@ -12,7 +12,7 @@ const folder = join(dist, 'code-cache');
 const compile = Module.prototype._compile;
 const unsaved = new Map();
 /** V8 compiles functions lazily, so a sample of processes extends the cache. Doing so in all would cost more than it saves. */
-const isAdding = Math.random() < 0.1;
+const isAdding = process.pid % 10 === 0;
 
 Module.prototype._compile = function (code, file, ...rest) {
   // A script cannot use `import()`.
@@ -25,10 +25,15 @@ Module.prototype._compile = function (code, file, ...rest) {
   return script.runInThisContext()(this.exports, Module.createRequire(file), this, file, dirname(file));
 };
 
-process.on('exit', () => {
+function save() {
   for (const [kept, script] of unsaved) {
     mkdirSync(folder, { recursive: true });
     writeFileSync(`${kept}.${process.pid}`, script.createCachedData());
     renameSync(`${kept}.${process.pid}`, kept);
   }
-});
+  unsaved.clear();
+}
+
+process.on('exit', save);
+// Most agents end by SIGKILL.
+setTimeout(save, 2_000).unref();

@@ -14,6 +14,8 @@ const { setImmediate: nextTurn } = require('node:timers/promises');
 const [node, , program, separator] = process.argv;
 const exit = process.exit.bind(process);
 const outputs = [process.stdout, process.stderr];
+/** The command listens to these, and relies on its exit to stop. */
+const listenedEvents = ['uncaughtException', 'unhandledRejection', 'SIGINT', 'SIGTERM', 'SIGHUP'];
 
 createInterface({ input: new Socket({ fd: 3 }) })
   .on('line', (line) => run(JSON.parse(line)))
@@ -32,8 +34,7 @@ function run({ words, env, cwd }) {
 }
 
 async function finish(code, before) {
-  // The command adds these listeners each time that it is loaded.
-  for (const event of ['uncaughtException', 'unhandledRejection']) process.removeAllListeners(event);
+  for (const event of listenedEvents) process.removeAllListeners(event);
   for (const output of outputs) output.removeAllListeners('error');
   // A socket that was just closed is listed until the end of this turn of the event loop.
   await nextTurn();
@@ -41,10 +42,13 @@ async function finish(code, before) {
   for (const output of outputs) output.write(`${separator}${code}\n`);
 }
 
-/** Sockets, timers, child processes, the listeners for signals and for the exit, and whether the standard input was read. */
+/** Sockets, timers and child processes, the work that is left for the exit, and whether the standard input was read. */
 function leftovers() {
-  const listeners = ['exit', 'SIGINT', 'SIGTERM', 'SIGHUP'].map((event) => process.listenerCount(event));
-  return String([process.getActiveResourcesInfo().sort(), listeners, process.stdin.readableFlowing]);
+  return String([
+    process.getActiveResourcesInfo().sort(),
+    process.listenerCount('exit'),
+    process.stdin.readableFlowing,
+  ]);
 }
 
 /** Unloads a module and all that depend on it, so that the command's own code starts afresh. The libraries stay. */

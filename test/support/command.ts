@@ -6,9 +6,12 @@ import { execa } from 'execa';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, beforeAll, onTestFinished } from 'vitest';
+import type { Readable } from 'node:stream';
+import { afterAll, beforeAll } from 'vitest';
+import { cleanUp } from './clean-up.ts';
 import { CommandHosts, type Ended } from './command-hosts.ts';
 import { freePort } from './free-port.ts';
+import { PATIENCE_MS } from './until.ts';
 
 export type { Ended };
 
@@ -35,7 +38,8 @@ const options = {
   env,
   reject: false,
   stripFinalNewline: false,
-  timeout: 100_000,
+
+  timeout: PATIENCE_MS,
   killSignal: 'SIGKILL',
 } as const;
 
@@ -49,13 +53,23 @@ export interface Dependencies {
   readonly program?: string;
 }
 
-/** Runs it to its end. It gets a new process only if it has an input, another program, or a variable that Node reads at its start. */
-export async function conclave(
-  words: readonly string[],
-  given: Dependencies & { readonly input?: string | Uint8Array } = {},
-): Promise<Ended> {
-  const isForNode = (name: string): boolean => /^(NODE_.*|TZ|LANG|LC_.*)$/.test(name);
-  if (!given.input && given.program === undefined && !Object.keys(given.env ?? {}).some(isForNode))
+interface Given extends Dependencies {
+  readonly input?: string | Uint8Array | Readable;
+}
+
+/** A process that is reused has no input, keeps the modules that it has loaded, and has read Node's own variables already. */
+function needsNewProcess(words: readonly string[], given: Given): boolean {
+  return (
+    (given.input ?? '') !== '' ||
+    given.program !== undefined ||
+    words.includes('--module') ||
+    Object.keys(given.env ?? {}).some((name) => /^(NODE_.*|TZ|LANG|LC_.*)$/.test(name))
+  );
+}
+
+/** Runs it to its end. */
+export async function conclave(words: readonly string[], given: Given = {}): Promise<Ended> {
+  if (!needsNewProcess(words, given))
     return hosts.run({
       words,
       env: { ...process.env, ...env, ...given.env },
@@ -93,7 +107,7 @@ export interface Running {
 /** Starts a long-running command. Call it inside a test. */
 export function startConclave(words: readonly string[], given: Dependencies = {}): Running {
   const started = launch(words, given);
-  onTestFinished(async () => {
+  cleanUp(async () => {
     started.signal('SIGKILL');
     await started.ended;
   });

@@ -2,7 +2,7 @@
  * A program with an open HTTP port that has joined a fleet, for tests of signals. One JSON argument configures it, and it prints
  * a line for each action.
  */
-import { execa } from 'execa';
+
 import { createServer } from 'node:http';
 import { joinFleet } from 'conclave';
 
@@ -19,6 +19,7 @@ const tasks = {
   },
   /** Runs a child through a library that cleans up on signals. */
   run: async () => {
+    const { execa } = await import('execa');
     const child = execa('sleep', ['600']);
     say(`runs ${child.pid}`);
     await child;

@@ -9,6 +9,8 @@ import {
   type Fleet,
   type JoinOptions,
 } from '../../src/index.ts';
+import { patientSettings } from './patient-settings.ts';
+import { PATIENCE_MS } from './until.ts';
 
 export interface Fleets {
   readonly join: (options: JoinOptions) => Promise<Agent>;
@@ -36,12 +38,19 @@ export function withFleets(server: () => { readonly url: string }): Fleets {
   });
   return {
     join: async (options) => {
-      const agent = await joinFleet({ servers: server().url, handleSignals: false, ...options });
+      const settings = { ...patientSettings, ...options.settings };
+      const agent = await joinFleet({
+        servers: server().url,
+        handleSignals: false,
+        timeoutMs: PATIENCE_MS,
+        ...options,
+        settings,
+      });
       agents.push(agent);
       return agent;
     },
     client: async (fleet, more = {}) => {
-      const client = await connectFleet({ servers: server().url, fleet, ...more });
+      const client = await connectFleet({ servers: server().url, fleet, timeoutMs: PATIENCE_MS, ...more });
       clients.push(client);
       return client;
     },

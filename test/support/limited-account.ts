@@ -1,10 +1,10 @@
 /** nats-servers in operator mode with one account that has the limits of a hosted service. They end with the test. */
 import { connect, type JetStreamManager, credsAuthenticator } from 'nats';
-import { onTestFinished } from 'vitest';
+import { cleanUp } from './clean-up.ts';
 import { freePort } from './free-port.ts';
 import { makeOperator } from './operator.ts';
 import { startRawServer, type RawServer } from './raw-server.ts';
-import { until } from './until.ts';
+import { PATIENCE_MS, until } from './until.ts';
 
 /** How to connect and log in. */
 export interface Access {
@@ -15,7 +15,7 @@ export interface Access {
 /** A server with this configuration. */
 export async function serverWith(config: string): Promise<RawServer> {
   const server = await startRawServer(config);
-  onTestFinished(() => server.stop());
+  cleanUp(() => server.stop());
   return server;
 }
 
@@ -43,7 +43,7 @@ export async function limitedCluster(limits: object, jetstream = ''): Promise<Ac
   );
   const access = { servers: servers.map(({ url }) => url), creds: operator.user('u').creds };
   await until(() =>
-    managed(access, (manager) => manager.getAccountInfo()).then(
+    managed(access, (manager) => manager.getAccountInfo(), 500).then(
       () => true,
       () => false,
     ),
@@ -55,11 +55,12 @@ export async function limitedCluster(limits: object, jetstream = ''): Promise<Ac
 export async function managed<T>(
   { servers, creds }: Access,
   use: (manager: JetStreamManager) => Promise<T>,
+  timeout = PATIENCE_MS,
 ): Promise<T> {
   const login = creds === undefined ? {} : { authenticator: credsAuthenticator(Buffer.from(creds)) };
   const nc = await connect({ servers, ...login });
   try {
-    return await use(await nc.jetstreamManager({ checkAPI: false, timeout: 1_000 }));
+    return await use(await nc.jetstreamManager({ checkAPI: false, timeout }));
   } finally {
     await nc.close();
   }

@@ -1,6 +1,6 @@
 /** An AI assistant's side of the Model Context Protocol, with a person who answers its questions. */
 import { Client, type Transport } from '@modelcontextprotocol/client';
-import { onTestFinished } from 'vitest';
+import { cleanUp } from './clean-up.ts';
 
 /** The protocol revisions that clients use. */
 export const revisions = ['2025-11-25', '2026-07-28'] as const;
@@ -34,7 +34,7 @@ export async function assistantOn(
       return person ? { action: 'accept', content: { agree: true } } : { action: 'decline' };
     });
   await client.connect(transport);
-  onTestFinished(() => client.close());
+  cleanUp(() => client.close());
   const { tools } = await client.listTools();
   return {
     client,

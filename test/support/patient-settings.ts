@@ -3,7 +3,8 @@ import { PATIENCE_MS } from './until.ts';
 
 /**
  * With the defaults, a process that a busy machine stalls for a few seconds is declared dead or loses its term, which changes what a
- * test sees. With these it does not. A process that leaves or is killed is noticed as soon as ever, because NATS reports that.
+ * test sees. With these it does not. A process that leaves is noticed as soon as ever, and so is a killed one that is sent a message,
+ * because NATS reports that.
  */
 export const patientSettings = {
   suspectAfterIntervals: 1_000,
@@ -11,4 +12,16 @@ export const patientSettings = {
   leaderSilenceMs: PATIENCE_MS,
   appendTimeoutMs: PATIENCE_MS,
   appendResignReplicatedMs: 2 * PATIENCE_MS,
+} as const;
+
+/**
+ * For tests in which a killed agent must be declared dead although nobody has a message for it. The leader suspects it as soon as
+ * ever, and learns from its probe that it is gone. An agent that is only slow is suspect for a while, and lives.
+ */
+export const probingSettings = {
+  ...patientSettings,
+  suspectAfterIntervals: 3,
+  deadAfterIntervals: 100,
+  // An append can be lost with a server.
+  appendTimeoutMs: 20_000,
 } as const;
