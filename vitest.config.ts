@@ -2,8 +2,6 @@ import { configDefaults, defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { longFiles } from './test/long.ts';
 
-/** Runs alone, because it measures a process under full load. */
-const alone = ['test/integration/floods.test.ts'];
 /** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
 const choice = process.env['TESTS'];
 const left = choice === 'quick' ? longFiles : [];
@@ -55,16 +53,7 @@ export default defineConfig({
             NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
           },
           include: choice === 'long' ? [...longFiles] : ['{test,examples}/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...alone, ...left],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'alone',
-          include: alone,
           exclude: [...configDefaults.exclude, ...left],
-          sequence: { groupOrder: 1 },
         },
       },
     ],

@@ -1,96 +1,59 @@
 /**
- * One agent or client floods the fleet with permitted messages, at up to 50,000 a second. Other tasks keep about their speed,
- * the leader stays, its memory is bounded, and it reports how many messages it refused. The flood, the leader and the worker are
- * separate processes.
+ * One agent or client floods the fleet with permitted messages. The leader refuses the excess and counts it, serves the others
+ * meanwhile, keeps its term, and stays within its memory. `bench/flood.ts` measures how much a flood slows the others.
  */
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
+import { connect, type NatsConnection } from 'nats';
 import { readFileSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { connect, JSONCodec } from 'nats';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { connectFleet, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
+import { sample } from '../support/sample.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const fleet = 'guarded';
-const PER_SECOND_MAX = 50_000;
-/** Looked at one after the other, in the calm and in the flood. */
-const TASKS = 60;
-/** The allowed slowdown of the median task during the flood. Without rate limits it is several hundred times. */
-const SLOWER_MAX = 40;
+const AT_ONCE = 1_000;
+const ROUNDS = sample({ usual: 60, small: 15 });
+/** So low that the slowest machine exceeds it. */
+const PER_SECOND_MAX = 100;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
-/** Messages per second of which a leader must turn some away; fewer, from a busy machine, it may well take. */
-const FLOOD = 15_000;
-/** So that whole seconds of the leader's count lie within the flood, however soon the tasks are done. */
-const FLOOD_MS_MIN = 3_000;
-const program = fileURLToPath(new URL('../support/flooder.mjs', import.meta.url));
+
 let server: PermittedServer;
 let leader: AgentProcess;
 let client: Fleet;
+let root: NatsConnection;
 
 beforeAll(async () => {
   const users = { 'electable-agent': ['ada', 'bob'], agent: ['cas'], client: ['shop', 'mal'] };
   server = await startPermittedServer(fleet, users);
-  leader = await startAgent({
-    servers: server.urlOf('ada'),
-    fleet,
-    id: 'ada',
-    priority: 9,
-    handles: ['none'],
-  });
-  await startAgent({ servers: server.urlOf('bob'), fleet, id: 'bob' });
+  const limits = { agentRequestsPerSecondMax: PER_SECOND_MAX, clientRequestsPerSecondMax: PER_SECOND_MAX };
+  const settings = { ...patientSettings, ...limits };
+  leader = await startAgent({ servers: server.urlOf('ada'), fleet, id: 'ada', handles: ['none'], settings });
+  await startAgent({ servers: server.urlOf('bob'), fleet, id: 'bob', settings });
   const inboxPrefix = `_INBOX_client.${fleet}.shop`;
-  client = await connectFleet({ ...server.login('shop'), fleet, inboxPrefix, log: silentLog });
+  client = await connectFleet({
+    ...server.login('shop'),
+    fleet,
+    inboxPrefix,
+    log: silentLog,
+    timeoutMs: PATIENCE_MS,
+  });
+  root = await connect({ ...server.login('root'), inboxPrefix: `_INBOX_client.${fleet}.root` });
 });
 
 afterAll(async () => {
-  await client.close();
+  await Promise.all([client.close(), root.close()]);
   await endAgents();
   await server.stop();
 });
 
-async function flood(name: string, subject: string, body: object): Promise<() => Promise<number>> {
-  const inboxPrefix = `_INBOX_${name === 'mal' ? 'client' : 'agent'}.${fleet}.${name}`;
-  const logins = { login: server.login(name), probeLogin: server.login('root') };
-  const words = { ...logins, inboxPrefix, subject, body, perSecondMax: PER_SECOND_MAX };
-  const child = fork(program, [JSON.stringify(words)], { execArgv: [] });
-  await once(child, 'message');
-  return async () => {
-    const over = once(child, 'message');
-    child.send('stop');
-    const [{ sent }] = (await over) as [{ sent: number }];
-    if (child.exitCode === null) await once(child, 'exit');
-    return sent;
-  };
-}
-
-/** Milliseconds, of the task in the middle. */
-async function medianOfTasks(): Promise<number> {
-  const times: number[] = [];
-  for (let i = 0; i < TASKS; i += 1) {
-    const startedAt = performance.now();
-    await (await client.submit({ type: 'echo', payload: i })).result();
-    times.push(performance.now() - startedAt);
-  }
-  return times.sort((a, b) => a - b)[TASKS / 2] ?? Infinity;
-}
-
-/** As the leader's micro service says it. */
+/** As the leader's micro service says it. The leader answers after it has dealt with all that the broker had before. */
 async function refusedByLeader(): Promise<number> {
-  const nc = await connect({ ...server.login('root'), inboxPrefix: `_INBOX_client.${fleet}.root` });
-  try {
-    const answer = await nc.request(`$SRV.STATS.conclave-api-${fleet}`, undefined, { timeout: PATIENCE_MS });
-    const { endpoints } = JSONCodec<{ endpoints: { data?: { messagesRefused: number } }[] }>().decode(
-      answer.data,
-    );
-    return endpoints.find(({ data }) => data !== undefined)?.data?.messagesRefused ?? Number.NaN;
-  } finally {
-    await nc.close();
-  }
+  const answer = await root.request(`$SRV.STATS.conclave-api-${fleet}`, undefined, { timeout: PATIENCE_MS });
+  const { endpoints } = answer.json<{ endpoints: { data?: { messagesRefused: number } }[] }>();
+  return endpoints.find(({ data }) => data !== undefined)?.data?.messagesRefused ?? Number.NaN;
 }
 
 function residentBytes(): number {
@@ -111,20 +74,25 @@ const floods: readonly (readonly [string, string, object])[] = [
 ];
 
 test.skipIf(process.platform !== 'linux').each(floods)('%s floods %s', async (name, subject, body) => {
+  const inboxPrefix = `_INBOX_${name === 'mal' ? 'client' : 'agent'}.${fleet}.${name}`;
+  const flooder = await connect({ ...server.login(name), inboxPrefix });
+  onTestFinished(() => flooder.close());
+  flooder.subscribe(`${inboxPrefix}.>`, { callback: () => undefined });
   const { term } = await client.election();
-  const calm = await medianOfTasks();
   const [refusedBefore, memoryBefore] = [await refusedByLeader(), residentBytes()];
-  const startedAt = performance.now();
-  const stop = await flood(name, `conclave.${fleet}.${subject}`, body);
-  const [flooded] = await Promise.all([medianOfTasks(), delay(FLOOD_MS_MIN)]);
-  const memory = residentBytes();
-  const sent = await stop();
-  const isFlood = (sent * 1_000) / (performance.now() - startedAt) > FLOOD;
-  expect(flooded / calm).toBeLessThan(SLOWER_MAX);
-  expect(memory - memoryBefore).toBeLessThan(MEMORY_BYTES_MAX);
-  // Every message that was neither processed nor in flight is counted.
-  await vi.waitFor(async () => {
-    expect((await refusedByLeader()) - refusedBefore).toBeGreaterThanOrEqual(isFlood ? sent / 100 : 0);
-  }, PATIENCE_MS);
+  let sent = 0;
+  for (let round = 0; round < ROUNDS; round += 1) {
+    for (let i = 0; i < AT_ONCE; i += 1) {
+      sent += 1;
+      // A heartbeat counts only if its number is higher than the last.
+      const data = JSON.stringify('number' in body ? { ...body, number: sent } : body);
+      flooder.publish(`conclave.${fleet}.${subject}`, data, { reply: `${inboxPrefix}.x` });
+    }
+    await flooder.flush();
+    expect(await (await client.submit({ type: 'echo', payload: round })).result()).toBe(round);
+  }
+  // However slowly the rounds follow each other, the leader admits little of each.
+  expect((await refusedByLeader()) - refusedBefore).toBeGreaterThanOrEqual(sent / 2);
+  expect(residentBytes() - memoryBefore).toBeLessThan(MEMORY_BYTES_MAX);
   expect(await client.election()).toMatchObject({ leader: 'ada', term });
 });

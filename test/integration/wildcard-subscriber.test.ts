@@ -1,67 +1,45 @@
-/** A harmless watcher of everything, `nats sub '>'`, beside a fleet of real processes whose leaders are killed. */
-import { connect, type NatsConnection } from 'nats';
+/**
+ * A leader is killed with SIGKILL, with and without a watcher of everything such as `nats sub '>'`. The watcher keeps the broker
+ * from reporting that nobody listens. test/simulation/wildcard-subscriber.test.ts bounds the delay that this causes.
+ */
 import { afterEach, expect, test } from 'vitest';
-import { connectFleet } from '../../src/index.ts';
-import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
+import { endAgents, startAgent } from '../support/agent-process.ts';
+import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { until } from '../support/until.ts';
 
-const pairs = 5;
-const fleetName = 'watched';
-const priorities: Readonly<Record<string, number>> = { a: 3, b: 2, c: 1 };
-
 const server = withServer();
-const ends: (() => Promise<void>)[] = [];
+const { join, stranger, freshName } = withFleets(server);
+afterEach(endAgents);
 
-afterEach(async () => {
-  await endAgents();
-  for (const end of ends.splice(0).reverse()) await end();
-});
+test.each([
+  ['without', false],
+  ['with', true],
+])(
+  '%s a subscriber to all subjects, a standby finds a killed leader gone, and finishes its task',
+  async (_, isWatched) => {
+    const fleet = freshName();
+    const settings = { ...patientSettings, heartbeatIntervalMs: 200, unreachableMs: 300, retryBackoffMs: 10 };
+    if (isWatched) {
+      const watcher = await stranger();
+      watcher.subscribe('>', { callback: () => undefined });
+      await watcher.flush();
+    }
+    const ada = await startAgent({ servers: server().url, fleet, id: 'ada', settings });
+    const bob = await join({ fleet, id: 'bob', settings, tasks: { slow: () => 'by bob' } });
+    await bob.fleet.drain('bob');
+    const task = await bob.fleet.submit({ type: 'slow', payload: { ms: 3_600_000 } });
+    await until(async () => (await task.status()) === 'running');
+    await bob.fleet.resume('bob');
 
-function start(id: string): Promise<AgentProcess> {
-  return startAgent({ servers: server().url, fleet: fleetName, id, priority: priorities[id] ?? 0 });
-}
-
-/** Subscribes to every subject. */
-async function watch(): Promise<NatsConnection> {
-  const watcher = await connect({ servers: server().url });
-  watcher.subscribe('>', { callback: () => undefined });
-  await watcher.flush();
-  return watcher;
-}
-
-test('a subscriber to all subjects delays a fail-over by at most 0.3 s', async () => {
-  const agents = new Map<string, AgentProcess>();
-  for (const id of Object.keys(priorities)) agents.set(id, await start(id));
-  const fleet = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: 60_000 });
-  ends.push(() => fleet.close());
-  let elected = (): void => undefined;
-  fleet.onEvent('leader.elected', () => elected());
-
-  const killLeader = async (): Promise<number> => {
-    await until(async () => (await fleet.agents({ state: 'alive' })).length === agents.size);
-    const { leader } = await fleet.status();
-    // Kills that follow the probes' own rhythm would all meet it at one point.
-    await new Promise((resolve) => setTimeout(resolve, 1_000 + 250 * Math.random()));
-    const isElected = new Promise<void>((resolve) => (elected = resolve));
-    const killedAt = performance.now();
-    agents.get(leader ?? '')?.signal('SIGKILL');
-    await isElected;
-    const tookMs = performance.now() - killedAt;
-    agents.set(leader ?? '', await start(leader ?? ''));
-    return tookMs;
-  };
-  const differences: number[] = [];
-  const shown: string[] = [];
-  for (let i = 0; i < pairs; i++) {
-    const aloneMs = await killLeader();
-    const watcher = await watch();
-    const watchedMs = await killLeader();
-    await watcher.close();
-    differences.push(watchedMs - aloneMs);
-    shown.push(`${Math.round(aloneMs)} → ${Math.round(watchedMs)} ms`);
-  }
-  // The machine may be busy, so use the median of the better runs.
-  const better = differences.sort((a, b) => a - b).slice(0, 3);
-  expect(better[1], shown.join(', ')).toBeLessThanOrEqual(300);
-});
+    ada.signal('SIGKILL');
+    expect(await task.outcome()).toMatchObject({ result: 'by bob', attempt: 2 });
+    // A standby that had to wait for `leaderSilenceMs` would give the cause `leader.silent`.
+    expect(await bob.fleet.status()).toMatchObject({
+      leader: 'bob',
+      term: 2,
+      election: { cause: 'leader.gone' },
+    });
+  },
+);
