@@ -1,7 +1,7 @@
 /** What every Bus must do, on NATS and simulated. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { BusStatus, Incoming, RequestOutcome } from '../../src/ports.ts';
-import { ask, bytes, Heard, known, listen, pass, text, untilStatus } from './waiting.ts';
+import { ask, bytes, Heard, known, listen, pass, REPLY_MS, text, untilStatus } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 export function busSuite(makeWorld: MakeWorld): void {
@@ -118,7 +118,7 @@ export function busSuite(makeWorld: MakeWorld): void {
         data: bytes('hello'),
         headers: { 'X-Question': 'why' },
       };
-      const outcome = await ask(world, a, { ...question, timeoutMs: 5_000 });
+      const outcome = await ask(world, a, { ...question, timeoutMs: REPLY_MS });
       expect(outcome.kind === 'reply' && text(outcome.data)).toBe('hello!');
       expect(outcome.kind === 'reply' && { ...outcome.headers }).toEqual({ 'X-Echo': 'why' });
       expect(isSent).toBe(true);
@@ -134,7 +134,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       });
       await known(world, b);
       const answers = Array.from({ length: 50 }, (_, index) =>
-        ask(world, a, { subject: 'conformance.echo', data: bytes(`${index}`), timeoutMs: 5_000 }),
+        ask(world, a, { subject: 'conformance.echo', data: bytes(`${index}`), timeoutMs: REPLY_MS }),
       );
       const texts = (await Promise.all(answers)).map((each) => each.kind === 'reply' && text(each.data));
       expect(texts).toEqual(Array.from({ length: 50 }, (_, index) => `${index}`));
@@ -145,7 +145,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       const outcome = await ask(world, a, {
         subject: 'conformance.nobody',
         data: bytes(''),
-        timeoutMs: 5_000,
+        timeoutMs: REPLY_MS,
       });
       expect(outcome).toEqual({ kind: 'noResponders' });
     });
@@ -170,7 +170,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       b.subscribe('conformance.late', late.push);
       await known(world, b);
       const outcomes = new Heard<RequestOutcome>();
-      a.request({ subject: 'conformance.twice', data: bytes(''), timeoutMs: 5_000 }, outcomes.push);
+      a.request({ subject: 'conformance.twice', data: bytes(''), timeoutMs: REPLY_MS }, outcomes.push);
       await world.settle(outcomes.until(1));
       a.request({ subject: 'conformance.late', data: bytes(''), timeoutMs: 10 }, outcomes.push);
       await world.settle(outcomes.until(2));
@@ -216,7 +216,7 @@ export function busSuite(makeWorld: MakeWorld): void {
 
       const order: string[] = [];
       const refused = new Promise<RequestOutcome>((resolve) => {
-        const message = { subject: 'conformance.link', data: bytes('lost too'), timeoutMs: 5_000 };
+        const message = { subject: 'conformance.link', data: bytes('lost too'), timeoutMs: REPLY_MS };
         a.request(message, (outcome) => {
           order.push('done');
           resolve(outcome);
@@ -285,7 +285,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect([statuses.all, deaf.all]).toEqual([['closed'], []]);
       expect(a.isOnline).toBe(false);
       expect(a.publish({ subject: 'conformance.silent', data: bytes('') })).toBe(false);
-      const message = { subject: 'conformance.silent', data: bytes(''), timeoutMs: 5_000 };
+      const message = { subject: 'conformance.silent', data: bytes(''), timeoutMs: REPLY_MS };
       expect(await ask(world, a, message)).toEqual({ kind: 'offline' });
       a.subscribe('conformance.silent', () => undefined).close();
     });

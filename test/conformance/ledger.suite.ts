@@ -11,6 +11,7 @@ import {
   pass,
   readBounds,
   readSlot,
+  REPLY_MS,
   said,
   text,
   untilStatus,
@@ -55,9 +56,13 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
 
     it('reports an append with a lost acknowledgement as unknown, and a read finds it', async () => {
       const ledger = await connect('a');
+      const stored = new Heard<number>();
+      (await world.ledger('b')).follow(1, { entry: stored.push, stopped: () => undefined });
       world.swallowNextAcknowledgement('a');
       const outcome = await append(world, ledger, { text: 'mine', expectedLast: 0, timeoutMs: 300 });
       expect(outcome.kind).toBe('unknown');
+      // A slow broker may store it only after the timeout.
+      await world.settle(stored.until(1));
       expect(said(await readSlot(world, ledger, 1))).toBe('mine');
       await fill(world, ledger, ['next'], 1);
     });
@@ -79,7 +84,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       const ledger = await connect('a');
       const order: string[] = [];
       const done = new Promise<AppendOutcome>((resolve) => {
-        ledger.append({ data: bytes('x'), expectedLast: 0, timeoutMs: 5_000 }, (outcome) => {
+        ledger.append({ data: bytes('x'), expectedLast: 0, timeoutMs: REPLY_MS }, (outcome) => {
           order.push('done');
           resolve(outcome);
         });
@@ -94,7 +99,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       const every = Uint8Array.from({ length: 256 }, (_, index) => index);
       for (const [expectedLast, data] of [every, new Uint8Array(0)].entries()) {
         const stored = new Promise((resolve) =>
-          ledger.append({ data, expectedLast, timeoutMs: 5_000 }, resolve),
+          ledger.append({ data, expectedLast, timeoutMs: REPLY_MS }, resolve),
         );
         expect(await world.settle(stored)).toEqual({ kind: 'stored', sequence: expectedLast + 1 });
         const slot = await readSlot(world, ledger, expectedLast + 1);
@@ -136,7 +141,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
 
       const order: string[] = [];
       const after = new Promise<AppendOutcome>((resolve) => {
-        ledger.append({ data: bytes('y'), expectedLast: 0, timeoutMs: 5_000 }, (outcome) => {
+        ledger.append({ data: bytes('y'), expectedLast: 0, timeoutMs: REPLY_MS }, (outcome) => {
           order.push('done');
           resolve(outcome);
         });

@@ -1,9 +1,10 @@
 /** Faults of the NATS adapter that need a real broker and a real link. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, connect as connectTo, type AddressInfo } from 'node:net';
 import { connect, type NatsConnection } from 'nats';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { BusStatus, LedgerFollower } from '../../src/ports.ts';
+import { afterEach, beforeEach, describe, expect, it, vi, type MockInstance } from 'vitest';
+import type { BusStatus, Incoming, LedgerFollower } from '../../src/ports.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
@@ -20,6 +21,7 @@ import {
   listen,
   openLedger,
   readSlot,
+  REPLY_MS,
   text,
   untilStatus,
 } from './waiting.ts';
@@ -61,7 +63,7 @@ describe('the bus', () => {
     const heard = listen(a, 'faults.throw');
     a.publish({ subject: 'faults.throw', data: bytes('1') });
     await heard.until(1);
-    a.request({ subject: 'faults.nobody', data: bytes(''), timeoutMs: 5_000 }, () => {
+    a.request({ subject: 'faults.nobody', data: bytes(''), timeoutMs: REPLY_MS }, () => {
       throw new Error('a broken callback');
     });
     await known(world, a);
@@ -72,7 +74,7 @@ describe('the bus', () => {
     const a = await world.bus('a');
     const message = { subject: 'faults.large', data: new Uint8Array(a.payloadBytesMax + 1) };
     expect(a.publish(message)).toBe(false);
-    expect(await ask(world, a, { ...message, timeoutMs: 5_000 })).toEqual({ kind: 'offline' });
+    expect(await ask(world, a, { ...message, timeoutMs: REPLY_MS })).toEqual({ kind: 'offline' });
     expect(world.logged.filter((line) => line.includes('failed to send a message'))).toHaveLength(2);
     await known(world, a);
   });
@@ -127,8 +129,13 @@ describe('the bus', () => {
     const message = { subject: '$SYS.REQ.USER.INFO', data: bytes(''), timeoutMs: 50 };
     const outcome = ask(world, ports.bus, message);
     await new Promise(setImmediate);
-    const stillUntil = performance.now() + 500;
-    while (performance.now() < stillUntil);
+    // This process pauses until the timeout has passed, and another one has had the answer to the same question.
+    const asker = `setTimeout(async () => {
+      const nc = await require('nats').connect({ servers: '${server.url}' });
+      await nc.request('${message.subject}', '', { timeout: ${PATIENCE_MS} });
+      await nc.close();
+    }, ${message.timeoutMs})`;
+    execFileSync(process.execPath, ['--eval', asker]);
     expect((await outcome).kind).toBe('reply');
     await ports.close();
     await server.stop();
@@ -228,7 +235,7 @@ describe('the ledger', () => {
     const bus = await world.bus('a');
     const data = new Uint8Array(bus.payloadBytesMax - 200).map((_, index) => index % 251);
     const stored = await new Promise((resolve) =>
-      ledger.append({ data, expectedLast: 0, timeoutMs: 5_000 }, resolve),
+      ledger.append({ data, expectedLast: 0, timeoutMs: REPLY_MS }, resolve),
     );
     expect(stored).toEqual({ kind: 'stored', sequence: 1 });
     const slot = await readSlot(world, ledger, 1);
@@ -322,28 +329,26 @@ describe('a follower', () => {
     expect(heard.all).toHaveLength(2);
   });
 
-  it('keeps up with a backlog larger than its flow control window, in order', async () => {
+  it('reads a backlog larger than its flow control window in order, and answers each request of flow control', async () => {
     const writer = await openLedger(world, await world.ledger('a'));
-    const body = 'x'.repeat(100_000);
-    const writingFrom = performance.now();
-    await fill(
-      world,
-      writer,
-      Array.from({ length: 300 }, (_, index) => `${index}${body}`),
-    );
-    const sequences: number[] = [];
-    const readingFrom = performance.now();
-    const done = new Promise<void>((resolve) => {
-      const entry = (sequence: number): void => {
-        if (sequences.push(sequence) === 300) resolve();
+    const entries = Array.from({ length: 100 }, (_, index) => `${index}`.padEnd(100_000, 'x'));
+    await fill(world, writer, entries);
+    // Without an answer, the window would open only with the next heartbeat, a second later each time.
+    const answers: MockInstance[] = [];
+    const bus = await world.bus('b');
+    const subscribe = bus.subscribe.bind(bus);
+    vi.spyOn(bus, 'subscribe').mockImplementation((subject, handler, ...rest) => {
+      const hear = (message: Incoming): void => {
+        if (message.replyTo?.startsWith('$JS.FC.')) answers.push(vi.spyOn(message, 'respond'));
+        handler(message);
       };
-      void world.ledger('b').then((ledger) => ledger.follow(1, { entry, stopped: () => undefined }));
+      return subscribe(subject, hear, ...rest);
     });
-    await done;
-    expect(sequences).toEqual(Array.from({ length: 300 }, (_, index) => index + 1));
-    // A window that nobody acknowledges opens with a heartbeat, a second later each time: far longer than the writing.
-    const readingMs = performance.now() - readingFrom;
-    expect(readingMs).toBeLessThan(3 * (readingFrom - writingFrom));
+    const sequences = new Heard<number>();
+    (await world.ledger('b')).follow(1, { entry: sequences.push, stopped: () => undefined });
+    expect(await sequences.until(entries.length)).toEqual(entries.map((_, index) => index + 1));
+    expect(answers.length).toBeGreaterThan(0);
+    for (const answer of answers) expect(answer).toHaveBeenCalledOnce();
   });
 });
 

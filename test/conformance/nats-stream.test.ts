@@ -143,7 +143,7 @@ describe('the stream', () => {
     const fleet = `f${++fleets}`;
     const connection = await connectionOf(fleet);
     const stored = await new Promise<AppendOutcome>((resolve) =>
-      connection.append({ data: new Uint8Array([1]), expectedLast: 0, timeoutMs: 2_000 }, resolve),
+      connection.append({ data: new Uint8Array([1]), expectedLast: 0, timeoutMs: PATIENCE_MS }, resolve),
     );
     expect(stored).toEqual({ kind: 'stored', sequence: 1 });
     const nc = await connect({ servers: server().url });
@@ -160,7 +160,10 @@ describe('the stream', () => {
     if (!(connection instanceof NatsLedgerConnection)) throw new Error('not on NATS');
     const append = (last: number): Promise<AppendOutcome> =>
       new Promise((resolve) =>
-        connection.append({ data: new Uint8Array([last]), expectedLast: last, timeoutMs: 2_000 }, resolve),
+        connection.append(
+          { data: new Uint8Array([last]), expectedLast: last, timeoutMs: PATIENCE_MS },
+          resolve,
+        ),
       );
     for (let last = 0; last < 4; last += 1) await append(last);
     // Runs between the read of the stream's end and the purge.

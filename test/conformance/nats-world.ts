@@ -11,7 +11,7 @@ import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import type { ConformanceWorld } from './world.ts';
 
 /** The broker reserves it for each world's stream. */
-const ledgerBytesMax = 64 * 1024 ** 2;
+const ledgerBytesMax = 16 * 1024 ** 2;
 
 export interface NatsClient {
   readonly ports: NatsPorts;

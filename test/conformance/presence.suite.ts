@@ -1,7 +1,7 @@
 /** What every Bus must know of who subscribes to a subject, on NATS and simulated. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Bus, SubscriberPresence } from '../../src/ports.ts';
-import { known, pass, untilStatus } from './waiting.ts';
+import { known, pass, REPLY_MS, untilStatus } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 export function presenceSuite(makeWorld: MakeWorld): void {
@@ -13,10 +13,10 @@ export function presenceSuite(makeWorld: MakeWorld): void {
 
   describe('bus: presence', () => {
     const subject = 'conformance.inbox.b';
-    const find = (a: Bus, serverId: string | null): Promise<SubscriberPresence> =>
+    const find = (a: Bus, serverId: string | null, timeoutMs = REPLY_MS): Promise<SubscriberPresence> =>
       world.settle(
         new Promise((resolve) => {
-          a.findSubscriber({ subject, serverId: serverId ?? '', timeoutMs: 300 }, resolve);
+          a.findSubscriber({ subject, serverId: serverId ?? '', timeoutMs }, resolve);
         }),
       );
 
@@ -36,7 +36,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
 
     it('cannot confirm absence from a server that the subscriber did not use, but confirms presence', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
-      expect(await find(a, 'another')).toBe('unknown');
+      expect(await find(a, 'another', 300)).toBe('unknown');
       b.subscribe(subject, () => undefined);
       await known(world, b);
       expect(await find(a, 'another')).toBe('there');

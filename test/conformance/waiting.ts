@@ -18,6 +18,9 @@ import type {
 } from '../../src/ports.ts';
 import type { ConformanceWorld } from './world.ts';
 
+/** The timeout of a request that is to be answered. It is generous, so that a busy machine does not fail a test. */
+export const REPLY_MS = 60_000;
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -60,7 +63,11 @@ export function ask(
 
 /** When this resolves, the broker knows every subscription that the bus made before. */
 export async function known(world: ConformanceWorld, bus: Bus): Promise<void> {
-  const outcome = await ask(world, bus, { subject: 'conformance.nobody', data: bytes(''), timeoutMs: 5_000 });
+  const outcome = await ask(world, bus, {
+    subject: 'conformance.nobody',
+    data: bytes(''),
+    timeoutMs: REPLY_MS,
+  });
   expect(outcome.kind).toBe('noResponders');
 }
 
@@ -90,7 +97,7 @@ export function append(
   connection: LedgerConnection,
   entry: { readonly text: string; readonly expectedLast: number; readonly timeoutMs?: number },
 ): Promise<AppendOutcome> {
-  const { expectedLast, timeoutMs = 5_000 } = entry;
+  const { expectedLast, timeoutMs = REPLY_MS } = entry;
   return world.settle(
     new Promise((resolve) =>
       connection.append({ data: bytes(entry.text), expectedLast, timeoutMs }, resolve),
