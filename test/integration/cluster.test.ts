@@ -7,6 +7,7 @@ import { openLedgerGauge, type LedgerGauge } from '../../bench/ledger-size.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskHandle } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess, type Copy } from '../support/agent-process.ts';
 import { withCluster, type ServerName } from '../support/nats-cluster.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const fleetName = 'copies';
 const stream = `CONCLAVE_${fleetName}`;
@@ -87,7 +88,7 @@ const otherThan = (name: ServerName | null): ServerName => (name === 'one' ? 'tw
 test('a three-replica ledger is compacted while servers are killed, and later agents start from a snapshot', async () => {
   await start('a', 3);
   await start('b', 2);
-  client = await connectFleet({ servers: cluster().urls, fleet: fleetName, timeoutMs: 60_000 });
+  client = await connectFleet({ servers: cluster().urls, fleet: fleetName, timeoutMs: PATIENCE_MS });
   gauge = await openLedgerGauge(cluster().urls, fleetName);
   const work = keepWorking(client);
   await untilShortened(gauge);
@@ -112,8 +113,8 @@ test('a three-replica ledger is compacted while servers are killed, and later ag
     agents.get(id)?.signal('SIGKILL');
     agents.delete(id);
   }
-  await start('d', 0);
   await until(async () => (await client?.status())?.leader === 'c');
+  await start('d', 0);
   const done = work.done();
   await until(() => Promise.resolve(work.done() > done + 10));
   const handles = await work.stop();

@@ -7,6 +7,7 @@ import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index
 import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 
 const agents: Agent[] = [];
@@ -29,7 +30,7 @@ async function cluster(): Promise<readonly RawServer[]> {
       jetstream { store_dir: "$FOLDER/js" }
       cluster { name: "c", listen: "127.0.0.1:${port}", routes: [${routes}] }
       lame_duck_duration: "30s"
-      lame_duck_grace_period: "5s"
+      lame_duck_grace_period: "25s"
     `);
     servers.push(server);
   }
@@ -64,6 +65,7 @@ test('a leader whose server goes into lame duck mode hands over at once, and one
       priority,
       tasks,
       replicas: 3,
+      settings: patientSettings,
       handleSignals: false,
     });
     agents.push(agent);

@@ -12,6 +12,7 @@ import {
 } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { until } from '../support/until.ts';
 
 /** By hand: KILLS=20. */
@@ -32,7 +33,15 @@ afterEach(async () => {
 });
 
 function start(id: string): Promise<AgentProcess> {
-  return startAgent({ servers: server().url, fleet: fleetName, id, priority: priorities[id] ?? 0, slots: 8 });
+  const settings = { ...patientSettings, unreachableMs: 300 };
+  return startAgent({
+    servers: server().url,
+    fleet: fleetName,
+    id,
+    priority: priorities[id] ?? 0,
+    slots: 8,
+    settings,
+  });
 }
 
 const areAllAlive = async (fleet: Fleet): Promise<boolean> =>
@@ -57,6 +66,9 @@ async function round(fleet: Fleet, agents: Map<string, AgentProcess>): Promise<R
     Promise.all(open.map((proposal) => fleet.vote({ proposal, voter, decision })));
   await vote('ann', 'approve');
   await vote('bob', 'reject');
+  // The leader might otherwise be declared dead without having voted.
+  for (const proposal of open)
+    await until(async () => (await fleet.proposal(proposal)).ballots.some(({ voter }) => voter === leader));
 
   const onTheirWay = [vote('cyd', 'abstain'), fleet.submitMany([{ type: 'echo', payload: 1 }])] as const;
   agents.get(leader ?? '')?.signal('SIGKILL');
@@ -95,7 +107,7 @@ async function counted(): Promise<ReadonlyMap<string, number>> {
 
 test('killing leaders during votes and tasks loses no ballot, decision or outcome', async () => {
   const agents = new Map<string, AgentProcess>();
-  for (const id of everybody) agents.set(id, await start(id));
+  await Promise.all(everybody.map(async (id) => agents.set(id, await start(id))));
   client = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: 60_000 });
   const rounds: Round[] = [];
   for (let i = 0; i < kills; i++) rounds.push(await round(client, agents));

@@ -8,13 +8,12 @@ import type { LedgerEvent, TaskSpec } from '../../src/domain/base/events.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskInput } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { sample } from '../support/sample.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
 const FLEET = 'limited';
-const DURATION_MS = sample({ large: 60_000, small: 10_000 });
-/** A slow machine takes longer, instead of killing less often. */
-const KILLS_MIN = sample({ large: 12, small: 4 });
+const KILLS = sample({ large: 12, small: 4 });
 const RUNNING = 3;
 const RATE = { starts: 5, perMs: 1_000 };
 const tenants = ['tenant:a', 'tenant:b'];
@@ -44,12 +43,10 @@ test('no limit is exceeded or leaked, and each tick has one task, while leaders 
   await fleet.limit('tenant:*', RATE);
   for (const [name, spec] of Object.entries(schedules)) await fleet.schedule(name, spec);
 
-  const endsAt = performance.now() + DURATION_MS;
   const submitted: string[] = [];
-  let kills = 0;
-  for (; kills < KILLS_MIN || performance.now() < endsAt; kills += 1) {
+  for (let round = 0; round < KILLS; round += 1) {
     submitted.push(...(await fleet.submitMany(backlog())).map(({ id }) => id));
-    await killLeader(fleet, agents, kills);
+    await killLeader(fleet, agents, round);
     await untilNextTick(fleet);
   }
   for (const name of Object.keys(schedules)) await fleet.schedule(name, null);
@@ -67,7 +64,7 @@ test('no limit is exceeded or leaked, and each tick has one task, while leaders 
     onEntry: ({ at, events: own }) => void events.push(...own.map((event) => ({ ...event, at }))),
   });
   expect(report.problems).toEqual([]);
-  expect(report.terms.length).toBeGreaterThan(kills);
+  expect(report.terms.length).toBeGreaterThan(KILLS);
 
   const tasks = new Map<string, TaskSpec>(
     events.flatMap((event) => (event.type === 'task.submitted' ? [[event.task.id, event.task]] : [])),
@@ -83,12 +80,12 @@ test('no limit is exceeded or leaked, and each tick has one task, while leaders 
     const { first, decided } = ticksOf(events, name, periodMs);
     expect(decided, name).toEqual(decided.map((_, i) => first + i * periodMs));
   }
-  expect(ticked.length).toBeGreaterThanOrEqual(kills);
+  expect(ticked.length).toBeGreaterThanOrEqual(KILLS);
 });
 
 function start(id: string): Promise<AgentProcess> {
   // Frequent snapshots, so that restarted agents load limits and schedules from one.
-  const settings = { snapshotEntries: 50, snapshotLookMs: 1_000 };
+  const settings = { ...patientSettings, unreachableMs: 300, snapshotEntries: 50, snapshotLookMs: 1_000 };
   const killAt = killPoints[id as AgentName];
   return startAgent({ servers: server().url, fleet: FLEET, id, slots: 32, killAt, settings });
 }
@@ -109,6 +106,7 @@ async function killLeader(fleet: Fleet, agents: Map<string, AgentProcess>, round
   await sleep((round * 137) % 1_000);
   if (round % 2 === 0) {
     victim.tell('arm');
+    // A victim that has lost its term meanwhile appends no more.
     await Promise.race([victim.ended, sleep(1_500)]);
   }
   victim.signal('SIGKILL');

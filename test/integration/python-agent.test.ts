@@ -2,12 +2,13 @@
 import { execa } from 'execa';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { connectFleet } from '../../src/index.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { conclave } from '../support/command.ts';
 import { root } from '../support/docs.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
 const NATS_PY = '2.17.0';
@@ -31,9 +32,10 @@ async function install(): Promise<string | null> {
   return (await execa(python, check, { reject: false })).failed ? 'Python is older than 3.11 here' : null;
 }
 
-describe.skipIf(missing !== null)('an agent in Python', () => {
+describe.skipIf(missing !== null).concurrent('an agent in Python', () => {
   const server = withServer();
-  afterEach(endAgents);
+  afterAll(endAgents);
+  const settings = { ...patientSettings, heartbeatIntervalMs: 250, unreachableMs: 300 };
 
   test('passes all conformance checks', async () => {
     const { stdout, exitCode } = await conclave([
@@ -44,9 +46,11 @@ describe.skipIf(missing !== null)('an agent in Python', () => {
     expect([stdout.match(/^K\d+ +ok/gm)?.length, exitCode], stdout).toEqual([26, 0]);
   });
 
-  test('saves, suspends and streams in a real fleet, and continues after it was killed', async () => {
+  test('saves, suspends and streams in a real fleet, and continues after it was killed', async ({
+    onTestFinished,
+  }) => {
     const fleet = 'patient';
-    await startAgent({ servers: server().url, fleet, handles: [], id: 'a' });
+    await startAgent({ servers: server().url, fleet, handles: [], id: 'a', settings });
     const start = (id: string) => {
       const env = { NATS_URL: server().url, CONCLAVE_FLEET: fleet, CONCLAVE_AGENT_ID: id };
       const agent = execa(python, [example], { env, reject: false });
@@ -78,9 +82,11 @@ describe.skipIf(missing !== null)('an agent in Python', () => {
     });
   });
 
-  test('finishes its tasks and votes despite two leader deaths, and leaves cleanly', async () => {
+  test('finishes its tasks and votes despite two leader deaths, and leaves cleanly', async ({
+    onTestFinished,
+  }) => {
     const fleet = 'snakes';
-    const shared = { servers: server().url, fleet, handles: [] };
+    const shared = { servers: server().url, fleet, handles: [], settings };
     const leaders = [
       await startAgent({ ...shared, id: 'a', priority: 3 }),
       await startAgent({ ...shared, id: 'b', priority: 2 }),
@@ -88,17 +94,19 @@ describe.skipIf(missing !== null)('an agent in Python', () => {
     ];
     const env = { NATS_URL: server().url, CONCLAVE_FLEET: fleet, CONCLAVE_AGENT_ID: 'monty' };
     const agent = execa(python, [example], { env, reject: false });
+    onTestFinished(() => void agent.kill('SIGKILL'));
     const client = await connectFleet({ servers: server().url, fleet, timeoutMs: PATIENCE_MS });
     await until(async () => (await client.agents({ state: 'alive' })).some(({ id }) => id === 'monty'));
     const tasks = await client.submitMany(
       Array.from({ length: 40 }, (_, i) => ({
         type: i % 2 === 0 ? 'slow' : 'echo',
-        payload: { ms: 300, i },
+        payload: { ms: 100, i },
       })),
     );
-    for (const leader of leaders.slice(0, 2)) {
-      await until(async () => (await client.status()).leader === leader.id);
-      leader.signal('SIGKILL');
+    while (leaders.length > 1) {
+      const { leader } = await client.status();
+      const place = leaders.findIndex(({ id }) => id === leader);
+      if (place >= 0) leaders.splice(place, 1)[0]?.signal('SIGKILL');
     }
     const outcomes = await Promise.all(tasks.map((task) => task.outcome()));
     expect(outcomes.map(({ status, agent: by, attempt }) => [status, by, attempt])).toEqual(

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { connectFleet, verifyLedger, type Fleet } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 const server = withServer();
 const settings = { standbysMax: 2, heartbeatIntervalMs: 200 };
@@ -26,7 +26,7 @@ afterAll(() => operator.close());
 /** The best one first, so that it leads. */
 async function start(fleet: string): Promise<{ client: Fleet; agents: Map<string, AgentProcess> }> {
   const servers = server().url;
-  const client = await connectFleet({ servers, fleet, timeoutMs: 30_000 });
+  const client = await connectFleet({ servers, fleet, timeoutMs: PATIENCE_MS });
   fleets.push(client);
   const agents = new Map<string, AgentProcess>();
   for (const [i, id] of ids.entries()) {

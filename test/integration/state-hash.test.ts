@@ -16,10 +16,12 @@ import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { recordLedger, type LedgerRecord } from '../support/ledger-record.ts';
 import { withServer } from '../support/nats-server.ts';
+import { SEED } from '../support/seed.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 /** By hand: STEPS=200. */
 const steps = Number(process.env['STEPS'] ?? 24);
-const seed = Number(process.env['SEED'] ?? 1);
+
 const fleetName = 'hashes';
 const settings = {
   snapshotEntries: 30,
@@ -28,7 +30,9 @@ const settings = {
   endedTasksMax: 30,
   endedTasksMs: 3_000,
   forgetMembersMs: 3_000,
-  unreachableMs: 500,
+  heartbeatIntervalMs: 250,
+  deadAfterIntervals: 40,
+  unreachableMs: 300,
   retryBackoffMs: 20,
   leaveGraceMs: 200,
 };
@@ -171,7 +175,7 @@ function replayed(entries: readonly Entry[], state = emptyState()): ReadonlyMap<
 }
 
 test('the leader, standbys, a full replay and a snapshot replay agree on the state at a sequence', async () => {
-  const random = new SeededRandom(seed);
+  const random = new SeededRandom(SEED);
   const group = new AgentGroup();
   await group.start('a', 3);
   record = await recordLedger(server().url, fleetName);
@@ -180,12 +184,13 @@ test('the leader, standbys, a full replay and a snapshot replay agree on the sta
     ['c', 1],
   ] as const)
     await group.start(id, priority);
-  client = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: 30_000 });
+  client = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: PATIENCE_MS });
   for (let i = 0; i < steps; i++) {
     // Each at least once, then at random.
     const action = actions[i < actions.length ? i : random.below(actions.length)] ?? submit;
     await action(client, group, random);
-    await group.look();
+    // A leader has no copy to show while an append is on its way.
+    await until(async () => (await group.look()).some(({ isLeader }) => isLeader));
   }
   const last = await untilAtRest(client, group);
 
