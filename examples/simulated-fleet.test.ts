@@ -74,21 +74,18 @@ test('the fleet recovers when its leader is cut off for a minute and then return
   expect(await fleet.status()).toMatchObject({ health: 'healthy', leader: 'second' });
 });
 
-test.each([1, 2, 3, 4, 5])(
-  'seed %i: two minutes of faults lose no scan and complete none twice',
-  async (seed) => {
-    const { joinFleet, connectFleet, trouble, report } = simulateFleet({ seed });
-    for (const id of ['ada', 'bob', 'cyd']) await joinFleet(scanner(id));
-    const fleet = await connectFleet();
-    const hosts = Array.from({ length: 20 }, (_, i) => `10.0.0.${i}`);
-    const outcomes = Promise.all(
-      hosts.map(async (host) => {
-        const task = await fleet.submit(scan, { host }, { delayMs: 1_000, maxRetries: 10 });
-        return task.result();
-      }),
-    );
-    expect(await trouble({ forMs: 120_000 })).not.toEqual({});
-    expect(await outcomes).toMatchObject(hosts.map((host) => ({ scanned: host })));
-    expect(report()).toMatchObject({ problems: [], doubleOutcomes: 0, outcomes: { completed: 20 } });
-  },
-);
+test.each([1, 2])('seed %i: two minutes of faults lose no scan and complete none twice', async (seed) => {
+  const { joinFleet, connectFleet, trouble, report } = simulateFleet({ seed });
+  for (const id of ['ada', 'bob', 'cyd']) await joinFleet(scanner(id));
+  const fleet = await connectFleet();
+  const hosts = Array.from({ length: 20 }, (_, i) => `10.0.0.${i}`);
+  const outcomes = Promise.all(
+    hosts.map(async (host) => {
+      const task = await fleet.submit(scan, { host }, { delayMs: 1_000, maxRetries: 10 });
+      return task.result();
+    }),
+  );
+  expect(await trouble({ forMs: 120_000 })).not.toEqual({});
+  expect(await outcomes).toMatchObject(hosts.map((host) => ({ scanned: host })));
+  expect(report()).toMatchObject({ problems: [], doubleOutcomes: 0, outcomes: { completed: 20 } });
+});

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ConclaveError, connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { startCalloutServer, type CalloutServer, type Manner } from '../support/auth-callout.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 
 const fleet = 'called';
 const agents: Agent[] = [];
@@ -40,7 +41,7 @@ async function join(id: string, pass = callout.login(id).pass): Promise<Agent> {
     id,
     electable: id === 'ada',
     arePrefixesPinned: true,
-    settings: { heartbeatIntervalMs: 200, leaveGraceMs: 100 },
+    settings: { ...patientSettings, heartbeatIntervalMs: 200, leaveGraceMs: 100 },
     tasks: id === 'ada' ? {} : { echo: ({ payload }) => payload },
     handleSignals: false,
     log: silentLog,
@@ -67,8 +68,10 @@ async function expectClosed(): Promise<void> {
   expect(callout.asked.length - asked).toBeLessThanOrEqual(1);
   // Incomplete credentials are refused too.
   const { servers } = callout.login('dot');
-  for (const login of [{}, { user: 'dot' }, { token: 'callout' }, { user: 'callout', pass: 'no' }])
-    await expect(connect({ servers, ...login, reconnect: false })).rejects.toThrow();
+  const logins = [{}, { user: 'dot' }, { token: 'callout' }, { user: 'callout', pass: 'no' }];
+  await Promise.all(
+    logins.map((login) => expect(connect({ servers, ...login, reconnect: false })).rejects.toThrow()),
+  );
 }
 
 async function expectWork(payload: string): Promise<void> {

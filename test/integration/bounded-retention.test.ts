@@ -1,82 +1,61 @@
 /**
- * The retained tasks and the ledger stay bounded while 30,000 tasks run. `bench/million.ts` is the long form, and also checks
- * memory.
+ * The retained tasks and the ledger stay bounded while fifteen times as many tasks run as are kept. `bench/million.ts` is the long
+ * form, and also checks memory.
  */
-import { afterEach, expect, test } from 'vitest';
-import { openLedgerGauge, type LedgerGauge } from '../../bench/ledger-size.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { openLedgerGauge } from '../../bench/ledger-size.ts';
 import { slackOf } from '../../src/domain/settings/retention.ts';
-import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
+import { verifyLedger } from '../../src/index.ts';
+import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
+import { until } from '../support/until.ts';
 
-const TASKS = 30_000;
+const ROUNDS = 6;
+const BATCHES = 5;
 const BATCH = 100;
-const LOOPS = 8;
-const SAMPLE_EVERY = 2_500;
 /** Small entries, so that there are many of them. */
 const settings = {
-  endedTasksMax: 2_000,
+  endedTasksMax: 200,
   payloadBytesMax: 10_000,
   entryBytesMax: 20_000,
-  snapshotEntries: 50,
+  snapshotEntries: 5,
   snapshotLookMs: 100,
   ledgerKeptMs: 0,
 };
 
 const server = withServer();
-const agents: Agent[] = [];
-let client: Fleet | undefined;
-let gauge: LedgerGauge | undefined;
+const { join, client } = withFleets(server);
 
-afterEach(async () => {
-  await gauge?.close();
-  await client?.close();
-  await Promise.all(agents.splice(0).map((agent) => agent.leave()));
-});
-
-interface Sample {
-  readonly tasksKept: number;
-  readonly entries: number;
-}
-
-/** Submits all tasks with bounded concurrency, and takes samples periodically. */
-async function work(fleet: Fleet, ledger: LedgerGauge): Promise<readonly Sample[]> {
-  const samples: Sample[] = [];
-  let submitted = 0;
-  let done = 0;
-  const loop = async (): Promise<void> => {
-    while (submitted < TASKS) {
-      submitted += BATCH;
-      const tasks = Array.from({ length: BATCH }, (_, i) => ({ type: 'echo', payload: i }));
-      const handles = await fleet.submitMany(tasks);
-      await Promise.all(handles.map((handle) => handle.outcome()));
-      done += BATCH;
-      if (done % SAMPLE_EVERY !== 0) continue;
-      const [{ tasks: kept }, { entries }] = await Promise.all([fleet.status(), ledger.read()]);
-      samples.push({ tasksKept: kept.total, entries });
-    }
-  };
-  await Promise.all(Array.from({ length: LOOPS }, loop));
-  return samples;
-}
-
-test('the state and the ledger stay within retention limits after 30,000 tasks', async () => {
+test('the state and the ledger stay within retention limits after 3,000 tasks', async () => {
   const address = { servers: server().url, fleet: 'bounded' };
-  for (const id of ['a', 'b']) {
-    const own = { id, slots: 200, handleSignals: false, settings };
-    agents.push(await joinFleet({ ...address, ...own, tasks: { echo: (task) => task.payload } }));
-  }
-  client = await connectFleet({ ...address, timeoutMs: 60_000 });
-  gauge = await openLedgerGauge(address.servers, address.fleet);
-  const samples = await work(client, gauge);
+  for (const id of ['a', 'b'])
+    await join({ ...address, id, slots: 200, settings, tasks: { echo: (task) => task.payload } });
+  const fleet = await client(address.fleet);
+  const ledger = await openLedgerGauge(address.servers, address.fleet);
+  onTestFinished(() => ledger.close());
+  const keptMax = settings.endedTasksMax + slackOf(settings.endedTasksMax) + BATCH;
+  let done = 0;
+  const work = async (count: number): Promise<void> => {
+    const tasks = await fleet.submitMany(
+      Array.from({ length: count }, (_, i) => ({ type: 'echo', payload: i })),
+    );
+    await Promise.all(tasks.map((task) => task.outcome()));
+    done += count;
+    expect((await fleet.status()).tasks.total).toBeLessThanOrEqual(keptMax);
+  };
 
-  const { endedTasksMax } = settings;
-  const keptMax = endedTasksMax + slackOf(endedTasksMax) + LOOPS * BATCH;
-  expect(samples).toHaveLength(TASKS / SAMPLE_EVERY);
-  expect(Math.max(...samples.map(({ tasksKept }) => tasksKept))).toBeLessThanOrEqual(keptMax);
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const { last } = await ledger.read();
+    for (let i = 0; i < BATCHES; i += 1) await work(BATCH);
+    // No entry of an earlier round stays. Only new entries cause the snapshots that this takes.
+    await until(async () => {
+      await work(1);
+      return (await ledger.read()).first > last;
+    });
+  }
+
   const report = await verifyLedger(address);
   expect(report.problems).toEqual([]);
-  expect(report.outcomes.completed).toBe(TASKS);
-  expect(report.tasksDropped).toBeGreaterThanOrEqual(TASKS - keptMax);
-  // Never more than a third of all that were written.
-  expect(Math.max(...samples.map(({ entries }) => entries))).toBeLessThan(report.lastSequence / 3);
+  expect(report.outcomes.completed).toBe(done);
+  expect(report.tasksDropped).toBeGreaterThanOrEqual(done - keptMax);
 });

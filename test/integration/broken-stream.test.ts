@@ -1,27 +1,27 @@
 /** A stream that is not the fleet's ledger, or no longer is, gives a one-line error at startup and at runtime. */
 import { connect, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { joinFleet } from '../../src/index.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
+import { cleanUpAfterAll } from '../support/clean-up.ts';
 import { agentWords, expectAnswer } from '../support/command-errors.ts';
 import { conclave, startConclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 
 const server = withServer();
+cleanUpAfterAll();
 let nc: NatsConnection;
 let jsm: JetStreamManager;
 let fleets = 0;
+/** How long an agent waits for a missing ledger to come back. */
+const lossPatience = 'appendResignReplicatedMs=3000';
 
 beforeAll(async () => {
   nc = await connect({ servers: server().url });
   jsm = await nc.jetstreamManager();
 });
-afterEach(async () => {
-  await endAgents();
-  // Each reserves a gigabyte of the server's disk.
-  for await (const { config } of jsm.streams.list()) await jsm.streams.delete(config.name);
-});
 afterAll(async () => {
+  await endAgents();
   await nc.close();
 });
 
@@ -117,12 +117,7 @@ describe('the stream', () => {
 
 test('was deleted while no agent ran: a starting agent finds its snapshots, gives advice and creates no new ledger', async () => {
   const fleet = newFleet();
-  const settings = [
-    'snapshotEntries=5',
-    'snapshotLookMs=100',
-    'ledgerKeptMs=0',
-    'appendResignReplicatedMs=5000',
-  ];
+  const settings = ['snapshotEntries=5', 'snapshotLookMs=100', 'ledgerKeptMs=0', lossPatience];
   const set = settings.flatMap((each) => ['--set', `settings.${each}`]);
   const words = [...agentWords, '--servers', server().url, '--fleet', fleet, ...set];
   const agent = startConclave(words);
@@ -194,6 +189,7 @@ describe('while an agent runs, its stream', () => {
         });
         expect((await jsm.streams.info(stream)).config.name).toBe(config.name);
         other.signal('SIGKILL');
+        await other.ended;
       },
       /the stream was (recreated|deleted, recreated)/,
     ],
@@ -207,17 +203,20 @@ describe('while an agent runs, its stream', () => {
     ],
   ];
 
-  test.each(fates)(
+  test.concurrent.each(fates)(
     '%s: the agent reports it, stops writing and exits with code 1',
     async (_, change, words) => {
       const fleet = newFleet();
       const stream = `CONCLAVE_${fleet}`;
       const at = ['--servers', server().url, '--fleet', fleet];
-      const agent = startConclave([...agentWords, ...at, '--set', 'settings.appendResignReplicatedMs=5000']);
+      const agent = startConclave([...agentWords, ...at, '--set', `settings.${lossPatience}`]);
       await agent.line(/ada has joined/);
       expect((await conclave(['submit', 'x', '--wait', ...at])).exitCode).toBe(0);
+      // A change takes several steps, and the agent must not judge by the first.
+      agent.signal('SIGSTOP');
       await change(stream);
       const before = await lastOf(stream);
+      agent.signal('SIGCONT');
       // A submit must not be acknowledged.
       const refused = await conclave(['--timeout', '1000', 'submit', 'x', ...at]);
       expect(refused.exitCode).toBe(3);

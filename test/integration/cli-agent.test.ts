@@ -1,5 +1,5 @@
 /** `conclave agent` with programs and with a module as handlers, against a real nats-server. */
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
@@ -7,8 +7,6 @@ import type { AgentView, ExplanationView, OutcomeView, TaskView } from '../../sr
 import { answerOf, conclave, isRunning, startConclave, type Running } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
-
-/** Many processes, one after the other, on a machine that may be busy. */
 
 const server = withServer();
 const folder = mkdtempSync(join(tmpdir(), 'conclave-agent-'));
@@ -169,16 +167,19 @@ describe('an agent that runs programs', () => {
     const { at } = await startAgent(['--run', `slow=${slow}`]);
 
     const { id } = await answerOf<{ id: string }>(['submit', 'slow', ...at]);
-    await vi.waitFor(() => expect(existsSync(pids)).toBe(true), PATIENCE_MS);
+    const started = (): number[] => readFileSync(pids, 'utf8').trim().split(/\s+/).map(Number);
+    await vi.waitFor(() => expect(started()).toHaveLength(2), PATIENCE_MS);
     expect((await conclave(['cancel', id, ...at])).exitCode).toBe(0);
     await vi.waitFor(async () => {
       expect(await answerOf<TaskView>(['task', id, ...at])).toMatchObject({ status: 'cancelled' });
     }, PATIENCE_MS);
-    const timedOut = await outcomeOf(['slow', '--timeout', '500', '--max-retries', '0', ...at]);
-    expect(timedOut.status).toBe('failed');
-    const started = readFileSync(pids, 'utf8').trim().split(/\s+/).map(Number);
-    expect(started).toHaveLength(4);
-    await vi.waitFor(() => expect(started.filter(isRunning)).toEqual([]), PATIENCE_MS);
+    // On a slow machine, the time can be over before the program has started its child.
+    for (let ms = 250; started().length === 2; ms *= 2) {
+      const timedOut = await outcomeOf(['slow', '--timeout', String(ms), '--max-retries', '0', ...at]);
+      expect(timedOut.status).toBe('failed');
+    }
+    expect(started()).toHaveLength(4);
+    await vi.waitFor(() => expect(started().filter(isRunning)).toEqual([]), PATIENCE_MS);
   });
 
   test('leaves at SIGTERM: the fleet sees `left`, not `dead`', async () => {

@@ -27,7 +27,7 @@ describe('help', () => {
 });
 
 describe('with a fleet', () => {
-  const fleet = withUp(['--agents', '2']);
+  const fleet = withUp(['--agents', '2', '--no-http']);
   const here = (...words: string[]): string[] => [...words, '--servers', fleet().document.servers];
 
   test.each([
@@ -55,7 +55,9 @@ describe('with a fleet', () => {
   test.each(['status', 'agents', 'tasks', 'proposals', 'elect', 'verify', 'doctor', 'replay', 'config'])(
     '%s prints one JSON document with --json',
     async (name) => {
-      const { exitCode, stdout } = await conclave(here(name, '--json'));
+      const { exitCode, stdout } = await conclave(
+        here(name, '--json', ...(name === 'doctor' ? ['--listen', '100'] : [])),
+      );
       // The doctor may find something to warn of on this machine.
       expect(name === 'doctor' ? [0, 4] : [0]).toContain(exitCode);
       expect(JSON.parse(stdout)).toEqual(expect.anything());
@@ -123,11 +125,11 @@ describe('with a fleet', () => {
 });
 
 test('remove takes an agent out at once: its process ends, and its tasks go to others', async () => {
-  const { up, document } = await startUp(['--agents', '3']);
+  const { up, document } = await startUp(['--agents', '3', '--no-http']);
   const at = ['--servers', document.servers];
   const follower = document.agents.find(({ id }) => id !== document.leader)?.id ?? '';
   // One for each.
-  await conclave(['submit', 'sleep', '--payload', '{"ms":60000}', '--count', '3', ...at]);
+  await conclave(['submit', 'sleep', '--payload', '{"ms":3600000}', '--count', '3', ...at]);
   const held = await vi.waitFor(async () => {
     const { tasks } = await answerOf<TaskPage>(['tasks', '--agent', follower, '--status', 'running', ...at]);
     expect(tasks).toHaveLength(1);

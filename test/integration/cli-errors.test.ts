@@ -29,10 +29,6 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   await Promise.all(closers.splice(0).map((close) => close()));
-  // Each reserves a gigabyte of the server's disk.
-  for await (const { config } of jsm.streams.list()) {
-    if (config.name !== 'CONCLAVE_known') await jsm.streams.delete(config.name);
-  }
 });
 afterAll(async () => {
   await nc.close();
@@ -221,11 +217,12 @@ describe('a fleet', () => {
     await vi.waitFor(async () => {
       await expect(filler.fleet.submitMany([{ type: 'x' }])).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
     }, PATIENCE_MS);
-    await expectAnswer({
-      words: ['--timeout', '500', 'submit', 'x', '--servers', server().url, '--fleet', full],
-      says: [/the ledger is \d+ % full/, 'compacted'],
-      exitCode: 3,
-    });
+    const words = ['--timeout', '500', 'submit', 'x', '--servers', server().url, '--fleet', full];
+    // On a slow machine, the time can be over before the first refusal.
+    await vi.waitFor(
+      () => expectAnswer({ words, says: [/the ledger is \d+ % full/, 'compacted'], exitCode: 3 }),
+      PATIENCE_MS,
+    );
   });
 });
 

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
 import { conclave, startConclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -9,6 +10,7 @@ import { withServer } from '../support/nats-server.ts';
 const folder = mkdtempSync(join(tmpdir(), 'conclave-files-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const server = withServer();
+const megabyte = Buffer.alloc(1e6, '1');
 const capped = { NODE_OPTIONS: '--max-old-space-size=256' };
 
 test.each([['submit', 'a', '--payload', '-'], ['submit', 'a', '--jsonl', '-'], ['decode']])(
@@ -17,7 +19,7 @@ test.each([['submit', 'a', '--payload', '-'], ['submit', 'a', '--jsonl', '-'], [
     const env = { ...capped, NATS_URL: server().url };
     const { exitCode, stderr } = await conclave([...words, '--json'], {
       env,
-      input: Buffer.alloc(200e6, '1'),
+      input: Readable.from(Array.from({ length: 200 }, () => megabyte)),
     });
     expect(JSON.parse(stderr).error).toMatchObject({
       code: 'TOO_LARGE',

@@ -2,10 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 import { withServer } from '../support/nats-server.ts';
 import { conclave, type Ended } from '../support/command.ts';
 import { freePort } from '../support/free-port.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-input-'));
 afterAll(() => {
@@ -261,16 +262,19 @@ describe('with NATS but no leader', () => {
     [['agents'], nobody],
     [['elect'], 'fleet empty has no electable agent: start one'],
   ])('conclave %s: exit code 3', async (words, message) => {
-    const ended = await conclave([
-      '--timeout',
-      '300',
-      ...words,
-      '--servers',
-      server().url,
-      '--fleet',
-      'empty',
-    ]);
-    expectOneLine(ended, message);
-    expect(ended.exitCode).toBe(3);
+    // On a slow machine, the time can be over before the command has learnt the cause.
+    await vi.waitFor(async () => {
+      const ended = await conclave([
+        '--timeout',
+        '300',
+        ...words,
+        '--servers',
+        server().url,
+        '--fleet',
+        'empty',
+      ]);
+      expectOneLine(ended, message);
+      expect(ended.exitCode).toBe(3);
+    }, PATIENCE_MS);
   });
 });

@@ -24,7 +24,7 @@ const ESCAPE = '\u001b[';
 const BAR = /[█░]{3}/;
 
 describe.skipIf(!hasScript)('on a terminal', () => {
-  const fleet = withUp(['--agents', '2']);
+  const fleet = withUp(['--agents', '2', '--no-http']);
   const here = (...words: string[]): string[] => [...words, '--servers', fleet().document.servers];
   const submit = (): string[] => here('submit', 'sleep', '--payload', '{"ms":5}', '--count', '20', '--wait');
 

@@ -36,7 +36,7 @@ async function fragileServer(): Promise<string> {
 }
 
 test('a server that dies is reported and restarted with its data', async () => {
-  const { up, document } = await startUp(['--agents', '2', '--no-http']);
+  const { up, document } = await startUp(['--agents', '1', '--no-http']);
   const here = ['--servers', document.servers];
   const { id } = await answerOf<OutcomeView>(['submit', 'echo', '--payload', '1', '--wait', ...here]);
   process.kill(document.server.pid, 'SIGKILL');
@@ -58,7 +58,7 @@ test('a server that dies is reported and restarted with its data', async () => {
 
 test('a server that keeps dying ends the command with the reason, leaving nothing behind', async () => {
   const env = { CONCLAVE_NATS_SERVER: await fragileServer() };
-  const up = startConclave(['up', '--json', '--agents', '2', '--no-http'], { env });
+  const up = startConclave(['up', '--json', '--agents', '1', '--no-http'], { env });
   const document = JSON.parse(await up.line(/"kind":"up"/)) as UpDocument;
   process.kill(document.server.pid, 'SIGKILL');
   const { exitCode, stderr } = await up.ended;

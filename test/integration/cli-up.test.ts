@@ -16,8 +16,6 @@ import {
 import { freePort } from '../support/free-port.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
-/** Many processes, one after the other, on a machine that may be busy. */
-
 const folders: string[] = [];
 afterEach(() => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
@@ -115,7 +113,7 @@ describe('with a fleet that `up` has started', () => {
   });
 
   test('cancel stops a running task, and says when there is nothing to stop', async () => {
-    const { id } = await answerOf<{ id: string }>(here('submit', 'sleep', '--payload', '{"ms":60000}'));
+    const { id } = await answerOf<{ id: string }>(here('submit', 'sleep', '--payload', '{"ms":3600000}'));
     expect(await conclave(here('cancel', id))).toMatchObject({
       exitCode: 0,
       stdout: expect.stringContaining('cancel'),
@@ -141,7 +139,7 @@ describe('with a fleet that `up` has started', () => {
   });
 
   test("vote accepts only the proposal's named voters", async () => {
-    const open = ['propose', 'release', '--voter', 'grace', '--quorum', '1', '--timeout', '60000'];
+    const open = ['propose', 'release', '--voter', 'grace', '--quorum', '1', '--timeout', '1h'];
     const { id } = await answerOf<{ id: string }>(here(...open));
     const stranger = await conclave(here('vote', id, 'approve', '--as', 'mallory'));
     expect(stranger).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('mallory') });
@@ -210,7 +208,7 @@ describe('with a fleet that `up` has started', () => {
 });
 
 test('`up` reports a killed agent and keeps running', async () => {
-  const { up, document } = await startUp(['--agents', '3']);
+  const { up, document } = await startUp(['--agents', '2', '--no-http']);
   const at = ['--servers', document.servers];
   const leader = document.agents.find(({ id }) => id === document.leader);
   process.kill(leader?.pid ?? 0, 'SIGKILL');
@@ -226,7 +224,10 @@ describe('`up` leaves nothing behind', () => {
   test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
     'at %s: no process, no folder, exit code 0',
     async (signal) => {
-      const { up, document } = await startUp(['--agents', '2']);
+      // One case is enough to show that the HTTP server stops too.
+      const { up, document } = await startUp(
+        signal === 'SIGINT' ? ['--agents', '2'] : ['--agents', '1', '--no-http'],
+      );
       expect(pidsOf(document).every(isRunning)).toBe(true);
       expect(existsSync(document.server.dir)).toBe(true);
       up.signal(signal);
@@ -237,7 +238,7 @@ describe('`up` leaves nothing behind', () => {
   );
 
   test('when it is killed: the agents and the server end by themselves', async () => {
-    const { up, document } = await startUp(['--agents', '3']);
+    const { up, document } = await startUp(['--agents', '2', '--no-http']);
     up.signal('SIGKILL');
     await up.ended;
     await untilGone(pidsOf(document));
@@ -286,7 +287,7 @@ test('`up` gives its agents their configured grace period, and prints it', async
 test('with --dir, the fleet resumes its state and the folder is kept', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'conclave-cli-'));
   folders.push(dir);
-  const first = await startUp(['--agents', '2', '--dir', dir]);
+  const first = await startUp(['--agents', '1', '--no-http', '--dir', dir]);
   const at = ['--servers', first.document.servers];
   const { id } = await answerOf<OutcomeView>(['submit', 'echo', '--payload', '7', '--wait', ...at]);
   const refused = await conclave(['up', '--dir', dir]);
@@ -294,7 +295,7 @@ test('with --dir, the fleet resumes its state and the folder is kept', async () 
   first.up.signal('SIGINT');
   await first.up.ended;
 
-  const second = await startUp(['--agents', '2', '--dir', dir]);
+  const second = await startUp(['--agents', '1', '--no-http', '--dir', dir]);
   expect(second.document.term).toBeGreaterThan(first.document.term);
   const again = ['--servers', second.document.servers];
   expect(await answerOf<OutcomeView>(['task', id, ...again])).toMatchObject({
@@ -307,14 +308,13 @@ test('with --dir, the fleet resumes its state and the folder is kept', async () 
   expect(existsSync(dir)).toBe(true);
 });
 
-test('a port in use gives a clear error, and the summary suggests commands to try', async () => {
-  const { document } = await startUp(['--agents', '1', '--fleet', 'night']);
-  const port = new URL(document.servers).port;
+test('the summary suggests commands to try, and a port in use gives a clear error', async () => {
+  const port = String(await freePort());
+  const up = startConclave(['up', '--agents', '1', '--fleet', 'night', '--port', port]);
+  expect(await up.line(/conclave agents.* --fleet night/)).toBeTruthy();
+  expect(await up.line(/nats.* req conclave\.night\.api\.submit '\{"type":"echo"\}'/)).toBeTruthy();
   expect(await conclave(['up', '--port', port])).toMatchObject({
     exitCode: 3,
     stderr: `conclave: port ${port} is in use; give another --port, or none for a free one\n`,
   });
-  const up = startConclave(['up', '--agents', '1', '--fleet', 'night']);
-  expect(await up.line(/conclave agents.* --fleet night/)).toBeTruthy();
-  expect(await up.line(/nats.* req conclave\.night\.api\.submit '\{"type":"echo"\}'/)).toBeTruthy();
 });

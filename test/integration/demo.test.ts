@@ -17,11 +17,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const main = join(import.meta.dirname, '..', '..', 'dist', 'examples', 'threat-hunt', 'main.js');
 const directories = 60;
 const filesEach = 5;
-const patienceMs = 120_000;
+
 /** Temporary files of the demo go here, so that what it leaves behind shows. */
 let temporary = '';
 let tree = '';
@@ -45,51 +46,47 @@ afterAll(() => {
 });
 
 describe('the demo', () => {
-  test(
-    'kills its leader, loses nothing, quarantines two files and leaves the innocent one',
-    { timeout: patienceMs },
-    async () => {
-      const hashes = join(temporary, 'hashes.txt');
-      const { stdout } = await promisify(execFile)(
-        process.execPath,
-        [main, '--dir', tree, '--hashes', hashes, '--keep'],
-        { env: { ...process.env, TMPDIR: temporary }, timeout: patienceMs },
-      );
-      const last = stdout.trimEnd().split('\n').at(-1) ?? '';
-      const files = directories * filesEach + 2 + 3;
-      expect(JSON.parse(last)).toMatchObject({
-        failed: 0,
-        lost: 0,
-        double_outcomes: 0,
-        files,
-        findings: 3,
-        quarantined: 2,
-        voted_down: 1,
-        leader_killed: true,
-        wrong_hashes: 0,
-        ledger_ok: true,
-      });
-      const { tasks, completed, term, failover_ms, seconds } = JSON.parse(last);
-      expect(completed).toBe(tasks);
-      expect(stdout.match(/incident: quarantine (approved|rejected)/g)).toHaveLength(3);
-      expect(term).toBeGreaterThanOrEqual(2);
-      expect(failover_ms).toBeGreaterThan(0);
-      expect(seconds).toBeGreaterThan(0);
+  test('kills its leader, loses nothing, quarantines two files and leaves the innocent one', async () => {
+    const hashes = join(temporary, 'hashes.txt');
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      [main, '--dir', tree, '--hashes', hashes, '--keep'],
+      { env: { ...process.env, TMPDIR: temporary }, timeout: PATIENCE_MS },
+    );
+    const last = stdout.trimEnd().split('\n').at(-1) ?? '';
+    const files = directories * filesEach + 2 + 3;
+    expect(JSON.parse(last)).toMatchObject({
+      failed: 0,
+      lost: 0,
+      double_outcomes: 0,
+      files,
+      findings: 3,
+      quarantined: 2,
+      voted_down: 1,
+      leader_killed: true,
+      wrong_hashes: 0,
+      ledger_ok: true,
+    });
+    const { tasks, completed, term, failover_ms, seconds } = JSON.parse(last);
+    expect(completed).toBe(tasks);
+    expect(stdout.match(/incident: quarantine (approved|rejected)/g)).toHaveLength(3);
+    expect(term).toBeGreaterThanOrEqual(2);
+    expect(failover_ms).toBeGreaterThan(0);
+    expect(seconds).toBeGreaterThan(0);
 
-      const scratch = /^ +kept +(.+)$/m.exec(stdout)?.[1] ?? '';
-      expect(existsSync(join(scratch, 'home', 'documents', 'payroll-2031.xlsm.scr'))).toBe(true);
-      expect(readdirSync(join(scratch, 'home', 'downloads'))).toEqual([]);
-      expect(readdirSync(join(scratch, 'home', 'cache'))).toEqual([]);
-      expect(readdirSync(join(scratch, 'quarantine'))).toHaveLength(2);
-      await expectSameAsSha256sum(hashes, scratch);
+    const scratch = /^ +kept +(.+)$/m.exec(stdout)?.[1] ?? '';
+    expect(existsSync(join(scratch, 'home', 'documents', 'payroll-2031.xlsm.scr'))).toBe(true);
+    expect(readdirSync(join(scratch, 'home', 'downloads'))).toEqual([]);
+    expect(readdirSync(join(scratch, 'home', 'cache'))).toEqual([]);
+    expect(readdirSync(join(scratch, 'quarantine'))).toHaveLength(2);
+    await expectSameAsSha256sum(hashes, scratch);
 
-      rmSync(scratch, { recursive: true });
-      rmSync(hashes);
-      expect(readdirSync(temporary)).toEqual(['tree']);
-    },
-  );
+    rmSync(scratch, { recursive: true });
+    rmSync(hashes);
+    expect(readdirSync(temporary)).toEqual(['tree']);
+  });
 
-  test('ends its processes and removes its folders when interrupted', { timeout: patienceMs }, async () => {
+  test('ends its processes and removes its folders when interrupted', async () => {
     const child = spawn(process.execPath, [main, '--dir', tree], {
       env: { ...process.env, TMPDIR: temporary },
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -105,7 +102,7 @@ describe('the demo', () => {
     expect(readdirSync(temporary)).toEqual(['tree']);
   });
 
-  test('reports an unknown option and an invalid folder', { timeout: patienceMs }, async () => {
+  test('reports an unknown option and an invalid folder', async () => {
     const run = promisify(execFile);
     await expect(run(process.execPath, [main, '--no-such'])).rejects.toMatchObject({ code: 2 });
     await expect(run(process.execPath, [main, '--dir', join(tree, 'empty')])).rejects.toMatchObject({

@@ -1,5 +1,13 @@
 /** A fleet as `nats micro` discovers it, using the NATS library's micro client, which validates the replies. */
-import { connect, JSONCodec, type NatsConnection, type ServiceInfo, type ServiceStats } from 'nats';
+import {
+  connect,
+  JSONCodec,
+  RequestStrategy,
+  type NatsConnection,
+  type ServiceClient,
+  type ServiceInfo,
+  type ServiceStats,
+} from 'nats';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -7,7 +15,7 @@ import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 import { conclave } from '../support/command.ts';
 import { startJsonAgent } from '../support/json-agent.ts';
 import { withServer } from '../support/nats-server.ts';
-import { PATIENCE_MS, until } from '../support/until.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const server = withServer();
 const json = JSONCodec<Heartbeat>();
@@ -44,17 +52,36 @@ async function all<T>(found: Promise<AsyncIterable<T>>): Promise<T[]> {
   return list;
 }
 
+/** For questions to one instance. */
+const askingOne = (): ServiceClient =>
+  nc.services.client({ strategy: RequestStrategy.Count, maxMessages: 1, maxWait: PATIENCE_MS });
+const patiently = { timeout: PATIENCE_MS };
+
+/** The command listens only for a moment, so on a slow machine it can miss an agent. */
+async function fleetsListed(): Promise<unknown> {
+  return JSON.parse((await conclave(['fleets', '--json'], { env: { NATS_URL: server().url } })).stdout);
+}
+
 const idsOf = (found: readonly { readonly id: string }[]): string[] => found.map(({ id }) => id).sort();
 
 test('each agent is an instance of its fleet, found by its id', async () => {
   const client = nc.services.client();
-  await until(async () => (await all(client.ping('conclave-agent-default'))).length === 2);
-  expect(idsOf(await all(client.ping('conclave-agent-default')))).toEqual(['ada', 'cas']);
-  expect(idsOf(await all(client.ping('conclave-agent-other')))).toEqual(['ada']);
-  expect(new Set((await all(client.ping())).map(({ name }) => name))).toEqual(
-    new Set(['conclave-agent-default', 'conclave-agent-other', 'conclave-api-default', 'conclave-api-other']),
-  );
-  const [info]: ServiceInfo[] = await all(client.info('conclave-agent-default', 'cas'));
+  // The client listens only for a moment, so on a slow machine it can miss an instance.
+  await expect
+    .poll(async () => idsOf(await all(client.ping('conclave-agent-default'))))
+    .toEqual(['ada', 'cas']);
+  await expect.poll(async () => idsOf(await all(client.ping('conclave-agent-other')))).toEqual(['ada']);
+  await expect
+    .poll(async () => new Set((await all(client.ping())).map(({ name }) => name)))
+    .toEqual(
+      new Set([
+        'conclave-agent-default',
+        'conclave-agent-other',
+        'conclave-api-default',
+        'conclave-api-other',
+      ]),
+    );
+  const [info]: ServiceInfo[] = await all(askingOne().info('conclave-agent-default', 'cas'));
   expect(info).toMatchObject({
     description: expect.stringMatching(/^cas /) as string,
     metadata: { fleet: 'default', agent: 'cas', language: 'javascript', protocol: '1' },
@@ -65,18 +92,23 @@ test('each agent is an instance of its fleet, found by its id', async () => {
 test('an agent replies with its last heartbeat and its work statistics', async () => {
   await (await fleet.submit({ type: 'echo' })).result();
   await (await fleet.submit({ type: 'fail', maxRetries: 0 })).outcome();
-  const beat = json.decode((await nc.request('conclave.default.status.cas')).data);
-  expect(beat).toMatchObject({ intervalMs: 1_000, electable: false, running: [] });
-  const [stats]: ServiceStats[] = await all(nc.services.client().stats('conclave-agent-default', 'cas'));
+  let asked = 0;
+  const beat = async (): Promise<Heartbeat> => {
+    asked += 1;
+    return json.decode((await nc.request('conclave.default.status.cas', '', patiently)).data);
+  };
+  // The last heartbeat may be from the time of a task.
+  await expect.poll(beat).toMatchObject({ intervalMs: 1_000, electable: false, running: [] });
+  const [stats]: ServiceStats[] = await all(askingOne().stats('conclave-agent-default', 'cas'));
   const [status] = stats?.endpoints ?? [];
-  expect(status).toMatchObject({ num_requests: 1, num_errors: 0 });
+  expect(status).toMatchObject({ num_requests: asked, num_errors: 0 });
   expect(status?.data).toMatchObject({ role: 'worker', term: 1, running: 0, completed: 1, failed: 1 });
   expect(JSON.stringify(status?.data).length).toBeLessThan(1_024);
 });
 
 test('the leader counts requests and errors by verb', async () => {
-  await nc.request('conclave.default.api.task', '{"id":"nope"}');
-  const [stats]: ServiceStats[] = await all(nc.services.client().stats('conclave-api-default', 'ada'));
+  await nc.request('conclave.default.api.task', '{"id":"nope"}', patiently);
+  const [stats]: ServiceStats[] = await all(askingOne().stats('conclave-api-default', 'ada'));
   const task = stats?.endpoints?.find(({ name }) => name === 'task');
   expect(task).toMatchObject({ num_requests: 1, num_errors: 1 });
   expect(task?.last_error).toContain('no task nope');
@@ -91,8 +123,7 @@ test('`conclave fleets` lists every fleet of the account, including one without 
     log: silentLog,
   });
   await left.leave();
-  const { stdout } = await conclave(['fleets', '--json'], { env: { NATS_URL: server().url } });
-  expect(JSON.parse(stdout)).toEqual([
+  await expect.poll(fleetsListed).toEqual([
     { fleet: 'default', leader: 'ada', agents: 2 },
     { fleet: 'left', leader: null, agents: 0 },
     { fleet: 'other', leader: 'ada', agents: 1 },
@@ -102,12 +133,11 @@ test('`conclave fleets` lists every fleet of the account, including one without 
 test('`conclave fleets` counts an agent that is not a micro service', async () => {
   const stranger = await startJsonAgent({ servers: server().url, id: 'py', handles: ['nothing'] });
   onTestFinished(() => stranger.close());
-  const { stdout } = await conclave(['fleets', '--json'], { env: { NATS_URL: server().url } });
-  expect(JSON.parse(stdout)).toContainEqual({ fleet: 'default', leader: 'ada', agents: 3 });
+  await expect.poll(fleetsListed).toContainEqual({ fleet: 'default', leader: 'ada', agents: 3 });
 });
 
 test('connection names include fleet, role and id', async () => {
-  const answer = await nc.request('$SYS.REQ.ACCOUNT.PING.CONNZ', '{}', { timeout: PATIENCE_MS });
+  const answer = await nc.request('$SYS.REQ.ACCOUNT.PING.CONNZ', '{}', patiently);
   const { connections } = answer.json<{ data: { connections: { name?: string }[] } }>().data;
   expect(connections.map(({ name }) => name)).toEqual(
     expect.arrayContaining([

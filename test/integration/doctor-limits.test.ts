@@ -1,15 +1,18 @@
 /** The doctor judges a limited account as the server judges an agent with the same options. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { examine, type ExamineOptions } from '../../src/cli/doctor/examine.ts';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
 import { MIB } from '../../src/domain/capacity/ledger-size.ts';
 import { joinFleet, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { limitedAccount, managed, serverWith, type Access } from '../support/limited-account.ts';
+
+cleanUpAfterAll();
 
 async function join(access: Access, options: Partial<JoinOptions> = {}): Promise<void> {
   const agent = await joinFleet({ ...access, id: 'ada', handleSignals: false, log: silentLog, ...options });
-  onTestFinished(() => agent.leave().catch(() => undefined));
+  cleanUp(() => agent.leave().catch(() => undefined));
 }
 
 /** The findings by check, each as one line. */
@@ -22,7 +25,7 @@ async function doctor(
   return Object.fromEntries(findings.map((each) => [each.check, lineOf(each)]));
 }
 
-test('the limits of a tier are read, before and after the fleet exists', async () => {
+test.concurrent('the limits of a tier are read, before and after the fleet exists', async () => {
   const access = await limitedAccount({
     tiered_limits: { R1: { disk_storage: 512 * MIB, streams: 2, consumer: 9 } },
   });
@@ -47,7 +50,7 @@ test('the limits of a tier are read, before and after the fleet exists', async (
   );
 });
 
-test('a snapshot stream that is missing, too small, or has no room is reported', async () => {
+test.concurrent('a snapshot stream that is missing, too small, or has no room is reported', async () => {
   const access = await limitedAccount({ disk_storage: 512 * MIB });
   await join(access);
   const name = 'CONCLAVE-SNAPSHOTS_default';
@@ -61,14 +64,14 @@ test('a snapshot stream that is missing, too small, or has no room is reported',
   expect((await doctor(access))['snapshot stream']).toMatch(/^error .*cannot be created.*storage limit/);
 });
 
-test('too few subscriptions are counted', async () => {
+test.concurrent('too few subscriptions are counted', async () => {
   const found = await doctor(await limitedAccount({ subs: 20 }));
   expect(found['subscriptions']).toMatch(
     /^warning a connection of this user may have 20,.*raise max_subscriptions/,
   );
 });
 
-test('following its advice on message size clears the finding', async () => {
+test.concurrent('following its advice on message size clears the finding', async () => {
   const access = await limitedAccount({ payload: 65_536 });
   expect((await doctor(access))['message size']).toMatch(
     'entryBytesMax and settings.payloadBytesMax of at most 32768',
@@ -77,7 +80,7 @@ test('following its advice on message size clears the finding', async () => {
   expect((await doctor(access, { settings }))['message size']).toMatch(/^ok /);
 });
 
-test('on a leaf node it asks in the given domain, and advises the domain first', async () => {
+test.concurrent('on a leaf node it asks in the given domain, and advises the domain first', async () => {
   const hub = await serverWith(
     'jetstream { store_dir: "$FOLDER/js", domain: hub }\nleafnodes { listen: "127.0.0.1:-1" }',
   );

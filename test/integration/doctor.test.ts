@@ -1,6 +1,6 @@
 /** `conclave doctor` on real servers: no findings on a healthy one, and the cause and the fix on each faulty one. */
 import { connect, type ConnectionOptions, type NatsConnection, type StreamConfig } from 'nats';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
@@ -9,6 +9,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { startAgent, endAgents } from '../support/agent-process.ts';
 import { conclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { until } from '../support/until.ts';
 
@@ -18,7 +19,8 @@ const connections: NatsConnection[] = [];
 const servers: RawServer[] = [];
 let count = 0;
 
-afterEach(async () => {
+// The tests run concurrently, because an examination mostly waits.
+afterAll(async () => {
   await endAgents();
   await Promise.all(agents.splice(0).map((agent) => agent.leave().catch(() => undefined)));
   await Promise.all(connections.splice(0).map((nc) => nc.close()));
@@ -45,6 +47,7 @@ async function join(options: Partial<JoinOptions>): Promise<Agent> {
     handleSignals: false,
     tasks,
     ...options,
+    settings: { ...patientSettings, heartbeatIntervalMs: 250, leaveGraceMs: 200, ...options.settings },
   });
   agents.push(agent);
   return agent;
@@ -55,8 +58,17 @@ function newFleet(): string {
   return `fleet_${count}`;
 }
 
-/** Short, but longer than the heartbeat interval of a small fleet. */
-const listenMs = 1_500;
+/** For the checks that need no heartbeat. */
+const listenMs = 1;
+/** The doctor warns of a round trip or a blocked event loop by `probeIntervalMs`. With this value, a slow machine gives no warning. */
+const lenient = { probeIntervalMs: 30_000, leaderSilenceMs: 60_000 };
+/** For the checks of heartbeats: many of them come in this time. */
+const hearing = { listenMs: 2_000, settings: lenient };
+const hearingWords = [
+  '--listen',
+  String(hearing.listenMs),
+  ...Object.entries(lenient).flatMap(([name, value]) => ['--set', `settings.${name}=${value}`]),
+];
 
 function one(findings: readonly Finding[], check: string): Finding {
   const found = findings.filter((each) => each.check === check);
@@ -70,12 +82,13 @@ function bad(findings: readonly Finding[]): string[] {
     .map(({ check }) => check);
 }
 
-describe('a healthy fleet', () => {
+describe.concurrent('a healthy fleet', () => {
   test('passes with exit code 0 and one line per check, with only fsync unknown', async () => {
     const fleet = newFleet();
     await join({ fleet });
     const { exitCode, stdout, stderr } = await conclave([
       'doctor',
+      ...hearingWords,
       '--servers',
       server().url,
       '--fleet',
@@ -95,6 +108,8 @@ describe('a healthy fleet', () => {
     const { exitCode, stdout } = await conclave([
       'doctor',
       '--json',
+      '--listen',
+      '1',
       '--servers',
       server().url,
       '--fleet',
@@ -114,7 +129,14 @@ describe('a healthy fleet', () => {
     const fleet = newFleet();
     const { fleet: client } = await join({ fleet });
     await client.submit({ type: 'paint' });
-    const { exitCode, stdout } = await conclave(['doctor', '--servers', server().url, '--fleet', fleet]);
+    const { exitCode, stdout } = await conclave([
+      'doctor',
+      ...hearingWords,
+      '--servers',
+      server().url,
+      '--fleet',
+      fleet,
+    ]);
     expect(exitCode).toBe(4);
     expect(stdout).toMatch(
       /^warning +health: degraded: 1 pending task is of type `paint`.*→ start an agent/m,
@@ -122,7 +144,7 @@ describe('a healthy fleet', () => {
   });
 });
 
-describe('a server', () => {
+describe.concurrent('a server', () => {
   test.each([
     ['always', 'ok', 'before each acknowledgement'],
     ['lazy', 'warning', 'some time after the acknowledgement'],
@@ -155,7 +177,7 @@ describe('a server', () => {
 
   test('with JetStream disabled under a fleet: reports that, and does not advise starting an agent', async () => {
     const sick = await raw('jetstream { store_dir: "$FOLDER/js" }');
-    const settings = { snapshotLookMs: 200, heartbeatIntervalMs: 200 };
+    const settings = { snapshotLookMs: 200 };
     const { fleet } = await join({ servers: sick.url, settings });
     await sick.reload('');
     await until(async () => (await fleet.status()).health === 'unhealthy');
@@ -211,7 +233,7 @@ authorization { users: [
   });
 });
 
-describe('a ledger', () => {
+describe.concurrent('a ledger', () => {
   async function editStream(fleet: string, change: Partial<StreamConfig>): Promise<void> {
     const nc = await nats(server().url);
     const { streams } = await nc.jetstreamManager();
@@ -257,7 +279,7 @@ describe('a ledger', () => {
       const { state } = await jsm.streams.info(`CONCLAVE-SNAPSHOTS_${fleet}`).catch(() => ({ state: null }));
       return (state?.messages ?? 0) > 1;
     };
-    await expect.poll(has).toBe(true);
+    await until(has);
     await agent.leave();
     const { config } = await jsm.streams.info(`CONCLAVE_${fleet}`);
     await jsm.streams.delete(config.name);
@@ -284,10 +306,12 @@ describe('a ledger', () => {
   });
 });
 
-describe('a process', () => {
+describe.concurrent('a process', () => {
   test('that subscribes to private subjects gives an error that says how to find it', async () => {
     const fleet = newFleet();
-    (await nats(server().url, { name: 'a curious one' })).subscribe(`_conclave.${fleet}.>`);
+    const curious = await nats(server().url, { name: 'a curious one' });
+    curious.subscribe(`_conclave.${fleet}.>`);
+    await curious.flush();
     const findings = await examine({ servers: server().url, fleet, listenMs });
     expect(one(findings, 'private subjects')).toMatchObject({
       verdict: 'error',
@@ -300,7 +324,7 @@ describe('a process', () => {
     const fleet = newFleet();
     await join({ fleet });
     const clock = { ...realClock, wallNow: () => realClock.wallNow() + 90_000 };
-    const findings = await examine({ servers: server().url, fleet, listenMs, clock });
+    const findings = await examine({ servers: server().url, fleet, ...hearing, clock });
     expect(one(findings, 'clock')).toMatchObject({
       verdict: 'warning',
       found: "this machine's clock is 1 min ahead of the server's",
@@ -332,7 +356,7 @@ describe('a process', () => {
     const heard = nc.subscribe(`conclave.${fleet}.agent.heartbeat.ada`, { max: 1 });
     for await (const { data } of heard) {
       const beat = { ...(JSON.parse(new TextDecoder().decode(data)) as object), incarnation: 'other' };
-      const examining = examine({ servers: server().url, fleet, listenMs });
+      const examining = examine({ servers: server().url, fleet, ...hearing });
       const timer = setInterval(() => {
         nc.publish(`conclave.${fleet}.agent.heartbeat.ada`, JSON.stringify(beat));
       }, 100);

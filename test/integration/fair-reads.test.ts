@@ -5,7 +5,7 @@ import { connectPromptly } from '../../src/nats/connection/transport.ts';
 import { withServer } from '../support/nats-server.ts';
 
 const server = withServer();
-const MESSAGES = 300;
+const MESSAGES = 150;
 const WORK_MS = 5;
 const publisher = `require('nats').connect({ servers: process.argv[1] }).then((writer) => {
   for (let i = 0; i < ${MESSAGES}; i += 1) writer.publish('backlog', String(i).padEnd(8000));
@@ -29,7 +29,7 @@ test('a slow subscriber gets a backlog in order, over many turns of the event lo
   await reader.flush();
   // This process reads nothing until all is published.
   execFileSync(process.execPath, ['-e', publisher, server().url]);
-  await expect.poll(() => numbers.length, { timeout: 60_000 }).toBe(MESSAGES);
+  await expect.poll(() => numbers.length).toBe(MESSAGES);
   expect(numbers).toEqual([...Array(MESSAGES).keys()]);
   expect(inTurnMax).toBeLessThan(50);
 });

@@ -1,14 +1,16 @@
 /** Fleets of agents in this process, on a real nats-server, through the public API. */
-import { StringCodec } from 'nats';
+import { StringCodec, type ServiceInfo } from 'nats';
 import { expect, test } from 'vitest';
 import { connectFleet, DoNotRetry, verifyLedger, type JoinOptions } from '../../src/index.ts';
 import { elsewhere, withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const server = withServer();
 const text = StringCodec();
 const { join, client, stranger, freshName } = withFleets(server);
 
+const patiently = { timeout: PATIENCE_MS };
 const quick = { retryBackoffMs: 10, leaveGraceMs: 200 };
 
 test('the first agent leads, and its fleet completes a task and decides a proposal', async () => {
@@ -104,11 +106,12 @@ test('higher priority goes first, then age', async () => {
   const fleet = freshName();
   const order: unknown[] = [];
   let release: () => void = () => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
   const { fleet: caller } = await join({
     fleet,
     id: 'ada',
     tasks: {
-      hold: () => new Promise<void>((resolve) => (release = resolve)),
+      hold: () => released,
       note: (task) => order.push(task.payload),
     },
   });
@@ -246,7 +249,7 @@ test('the plain protocol works with only NATS and JSON', async () => {
   await join({ fleet, id: 'ada', tasks: { scan: () => ({ findings: [] }) } });
   const nc = await stranger();
   const ended = nc.subscribe(`conclave.${fleet}.event.task.completed`, { max: 1 });
-  const reply = await nc.request(`conclave.${fleet}.api.submit`, text.encode('{"type":"scan"}'));
+  const reply = await nc.request(`conclave.${fleet}.api.submit`, text.encode('{"type":"scan"}'), patiently);
   const { id } = JSON.parse(text.decode(reply.data)) as { id: string };
   for await (const message of ended) {
     const event = JSON.parse(text.decode(message.data)) as {
@@ -259,6 +262,7 @@ test('the plain protocol works with only NATS and JSON', async () => {
   const bad = await nc.request(
     `conclave.${fleet}.api.submit`,
     text.encode('{"type":"scan","priority":"high"}'),
+    patiently,
   );
   expect(bad.headers?.get('Nats-Service-Error-Code')).toBe('400');
   expect(JSON.parse(text.decode(bad.data))).toMatchObject({
@@ -271,8 +275,10 @@ test('the leader is a micro service', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const nc = await stranger();
-  const found = [];
-  for await (const service of await nc.services.client().info(`conclave-api-${fleet}`)) found.push(service);
+  const found: ServiceInfo[] = [];
+  // The client stops listening after a moment.
+  while (found.length === 0)
+    for await (const service of await nc.services.client().info(`conclave-api-${fleet}`)) found.push(service);
   expect(found).toHaveLength(1);
   expect(found[0]?.endpoints.map(({ name }) => name)).toContain('submit');
 });
@@ -297,11 +303,12 @@ test('bad options to join and connect name the field', async () => {
   });
 });
 
-test('the ledger verifies after all these tests', async () => {
+test('the ledger verifies after many tasks and a vote', async () => {
   const fleet = freshName();
   const { fleet: caller } = await join({
     fleet,
     id: 'ada',
+    slots: 50,
     tasks: { echo: (task) => task.payload },
     vote: () => 'approve',
   });

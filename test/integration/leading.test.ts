@@ -84,6 +84,7 @@ test('the leader stretches the interval so that heartbeats stay under the cap', 
 test('an attempt that runs too long is aborted; a handler that ignores that keeps its slot', async () => {
   const fleet = freshName();
   let release: () => void = () => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
   const { fleet: caller } = await join({
     fleet,
     id: 'ada',
@@ -94,7 +95,7 @@ test('an attempt that runs too long is aborted; a handler that ignores that keep
             reject(new Error('stopped'));
           });
         }),
-      deaf: () => new Promise<void>((resolve) => (release = resolve)),
+      deaf: () => released,
       quick: () => 'done',
     },
   });

@@ -1,12 +1,15 @@
 /** An account's limits on subscriptions, connections, consumers and message size: the fleet works, or says which to raise. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { joinFleet, type Agent, type JoinOptions, type Log } from '../../src/index.ts';
 import { SUBSCRIPTIONS_NEEDED } from '../../src/nats/connection/connection-limits.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { limitedAccount, serverWith, type Access } from '../support/limited-account.ts';
 import { makeOperator } from '../support/operator.ts';
 import { startTcpProxy } from '../support/tcp-proxy.ts';
 import { until } from '../support/until.ts';
+
+cleanUpAfterAll();
 
 async function join(access: Access, options: Partial<JoinOptions> = {}): Promise<Agent> {
   const tasks: JoinOptions['tasks'] = {
@@ -24,7 +27,7 @@ async function join(access: Access, options: Partial<JoinOptions> = {}): Promise
     log: silentLog,
     ...options,
   });
-  onTestFinished(() => agent.leave().catch(() => undefined));
+  cleanUp(() => agent.leave().catch(() => undefined));
   return agent;
 }
 
@@ -39,7 +42,7 @@ const lacksSubscriptions = {
   ) as string,
 };
 
-test('the documented number of subscriptions is enough to lead, and to take over', async () => {
+test.concurrent('the documented number of subscriptions is enough to lead, and to take over', async () => {
   const access = await limitedAccount({ subs: SUBSCRIPTIONS_NEEDED });
   const ada = await join(access);
   const bob = await join(access, { id: 'bob' });
@@ -49,11 +52,11 @@ test('the documented number of subscriptions is enough to lead, and to take over
   expect(bob.isLeader).toBe(true);
 });
 
-test.each([3, 20])('with %i subscriptions, the first agent is refused', async (subs) => {
+test.concurrent.each([3, 20])('with %i subscriptions, the first agent is refused', async (subs) => {
   await expect(join(await limitedAccount({ subs }))).rejects.toMatchObject(lacksSubscriptions);
 });
 
-test('a standby that lacks the subscriptions to lead resigns and ends, and another takes over', async () => {
+test.concurrent('a standby that lacks the subscriptions to lead resigns and ends, and another takes over', async () => {
   const operator = makeOperator();
   const { url } = await serverWith(`${operator.config}\njetstream { store_dir: "$FOLDER/js" }`);
   const access = { servers: [url], creds: operator.user('any').creds };
@@ -64,11 +67,11 @@ test('a standby that lacks the subscriptions to lead resigns and ends, and anoth
   await works(await join(access, { id: 'cas' }));
 });
 
-test('without a connection for the ledger, the first agent is refused', async () => {
+test.concurrent('without a connection for the ledger, the first agent is refused', async () => {
   await expect(join(await limitedAccount({ conn: 1 }))).rejects.toThrow(/raise max_connections.*up to 3/);
 });
 
-test('without a connection for snapshots, the fleet is degraded and names the limit', async () => {
+test.concurrent('without a connection for snapshots, the fleet is degraded and names the limit', async () => {
   const ada = await join(await limitedAccount({ conn: 2 }), {
     settings: { snapshotEntries: 2, snapshotLookMs: 100 },
   });
@@ -78,7 +81,7 @@ test('without a connection for snapshots, the fleet is degraded and names the li
   );
 });
 
-test('a standby without a consumer says which limit to raise, and the fleet still fails over', async () => {
+test.concurrent('a standby without a consumer says which limit to raise, and the fleet still fails over', async () => {
   const access = await limitedAccount({ consumer: 1, max_ack_pending: 1 });
   const warnings: string[] = [];
   const log: Log = { ...silentLog, warn: (_, message) => warnings.push(message) };
@@ -90,11 +93,11 @@ test('a standby without a consumer says which limit to raise, and the fleet stil
   await works(bob);
 });
 
-test("an account's max_payload is noticed even if the server announces it late, and the advice works", async () => {
+test.concurrent("an account's max_payload is noticed even if the server announces it late, and the advice works", async () => {
   const access = await limitedAccount({ payload: 65_536 });
   const port = Number(new URL(access.servers[0] ?? '').port);
   const proxy = await startTcpProxy({ port }, { edit: holdBackSecondInfo() });
-  onTestFinished(() => proxy.stop());
+  cleanUp(() => proxy.stop());
   await expect(join({ ...access, servers: [proxy.url] })).rejects.toThrow(
     'lower it and settings.payloadBytesMax',
   );

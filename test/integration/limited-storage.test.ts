@@ -1,5 +1,5 @@
 /** A fleet's streams fit the JetStream limits of its account and its server, or the first agent is refused with a remedy. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { MIB } from '../../src/domain/capacity/ledger-size.ts';
 import { joinFleet, startPrivateServer, type Agent, type JoinOptions } from '../../src/index.ts';
 import { planStreams } from '../../src/nats/streams/stream-plan.ts';
@@ -11,8 +11,11 @@ import {
   serverWith,
   type Access,
 } from '../support/limited-account.ts';
+import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { binary } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
+
+cleanUpAfterAll();
 
 const tasks = { echo: ({ payload }: { payload: unknown }) => payload };
 
@@ -25,7 +28,7 @@ async function join(access: Access, options: Partial<JoinOptions> = {}): Promise
     log: silentLog,
     ...options,
   });
-  onTestFinished(() => agent.leave().catch(() => undefined));
+  cleanUp(() => agent.leave().catch(() => undefined));
   return agent;
 }
 
@@ -41,7 +44,7 @@ async function works(agent: Agent): Promise<void> {
   expect(await (await agent.fleet.submit({ type: 'echo', payload: 7 })).result()).toBe(7);
 }
 
-describe('a new fleet', () => {
+describe.concurrent('a new fleet', () => {
   test.each([
     ['no limits', {}, '', 1024],
     ['exactly enough storage', { disk_storage: 2048 * MIB }, '', 1024],
@@ -78,7 +81,7 @@ describe('a new fleet', () => {
 
   test('still fits on the private server after sixteen others', async () => {
     const server = await startPrivateServer({ binary, syncAlways: false });
-    onTestFinished(() => server.stop());
+    cleanUp(() => server.stop());
     const access = { servers: [server.url] };
     const fleets = Array.from({ length: 17 }, (_, i) => `f${i}`);
     await Promise.all(fleets.map((fleet) => join(access, { fleet })));
@@ -153,7 +156,7 @@ describe('a new fleet', () => {
   });
 });
 
-describe('a small ledger', () => {
+describe.concurrent('a small ledger', () => {
   test('that an operator made is accepted, and gets a snapshot stream that fits', async () => {
     const access = await limitedAccount({}, 'max_file_store: 200MB');
     await (await join(access)).leave();
@@ -172,7 +175,7 @@ describe('a small ledger', () => {
   });
 });
 
-describe('on a cluster', () => {
+describe.concurrent('on a cluster', () => {
   test('an account without tiers is charged for each replica', () => {
     const account = { limits: { max_storage: 3072 * MIB } };
     const plan = planStreams({ desired: { replicas: 3 }, account, snapshots: null });

@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createUser } from 'nkeys.js';
-import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import {
   ConclaveError,
   connectFleet,
@@ -16,6 +16,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { hasOpenssl, makeCertificates, type Certificates } from '../support/certificates.ts';
 import { makeOperator, seedOf } from '../support/operator.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-login-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -26,8 +27,8 @@ function file(name: string, text: string): string {
 }
 
 const servers: RawServer[] = [];
-afterEach(async () => {
-  for (const server of servers.splice(0)) await server.stop();
+afterAll(async () => {
+  for (const server of servers) await server.stop();
 });
 async function serverWith(config: string): Promise<RawServer> {
   const server = await startRawServer(`jetstream { store_dir: "$FOLDER/js" }\n${config}`);
@@ -39,7 +40,7 @@ type Login = Omit<ConnectOptions & JoinOptions, 'id' | 'inboxPrefix'>;
 
 /** Runs one task through a fleet of one agent and one client. */
 async function work(login: Login): Promise<unknown> {
-  const options = { log: silentLog, timeoutMs: 20_000, ...login };
+  const options = { log: silentLog, timeoutMs: PATIENCE_MS, ...login };
   const agent = await joinFleet({
     ...options,
     id: 'ada',
@@ -111,83 +112,85 @@ test('operator credentials work as a file, as text, and as separate parts', asyn
   expect(stranger).toMatchObject({ code: 'FORBIDDEN' });
 });
 
-describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make certificates)', () => {
-  let made: Certificates | undefined;
-  const certificates = (): Certificates => (made ??= makeCertificates());
-  afterAll(() => made?.remove());
-  const block = (more = ''): string => {
-    const { ca, server } = certificates();
-    return `tls { cert_file: "${server.cert}", key_file: "${server.key}", ca_file: "${ca}"${more} }`;
-  };
+describe
+  .skipIf(!hasOpenssl())
+  .concurrent('TLS (skipped where there is no openssl to make certificates)', () => {
+    let made: Certificates | undefined;
+    const certificates = (): Certificates => (made ??= makeCertificates());
+    afterAll(() => made?.remove());
+    const block = (more = ''): string => {
+      const { ca, server } = certificates();
+      return `tls { cert_file: "${server.cert}", key_file: "${server.key}", ca_file: "${ca}"${more} }`;
+    };
 
-  /** The connection reset may arrive before the server's error message. */
-  const cutOffOr = ({ source }: RegExp): RegExp =>
-    new RegExp(
-      `${source}|the server closed it; check tls\\.certFile: .* asks for one, and whether it has expired`,
-    );
+    /** The connection reset may arrive before the server's error message. */
+    const cutOffOr = ({ source }: RegExp): RegExp =>
+      new RegExp(
+        `${source}|the server closed it; check tls\\.certFile: .* asks for one, and whether it has expired`,
+      );
 
-  test("connects only with the authority that signed the server's certificate", async () => {
-    const { url } = await serverWith(block());
-    const { ca, strangerCa } = certificates();
-    expect(await work({ servers: url, tls: { caFile: ca } })).toBe('done!');
-    expect(await work({ servers: url.replace('nats:', 'tls:'), tls: { caFile: ca } })).toBe('done!');
-    for (const tls of [{ caFile: strangerCa }, {}]) {
-      const refused = await refusal({ servers: url, tls });
-      expect(refused).toMatchObject({ code: 'NO_NATS', message: expect.stringMatching(/^TLS with nats:/) });
-    }
+    test("connects only with the authority that signed the server's certificate", async () => {
+      const { url } = await serverWith(block());
+      const { ca, strangerCa } = certificates();
+      expect(await work({ servers: url, tls: { caFile: ca } })).toBe('done!');
+      expect(await work({ servers: url.replace('nats:', 'tls:'), tls: { caFile: ca } })).toBe('done!');
+      for (const tls of [{ caFile: strangerCa }, {}]) {
+        const refused = await refusal({ servers: url, tls });
+        expect(refused).toMatchObject({ code: 'NO_NATS', message: expect.stringMatching(/^TLS with nats:/) });
+      }
+    });
+
+    test('presents a client certificate when the server requires one', async () => {
+      const { url } = await serverWith(block(', verify: true'));
+      const { ca, client } = certificates();
+      const tls = { caFile: ca, certFile: client.cert, keyFile: client.key };
+      expect(await work({ servers: url, tls })).toBe('done!');
+      const without = await refusal({ servers: url, tls: { caFile: ca } });
+      expect(without).toMatchObject({ code: 'NO_NATS' });
+      expect(without.message).toMatch(cutOffOr(/give tls\.certFile/));
+    });
+
+    test('refuses an expired server or client certificate, and says why', async () => {
+      const { ca, expired, client } = certificates();
+      const { cert, key } = expired.server;
+      const old = await serverWith(`tls { cert_file: "${cert}", key_file: "${key}", ca_file: "${ca}" }`);
+      const refused = await refusal({ servers: old.url, tls: { caFile: ca } });
+      expect(refused).toMatchObject({ code: 'NO_NATS' });
+      expect(refused.message).toMatch(/certificate has expired; renew the server's certificate/);
+      const { url } = await serverWith(block(', verify: true'));
+      const tls = { caFile: ca, certFile: expired.client.cert, keyFile: expired.client.key };
+      const own = await refusal({ servers: url, tls });
+      expect(own).toMatchObject({ code: 'NO_NATS' });
+      expect(own.message).toMatch(cutOffOr(/certificate expired.*; renew the certificate in tls\.certFile/));
+      const valid = { caFile: ca, certFile: client.cert, keyFile: client.key };
+      expect(await work({ servers: url, tls: valid })).toBe('done!');
+    });
+
+    test('the server drops a plaintext client without processing its messages', async () => {
+      const { url, port } = await serverWith(block());
+      const { ca } = certificates();
+      const heard = await plainTalk(
+        port,
+        'CONNECT {"verbose":true}\r\nPUB conclave.default.api.submit 2\r\n{}\r\nPING\r\n',
+      );
+      expect(heard).toMatch(/^INFO .*"tls_required":true/);
+      expect(heard).not.toMatch(/\+OK|PONG/);
+      expect(await work({ servers: url, tls: { caFile: ca } })).toBe('done!');
+    });
+
+    test('connects to a server that does the TLS handshake first', async () => {
+      const { url } = await serverWith(block(', handshake_first: true'));
+      const { ca } = certificates();
+      expect(await work({ servers: url, tls: { caFile: ca, handshakeFirst: true } })).toBe('done!');
+      expect(await refusal({ servers: url, tls: { caFile: ca } })).toMatchObject({ code: 'NO_NATS' });
+    });
+
+    test('never falls back to plaintext for a TLS address', async () => {
+      const { url } = await serverWith('');
+      const refused = await refusal({ servers: url.replace('nats:', 'tls:') });
+      expect(refused).toMatchObject({ code: 'NO_NATS', message: expect.stringContaining('TLS with tls:') });
+    });
   });
-
-  test('presents a client certificate when the server requires one', async () => {
-    const { url } = await serverWith(block(', verify: true'));
-    const { ca, client } = certificates();
-    const tls = { caFile: ca, certFile: client.cert, keyFile: client.key };
-    expect(await work({ servers: url, tls })).toBe('done!');
-    const without = await refusal({ servers: url, tls: { caFile: ca } });
-    expect(without).toMatchObject({ code: 'NO_NATS' });
-    expect(without.message).toMatch(cutOffOr(/give tls\.certFile/));
-  });
-
-  test('refuses an expired server or client certificate, and says why', async () => {
-    const { ca, expired, client } = certificates();
-    const { cert, key } = expired.server;
-    const old = await serverWith(`tls { cert_file: "${cert}", key_file: "${key}", ca_file: "${ca}" }`);
-    const refused = await refusal({ servers: old.url, tls: { caFile: ca } });
-    expect(refused).toMatchObject({ code: 'NO_NATS' });
-    expect(refused.message).toMatch(/certificate has expired; renew the server's certificate/);
-    const { url } = await serverWith(block(', verify: true'));
-    const tls = { caFile: ca, certFile: expired.client.cert, keyFile: expired.client.key };
-    const own = await refusal({ servers: url, tls });
-    expect(own).toMatchObject({ code: 'NO_NATS' });
-    expect(own.message).toMatch(cutOffOr(/certificate expired.*; renew the certificate in tls\.certFile/));
-    const valid = { caFile: ca, certFile: client.cert, keyFile: client.key };
-    expect(await work({ servers: url, tls: valid })).toBe('done!');
-  });
-
-  test('the server drops a plaintext client without processing its messages', async () => {
-    const { url, port } = await serverWith(block());
-    const { ca } = certificates();
-    const heard = await plainTalk(
-      port,
-      'CONNECT {"verbose":true}\r\nPUB conclave.default.api.submit 2\r\n{}\r\nPING\r\n',
-    );
-    expect(heard).toMatch(/^INFO .*"tls_required":true/);
-    expect(heard).not.toMatch(/\+OK|PONG/);
-    expect(await work({ servers: url, tls: { caFile: ca } })).toBe('done!');
-  });
-
-  test('connects to a server that does the TLS handshake first', async () => {
-    const { url } = await serverWith(block(', handshake_first: true'));
-    const { ca } = certificates();
-    expect(await work({ servers: url, tls: { caFile: ca, handshakeFirst: true } })).toBe('done!');
-    expect(await refusal({ servers: url, tls: { caFile: ca } })).toMatchObject({ code: 'NO_NATS' });
-  });
-
-  test('never falls back to plaintext for a TLS address', async () => {
-    const { url } = await serverWith('');
-    const refused = await refusal({ servers: url.replace('nats:', 'tls:') });
-    expect(refused).toMatchObject({ code: 'NO_NATS', message: expect.stringContaining('TLS with tls:') });
-  });
-});
 
 test('reaches a ledger in another JetStream domain through a leaf node', async () => {
   const hub = await startRawServer(

@@ -1,12 +1,12 @@
 /** The official tools of the Model Context Protocol, its inspector and its conformance suite, against ours. */
 import { execa } from 'execa';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startHttpServer } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { program } from '../support/command.ts';
+import { root } from '../support/docs.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
 import { otherNode } from '../support/other-runtimes.ts';
@@ -14,21 +14,34 @@ import { otherNode } from '../support/other-runtimes.ts';
 const nats = withServer();
 const { join: joinFleet } = withFleets(nats);
 
-/** Their `node_modules`; null: they cannot be installed here. */
-async function installed(packages: readonly string[]): Promise<string | null> {
-  const home = mkdtempSync(join(tmpdir(), 'conclave-mcp-tools-'));
-  onTestFinished(() => rmSync(home, { recursive: true, force: true }));
+/** The `node_modules` that has this version of one of the tools; null: it cannot be installed here. It is kept in `.local`. */
+async function installed(tool: string): Promise<string | null> {
+  const home = join(root, '.local', `mcp-${tool}`);
+  if (existsSync(home)) return join(home, 'node_modules');
+  mkdirSync(dirname(home), { recursive: true });
+  const cwd = mkdtempSync(`${home}-`);
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   // They ask for a newer Node.
-  const words = ['install', '--prefix', home, '--no-engine-strict', '--no-audit', ...packages];
-  const got = await execa('npm', words, { cwd: home, reject: false });
-  if (!got.failed) return join(home, 'node_modules');
-  process.stdout.write(`SKIPPED: ${packages.join(', ')} cannot be installed: ${got.stderr.split('\n')[0]}\n`);
-  return null;
+  const words = [
+    'install',
+    '--prefix',
+    cwd,
+    '--no-engine-strict',
+    '--no-audit',
+    `@modelcontextprotocol/${tool}`,
+  ];
+  const got = await execa('npm', words, { cwd, reject: false });
+  if (got.failed) {
+    process.stdout.write(`SKIPPED: ${tool} cannot be installed: ${got.stderr.split('\n')[0]}\n`);
+    return null;
+  }
+  renameSync(cwd, home);
+  return join(home, 'node_modules');
 }
 
 test('the conformance suite passes the scenarios that need no tools of its own', async () => {
   const node = await otherNode(22);
-  const modules = await installed(['@modelcontextprotocol/conformance@0.2.0-alpha.12']);
+  const modules = await installed('conformance@0.2.0-alpha.12');
   if (node === null || modules === null) return;
   await joinFleet({ id: 'bob', fleet: 'served' });
   const server = await startHttpServer({ servers: nats().url, fleet: 'served', port: 0, log: silentLog });
@@ -47,7 +60,7 @@ test('the conformance suite passes the scenarios that need no tools of its own',
 });
 
 test('the inspector lists the tools, and calls them', async () => {
-  const modules = await installed(['@modelcontextprotocol/inspector@2.12.0']);
+  const modules = await installed('inspector@2.12.0');
   if (modules === null) return;
   await joinFleet({ id: 'ada', tasks: { scan: () => 'clean' } });
   const inspect = async (...asked: readonly string[]): Promise<unknown> => {

@@ -3,12 +3,16 @@ import { getDefaultEnvironment, StdioClientTransport } from '@modelcontextprotoc
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { getOrMake } from '../../src/lib/get-or-make.ts';
+import { cleanUpAfterAll } from '../support/clean-up.ts';
 import { conclave, program } from '../support/command.ts';
 import { blocksByHeading, textOf } from '../support/docs.ts';
 import { assistantOn, revisions, type Assistant, type Revision } from '../support/mcp-client.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 
 const nats = withServer();
+cleanUpAfterAll();
 let agent: Agent;
 let fleet: Fleet;
 
@@ -17,7 +21,7 @@ beforeAll(async () => {
     servers: nats().url,
     id: 'ada',
     slots: 100,
-    settings: { leaveGraceMs: 200 },
+    settings: { ...patientSettings, leaveGraceMs: 200 },
     handleSignals: false,
     log: silentLog,
     tasks: {
@@ -43,8 +47,10 @@ const looking = [
 ];
 
 describe.each(revisions)('a client of revision %s', (revision) => {
+  const started = new Map<string, Promise<Assistant>>();
+  /** The tests share a process where they need the same one. */
   const start = (words: readonly string[] = [], person: boolean | null = null): Promise<Assistant> =>
-    startAssistant(revision, words, person);
+    getOrMake(started, JSON.stringify([words, person]), () => startAssistant(revision, words, person));
 
   test('gets only read tools by default', async () => {
     const { client, toolNames } = await start();

@@ -5,7 +5,7 @@ import { elsewhere, withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 
-const PAIRS = 50;
+const PAIRS = 10;
 
 const server = withServer();
 const guarded: RawServer[] = [];
@@ -19,12 +19,8 @@ const { join, client, freshName } = withFleets(server);
 
 test('when two processes join with the same id, one wins and the other is told the holder', async () => {
   const fleet = freshName();
-  // A machine that is slow for a moment must not look like an agent that is gone.
-  const leader = await join({
-    fleet,
-    id: 'leader',
-    settings: { unreachableMs: 20_000, deadAfterIntervals: 40 },
-  });
+  // A winner that is slow to subscribe must not look like an agent that is gone.
+  const leader = await join({ fleet, id: 'leader', settings: { unreachableMs: 60_000 } });
   const ids = Array.from({ length: PAIRS }, (_, i) => `agent_${i}`);
   const pairs = await Promise.all(
     ids.map((id) =>

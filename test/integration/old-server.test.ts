@@ -7,8 +7,6 @@ import { conclave } from '../support/command.ts';
 import { olderServer } from '../support/older-servers.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 
-/** A process of its own, on a machine that may be busy. */
-
 const program = olderServer('CONCLAVE_TOO_OLD_NATS_SERVER');
 
 describe.skipIf(program === undefined)('a server below the minimum', () => {

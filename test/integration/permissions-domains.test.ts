@@ -1,15 +1,18 @@
 /** The shipped roles cover both forms of JetStream's subjects: with a domain, and with the server flag js_ack_fc_v2. */
-import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { connectFleet, joinFleet, startHttpServer, type Agent } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { serverWith } from '../support/limited-account.ts';
 import { permissionsFolder } from '../support/permitted-server.ts';
 import type { RawServer } from '../support/raw-server.ts';
 import { until } from '../support/until.ts';
+import { noise } from '../conformance/waiting.ts';
+
+cleanUpAfterAll();
 
 const roles = ['electable-agent:ada', 'electable-agent:bob', 'http-server:web', 'operator:olga'];
 const flag = 'feature_flags { js_ack_fc_v2: true }';
@@ -27,7 +30,7 @@ async function leafOfHub(): Promise<RawServer> {
   return serverWith(`leafnodes { remotes: [{ url: "nats://127.0.0.1:${hub.leafPort}" }] }\n${await users()}`);
 }
 
-test.each([
+test.concurrent.each([
   [
     'js_ack_fc_v2',
     async () => serverWith(`jetstream { store_dir: "$FOLDER/js" }\n${flag}\n${await users()}`),
@@ -39,20 +42,20 @@ test.each([
   const as = (user: string) => ({ servers: server.url, user, pass: 'pw', log: silentLog, ...domain });
   const agent = async (id: string): Promise<Agent> => {
     const joined = await joinFleet({ ...as(id), id, arePrefixesPinned: true, handleSignals: false });
-    onTestFinished(() => joined.leave().catch(() => undefined));
+    cleanUp(() => joined.leave().catch(() => undefined));
     return joined;
   };
   const ada = await agent('ada');
   const olga = { ...as('olga'), inboxPrefix: '_INBOX_client.default.olga' };
   const fleet = await connectFleet(olga);
-  onTestFinished(() => fleet.close());
+  cleanUp(() => fleet.close());
   // More than a consumer is sent before it has to answer flow control.
   for (let i = 0; i < 25; i += 1)
-    await fleet.submit({ type: 'x', payload: randomBytes(150_000).toString('base64') });
+    await fleet.submit({ type: 'x', payload: Buffer.from(noise(150_000)).toString('base64') });
 
   const bob = await agent('bob');
   const http = await startHttpServer({ ...as('web'), inboxPrefix: '_INBOX_http.default.web', port: 0 });
-  onTestFinished(() => http.close());
+  cleanUp(() => http.close());
   await ada.leave();
   const refusals = (): string[] => server.complaints.filter((line) => line.includes('"$JS.'));
   await until(async () => refusals().length > 0 || (bob.isLeader && (await fetch(`${http.url}/readyz`)).ok));

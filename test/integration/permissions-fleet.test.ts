@@ -17,11 +17,15 @@ import {
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { conclave } from '../support/command.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const fleet = 'guarded';
 const settings = {
+  ...patientSettings,
+  // This is also how long a sleeping agent waits for a leader.
+  deadAfterIntervals: 25,
   heartbeatIntervalMs: 200,
   standbysMax: 1,
   snapshotEntries: 40,
@@ -136,8 +140,10 @@ test("the permissions allow elections, a standby's recovery and a fail-over", as
     priority: 50,
     settings,
   });
-  expect(await command('elect')).toMatchObject({ exitCode: 0 });
-  await vi.waitFor(async () => expect((await client.status()).leader).toBe('max'), PATIENCE_MS);
+  // It can win only once it follows the ledger, and on a slow machine another may claim first.
+  await vi.waitFor(async () => expect((await client.agent('max')).isStandby).toBe(true), PATIENCE_MS);
+  while ((await client.status()).leader !== 'max')
+    expect(await command('elect')).toMatchObject({ exitCode: 0 });
   const standing = async (): Promise<number> =>
     (await client.agents({ state: 'alive' })).filter(({ isStandby }) => isStandby).length;
   // One more than the leader itself: the others sleep.
@@ -214,7 +220,7 @@ test('the permissions allow every operator command, including doctor', async () 
     const ended = await command(...words);
     expect([words[0], ended.exitCode, ended.stderr]).toEqual([words[0], 0, ended.stderr]);
   }
-  const doctor = await command('doctor', '--json');
+  const doctor = await command('doctor', '--json', '--listen', '500');
   const { findings } = JSON.parse(doctor.stdout) as {
     findings: readonly { check: string; verdict: string }[];
   };

@@ -12,6 +12,7 @@ import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-co
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
 import { apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -58,7 +59,7 @@ async function join(id: string, log: Log = silentLog): Promise<Agent> {
     id,
     electable: id === 'ada',
     arePrefixesPinned: true,
-    settings: { heartbeatIntervalMs: 200, leaveGraceMs: 100 },
+    settings: { ...patientSettings, heartbeatIntervalMs: 200, leaveGraceMs: 100, unreachableMs: 300 },
     slots: 4,
     tasks: id === 'ada' ? {} : { echo: ({ payload }) => payload, stay },
     handleSignals: false,
@@ -269,15 +270,16 @@ test('under floods of permitted messages the fleet works within its memory, and 
   }
   await works();
   // Wait until the last is processed. A sender over its rate limit gets no reply in that second.
-  await vi.waitFor(() => answerTo(cas, 'agent.join.cas', '{}'), PATIENCE_MS);
-  await vi.waitFor(() => answerTo(mal, 'api.submit', '{}'), PATIENCE_MS);
+  const untilAnswered = (nc: NatsConnection, subject: string) =>
+    vi.waitFor(() => nc.request(`conclave.${fleet}.${subject}`, '{}', { timeout: 1_000 }), PATIENCE_MS);
+  await Promise.all([untilAnswered(cas, 'agent.join.cas'), untilAnswered(mal, 'api.submit')]);
   const { hasLeader, term } = await client.election();
   expect([hasLeader, term]).toEqual([true, 1]);
   expect(heapUsed() - before).toBeLessThan(64 * 1024 * 1024);
   expect(refusals.length).toBeGreaterThan(0);
   expect(refusals.length).toBeLessThanOrEqual(Math.ceil((performance.now() - startMs) / 1_000) + 1);
   await vi.waitFor(async () => {
-    await answerTo(cas, 'agent.join.cas', '{}');
+    await untilAnswered(cas, 'agent.join.cas');
     expect(refusals.at(-1)?.total).toBeGreaterThanOrEqual(sent);
   }, PATIENCE_MS);
   await expectSoundLedger();

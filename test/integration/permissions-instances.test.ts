@@ -28,7 +28,13 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
   const server = await startPermittedServer(fleet, users);
   onTestFinished(() => server.stop());
   const loginOf = (name: string) => ({ ...server.login(name), fleet, log: silentLog });
-  const ada = await joinFleet({ ...loginOf('ada'), id: 'ada', handleSignals: false, tasks: [door.handle()] });
+  const ada = await joinFleet({
+    ...loginOf('ada'),
+    id: 'ada',
+    handleSignals: false,
+
+    tasks: [door.handle()],
+  });
   onTestFinished(() => ada.leave());
   const doorOf = async (name: string, inbox = 'client') => {
     const client = await connectFleet({ ...loginOf(name), inboxPrefix: `_INBOX_${inbox}.${fleet}.${name}` });
@@ -60,7 +66,10 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
   expect(reply.json()).toMatchObject({ number: 3 });
   expect(reply.string()).not.toMatch(/open|shut/);
 
-  await expect(grace.request(push)).rejects.toMatchObject({ code: 'FORBIDDEN' });
-  const refusal = await new Promise<ConclaveError>((error) => bob.subscribe({ error }));
+  // Each refusal shows only when its try has timed out.
+  const [refusal] = await Promise.all([
+    new Promise<ConclaveError>((error) => bob.subscribe({ error })),
+    expect(grace.request(push)).rejects.toMatchObject({ code: 'FORBIDDEN' }),
+  ]);
   expect(refusal).toMatchObject({ code: 'FORBIDDEN', message: expect.stringContaining('api.workflow') });
 });

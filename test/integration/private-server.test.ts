@@ -46,7 +46,7 @@ describe('a private server', () => {
   it('optionally enables the user `system`, and admits other clients without a login', async () => {
     const { url: servers } = await start({ hasSystemUser: true });
     const system = await connect({ servers, user: 'system', pass: 'system' });
-    const { server } = (await system.request('$SYS.REQ.SERVER.PING')).json<{
+    const { server } = (await system.request('$SYS.REQ.SERVER.PING', '', { timeout: PATIENCE_MS })).json<{
       server: { jetstream: boolean };
     }>();
     expect(server.jetstream).toBe(true);

@@ -1,16 +1,10 @@
 /** Agents whose NATS server is down or refuses them: their redial rate, their logs and their recovery. */
 import { connect } from 'nats';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { joinFleet, type Agent, type Log } from '../../src/index.ts';
 import { freePort } from '../support/free-port.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { until } from '../support/until.ts';
-
-const ends: (() => Promise<void>)[] = [];
-
-afterEach(async () => {
-  for (const end of ends.splice(0).reverse()) await end();
-});
 
 const configWith = (password: string, monitorPort: number): string => `
 http: "127.0.0.1:${monitorPort}"
@@ -41,22 +35,25 @@ async function joinOn(server: RawServer, id: string): Promise<Watched> {
   const log = logTo(said);
   const login = { user: 'fleet', pass: 'first' };
   const agent = await joinFleet({ servers: server.url, ...login, id, handleSignals: false, log });
-  ends.push(() => agent.leave());
   return { agent, said };
 }
 
-test('an agent with an outdated password backs off, logs once, and reconnects when the password works again', async () => {
+test.concurrent('an agent with an outdated password backs off, logs once, and reconnects when the password works again', async ({
+  onTestFinished,
+}) => {
   const monitorPort = await freePort();
   const server = await startRawServer(configWith('first', monitorPort));
-  ends.push(() => server.stop());
+  onTestFinished(() => server.stop());
   const { agent, said } = await joinOn(server, 'ada');
+  onTestFinished(() => agent.leave());
   const before = await connectionsTaken(monitorPort);
+  const taken = async (): Promise<number> => (await connectionsTaken(monitorPort)) - before;
+  const startMs = performance.now();
   await server.reload(configWith('second', monitorPort));
   await until(() => agent.state.startsWith('offline'));
-  await new Promise((resolve) => setTimeout(resolve, 6_000));
-  const taken = (await connectionsTaken(monitorPort)) - before;
-  expect(taken).toBeGreaterThan(0);
-  expect(taken).toBeLessThanOrEqual(6);
+  await until(async () => (await taken()) >= 3);
+  // After a refusal it waits for at least half a second. A slow machine can only lower this rate.
+  expect(await taken()).toBeLessThanOrEqual(1 + (performance.now() - startMs) / 500);
   expect(said).toEqual([
     expect.stringMatching(/^the connection to NATS is lost: .* refused the credentials/),
   ]);
@@ -67,14 +64,20 @@ test('an agent with an outdated password backs off, logs once, and reconnects wh
   expect(said.slice(1)).toEqual(['the connection to NATS is restored']);
 });
 
-test('an agent logs once that its server is full, and once when it reconnects', async () => {
-  const config = (more: string): string => `jetstream { store_dir: "$FOLDER" }\n${more}`;
+test.concurrent('an agent logs once that its server is full, and once when it reconnects', async ({
+  onTestFinished,
+}) => {
+  const monitorPort = await freePort();
+  const config = (more: string): string =>
+    `http: "127.0.0.1:${monitorPort}"\njetstream { store_dir: "$FOLDER" }\n${more}`;
   const server = await startRawServer(config(''));
-  ends.push(() => server.stop());
+  onTestFinished(() => server.stop());
   const { agent, said } = await joinOn(server, 'ada');
+  onTestFinished(() => agent.leave());
   await server.reload(config('max_connections: -1'));
   await until(() => said.length > 0);
-  await new Promise((resolve) => setTimeout(resolve, 3_000));
+  const before = await connectionsTaken(monitorPort);
+  await until(async () => (await connectionsTaken(monitorPort)) >= before + 3);
   expect(said).toEqual([
     expect.stringMatching(
       /lost: .* closed it: maximum connections exceeded; raise max_connections.*; reconnecting/,
@@ -87,11 +90,13 @@ test('an agent logs once that its server is full, and once when it reconnects', 
   expect(said.slice(1)).toEqual(['the connection to NATS is restored']);
 });
 
-test("a refused ledger connection backs off and logs once while the agent's connection stays up", async () => {
+test.concurrent("a refused ledger connection backs off and logs once while the agent's connection stays up", async ({
+  onTestFinished,
+}) => {
   const server = await startRawServer(configWith('first', await freePort()));
-  ends.push(() => server.stop());
+  onTestFinished(() => server.stop());
   const connection = await connect({ servers: server.url, user: 'fleet', pass: 'first' });
-  ends.push(() => connection.close());
+  onTestFinished(() => connection.close());
   const said: string[] = [];
   let opened = 0;
   const joining = joinFleet({

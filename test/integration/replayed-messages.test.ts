@@ -2,11 +2,12 @@
  * Real agent messages that are captured and replayed on a server with permissions: by the same agent, by another, or as a
  * revoked and removed agent.
  */
-import { connect, headers, StringCodec, type MsgHdrs, type NatsConnection } from 'nats';
+import { connect, createInbox, headers, StringCodec, type MsgHdrs, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -57,7 +58,7 @@ async function join(id: string): Promise<Agent> {
     electable: id === 'ada',
     capabilities: [`of_${id}`],
     arePrefixesPinned: true,
-    settings: { heartbeatIntervalMs: 200, leaveGraceMs: 100, retryBackoffMs: 1 },
+    settings: { ...patientSettings, heartbeatIntervalMs: 200, leaveGraceMs: 100, retryBackoffMs: 1 },
     slots: 4,
     // A vote handler that never returns casts no ballot.
     vote: ({ type }) => (type === 'hold' ? new Promise(() => undefined) : 'approve'),
@@ -94,7 +95,7 @@ async function connectAs(name: string): Promise<NatsConnection> {
 /** Replays a message and returns the reply. `as` selects the agent whose subject is used. */
 async function answerTo(nc: NatsConnection, message: Captured, as: string): Promise<Record<string, unknown>> {
   const subject = message.subject.replace(/[^.]+$/, as);
-  const reply = `_INBOX_agent.${fleet}.${as}.${String(performance.now()).replace('.', '')}`;
+  const reply = createInbox(`_INBOX_agent.${fleet}.${as}`);
   const answer = nc.subscribe(reply, { max: 1, timeout: PATIENCE_MS });
   nc.publish(subject, message.data, {
     reply,

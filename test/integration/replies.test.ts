@@ -8,6 +8,7 @@ import { PATIENCE_MS } from '../support/until.ts';
 
 const server = withServer();
 const text = StringCodec();
+const patiently = { timeout: PATIENCE_MS };
 let agent: Agent;
 let fleet: Fleet;
 let hand: NatsConnection;
@@ -59,7 +60,7 @@ test('no request is answered on a forged reply subject', async () => {
   }
   await hand.flush();
   // The leader handles requests in order, so this reply comes after all of the above.
-  const answer = await hand.request('conclave.default.api.status', text.encode('{}'));
+  const answer = await hand.request('conclave.default.api.status', text.encode('{}'), patiently);
   await hand.flush();
   expect(heard).toEqual([]);
   const status = answer.json<{ sequence: number; tasks: { total: number }; term: number }>();
@@ -69,15 +70,15 @@ test('no request is answered on a forged reply subject', async () => {
 
 test("an agent's request is not answered at another agent's prefix, but at its own and at a plain inbox", async () => {
   const ask = async (prefix: string): Promise<string> => {
-    const inbox = `${prefix}.${String(Math.floor(performance.now() * 1_000))}`;
-    const replies = hand.subscribe(inbox, { max: 1, timeout: 500 });
+    const inbox = `${prefix}.asked`;
+    let code = 'silence';
+    hand.subscribe(inbox, {
+      callback: (_, reply) => (code = reply.headers?.get('Nats-Service-Error-Code') ?? 'no error'),
+    });
     hand.publish('conclave.default.agent.ballot.eve', text.encode('{}'), { reply: inbox });
-    try {
-      for await (const reply of replies) return reply.headers?.get('Nats-Service-Error-Code') ?? 'no error';
-    } catch {
-      // Nobody answered.
-    }
-    return 'silence';
+    // The leader handles requests in order, so any reply to the first comes before this one.
+    await hand.request('conclave.default.agent.ballot.eve', text.encode('{}'), patiently);
+    return code;
   };
   expect(await ask('_INBOX_agent.default.eve')).toBe('400');
   expect(await ask('_INBOX')).toBe('400');
@@ -86,7 +87,11 @@ test("an agent's request is not answered at another agent's prefix, but at its o
 
 test('every reply carries its term and sequence, and a barrier waits for a new append', async () => {
   const ask = async (operation: string, body: object) => {
-    const reply = await hand.request(`conclave.default.api.${operation}`, text.encode(JSON.stringify(body)));
+    const reply = await hand.request(
+      `conclave.default.api.${operation}`,
+      text.encode(JSON.stringify(body)),
+      patiently,
+    );
     const of = (name: string): number => Number(reply.headers?.get(name));
     return { term: of('Conclave-Term'), sequence: of('Conclave-Sequence') };
   };

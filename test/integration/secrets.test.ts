@@ -96,8 +96,8 @@ const ways: readonly Way[] = [
 
 const words: readonly (readonly string[])[] = [
   ['status', '--log-level', 'debug'],
-  ['doctor'],
-  ['doctor', '--json'],
+  ['doctor', '--listen', '100'],
+  ['doctor', '--listen', '100', '--json'],
   ['config', '--json'],
   ['verify'],
 ];

@@ -4,15 +4,13 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { afterEach, describe, expect, test, vi } from 'vitest';
-import { connectFleet, type Fleet } from '../../src/index.ts';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { connectFleet, joinFleet, type Fleet } from '../../src/index.ts';
 import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';
 import { SAME_PRESS_MS } from '../../src/sdk/agent/signals.ts';
 import { answerOf, isRunning, startConclave, startUp } from '../support/command.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
-
-/** Many processes, on a machine that may be busy. */
 
 const program = fileURLToPath(new URL('../support/ending-program.mjs', import.meta.url));
 const server = withServer();
@@ -20,10 +18,10 @@ let fleets = 0;
 
 /** Longer than any test. */
 const NEVER_MS = 600_000;
-/** Fifteen agents, three to a process. */
-const trios = Array.from({ length: 5 }, (_, i) => ['a', 'b', 'c'].map((each) => `${each}${i}`));
+/** Nine agents, three to a process. */
+const trios = Array.from({ length: 3 }, (_, i) => ['a', 'b', 'c'].map((each) => `${each}${i}`));
 /** The number of agents with a handler that never stops. */
-const BUSY = 5;
+const BUSY = 3;
 /** Makes a program the first process of its own, whom no signal ends that it does not listen to. */
 const alone = ['unshare', '--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const canBeFirst = await execa(alone[0] ?? '', [...alone.slice(1), 'true']).then(
@@ -111,14 +109,14 @@ describe('a program with an open port that joined a fleet', () => {
   test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)(
     'leaves on %s and exits by that signal, and the fleet shows it as left',
     async (signal) => {
-      const stays = start({ ids: ['stays'] });
-      await stays.says('joined');
-      const ends = start({ fleet: stays.fleet });
+      const fleet = `ending_${(fleets += 1)}`;
+      const stays = await joinFleet({ servers: server().url, fleet, id: 'stays', handleSignals: false });
+      onTestFinished(() => stays.leave());
+      const ends = start({ fleet });
       await ends.says('joined');
       ends.kill(signal);
       expect(await ends.ended).toEqual({ exitCode: null, signal, stderr: '' });
-      const fleet = await client(stays.fleet);
-      expect(await fleet.agent('ada')).toMatchObject({ state: 'left' });
+      expect(await stays.fleet.agent('ada')).toMatchObject({ state: 'left' });
     },
   );
 

@@ -1,9 +1,9 @@
 /** A large reply to `STREAM.MSG.GET` is decoded without parsing its base64 text as JSON. */
-import { randomBytes } from 'node:crypto';
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { dataOf, objectAt, readOutcome, splitStoredMessage } from '../../src/nats/streams/jetstream-api.ts';
 import { withServer } from '../support/nats-server.ts';
+import { noise } from '../conformance/waiting.ts';
 
 const server = withServer();
 const patiently = { timeout: 30_000 };
@@ -18,7 +18,7 @@ test.each([
   onTestFinished(() => nc.close());
   const name = `stored${bytes}`;
   await nc.request(`$JS.API.STREAM.CREATE.${name}`, JSON.stringify({ name, subjects: [name] }), patiently);
-  const stored = randomBytes(bytes);
+  const stored = Buffer.from(noise(bytes));
   await nc.request(name, stored, patiently);
   const { data } = await nc.request(`$JS.API.STREAM.MSG.GET.${name}`, '{"seq":1}', patiently);
   const outcome = readOutcome({ kind: 'reply', data, headers: {} });

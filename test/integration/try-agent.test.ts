@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Result } from '../../src/cli/try-agent/run-checks.ts';
 import { agentFlaws, flawedAgent } from '../support/agent-flaws.ts';
+import { cleanUpAfterAll } from '../support/clean-up.ts';
 import { conclave, isRunning, program, startConclave } from '../support/command.ts';
 import { root } from '../support/docs.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
+cleanUpAfterAll();
 const folder = mkdtempSync(join(tmpdir(), 'conclave-try-'));
 const handlers = join(folder, 'handlers.mjs');
 writeFileSync(
@@ -49,7 +51,7 @@ async function tried(
 
 const all = Object.fromEntries(Object.keys(agentFlaws).map((id) => [id, null]));
 
-test.each([[['--slots', '4']], [['--slots', '2', '--no-electable']]])(
+test.concurrent.each([[['--slots', '4']], [['--slots', '2', '--no-electable']]])(
   'our own agent passes all checks: %j',
   async (words) => {
     const agent = [process.execPath, program, 'agent', '--module', handlers, ...words];
@@ -57,11 +59,11 @@ test.each([[['--slots', '4']], [['--slots', '2', '--no-electable']]])(
   },
 );
 
-test('an agent written from the guide alone passes all checks', async () => {
+test.concurrent('an agent written from the guide alone passes all checks', async () => {
   expect(await tried([], [process.execPath, 'test/support/plain-agent.mjs'])).toEqual(all);
 });
 
-test('the checks of a feature are skipped without the feature, or without its task type', async () => {
+test.concurrent('the checks of a feature are skipped without the feature, or without its task type', async () => {
   const unannounced = flawedAgent({ find: "['durable', 'output']", instead: "['output']", told: '' });
   const unhandled = flawedAgent({ find: '  tell: ', instead: '  other: ', told: '' });
   expect(await tried(['--check', 'K21'], unannounced)).toEqual({
@@ -70,7 +72,7 @@ test('the checks of a feature are skipped without the feature, or without its ta
   expect(await tried(['--check', 'K25'], unhandled)).toEqual({ K25: 'it does not handle the type tell' });
 });
 
-test('a command that cannot start is bad input, and a silent one times out quickly', async () => {
+test.concurrent('a command that cannot start is bad input, and a silent one times out quickly', async () => {
   const missing = await conclave(['try-agent', '--', 'no-such-program']);
   expect(missing).toMatchObject({ exitCode: 2, stdout: '' });
   expect(missing.stderr).toContain('command cannot be started: spawn no-such-program ENOENT');
@@ -85,7 +87,7 @@ test('a command that cannot start is bad input, and a silent one times out quick
   expect(silent.stderr).toBe('the agent sent no messages, so the other checks were skipped\n');
 });
 
-test('the agent ends with the command', async () => {
+test.concurrent('the agent ends with the command', async () => {
   const file = join(folder, 'pid');
   const running = startConclave(['try-agent', '--', 'sh', '-c', `echo $$ > ${file}; exec sleep 1000`]);
   await until(() => existsSync(file) && readFileSync(file, 'utf8').endsWith('\n'));
@@ -94,7 +96,7 @@ test('the agent ends with the command', async () => {
   await until(() => !isRunning(Number(readFileSync(file, 'utf8'))));
 });
 
-test.each(Object.entries(agentFlaws))('reports an agent that breaks %s', async (id, flaw) => {
+test.concurrent.each(Object.entries(agentFlaws))('reports an agent that breaks %s', async (id, flaw) => {
   const { [id]: problem } = await tried(['--check', id], flawedAgent(flaw));
   expect(problem).toContain(flaw.told);
 });

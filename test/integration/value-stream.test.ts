@@ -2,15 +2,18 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { connectFleet, joinFleet, verifyLedger, type JoinOptions, type Fleet } from '../../src/index.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
+import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { conclave } from '../support/command.ts';
 import { limitedAccount, limitedCluster, managed, serverWith } from '../support/limited-account.ts';
 import { permissionsFolder, startPermittedServer } from '../support/permitted-server.ts';
 import { backUpStream, restoreStream } from '../support/stream-backup.ts';
 import { until } from '../support/until.ts';
+
+cleanUpAfterAll();
 
 const MIB = 1_048_576;
 const VALUES = 'CONCLAVE-VALUES_default';
@@ -27,13 +30,13 @@ const tasks: JoinOptions['tasks'] = {
 
 async function agent(options: Partial<JoinOptions>) {
   const joined = await joinFleet({ id: 'ada', tasks, handleSignals: false, log, ...options });
-  onTestFinished(() => joined.leave().catch(() => undefined));
+  cleanUp(() => joined.leave().catch(() => undefined));
   return joined;
 }
 
 function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-values-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  cleanUp(() => rmSync(folder, { recursive: true }));
   return folder;
 }
 
@@ -49,6 +52,7 @@ async function echoes({ fleet }: { fleet: Fleet }, payload: string, options = {}
   return (await (await fleet.submit({ type: 'echo', payload, ...options })).result()) === payload;
 }
 
+// Alone, because the largest value blocks this process for seconds.
 test('the stream is created at first need, carries the largest value, and is purged', async () => {
   const access = await plainServer('max_file_store: 3GB');
   const ada = await agent({ ...access, settings: { endedTasksMs: 1, valueGraceMs: 1, snapshotLookMs: 200 } });
@@ -62,7 +66,7 @@ test('the stream is created at first need, carries the largest value, and is pur
   expect(await verifyLedger({ ...access, log })).toMatchObject({ ok: true });
 });
 
-test("it has the ledger's replicas, and a quarter of the account's free storage", async () => {
+test.concurrent("it has the ledger's replicas, and a quarter of the account's free storage", async () => {
   const access = await limitedCluster({ disk_storage: 3 * 400 * MIB });
   const ada = await agent({ ...access, replicas: 3, ledgerBytesMax: 64 * MIB });
   expect(await echoes(ada, big)).toBe(true);
@@ -71,7 +75,7 @@ test("it has the ledger's replicas, and a quarter of the account's free storage"
   expect(config.max_bytes).toBeLessThanOrEqual(100 * MIB);
 });
 
-test('an account of two streams works within the inline limit, and says why', async () => {
+test.concurrent('an account of two streams works within the inline limit, and says why', async () => {
   const access = await limitedAccount({ disk_storage: -1, streams: 2 });
   const ada = await agent(access);
   await expect(echoes(ada, big)).rejects.toMatchObject({
@@ -86,7 +90,7 @@ test('an account of two streams works within the inline limit, and says why', as
   });
 });
 
-test('an agent with `createLedger: false` does not create it', async () => {
+test.concurrent('an agent with `createLedger: false` does not create it', async () => {
   const access = await plainServer();
   await (await agent(access)).leave();
   await expect(echoes(await agent({ ...access, createLedger: false }), big)).rejects.toThrow(
@@ -97,16 +101,16 @@ test('an agent with `createLedger: false` does not create it', async () => {
 async function guarded(folder: string) {
   const users = { 'electable-agent': ['ada'], agent: ['cas'], client: ['shop'], operator: ['olga'] };
   const server = await startPermittedServer('default', users, folder);
-  onTestFinished(() => server.stop());
+  cleanUp(() => server.stop());
   await agent(server.login('ada'));
   await agent({ ...server.login('cas'), id: 'cas', electable: false });
   const as = (name: string) => ({ ...server.login(name), inboxPrefix: `_INBOX_client.default.${name}`, log });
   const fleet = await connectFleet(as('shop'));
-  onTestFinished(() => fleet.close());
+  cleanUp(() => fleet.close());
   return { server, fleet, as };
 }
 
-test('the roles allow large values, and only electable agents and operators reach the stream', async () => {
+test.concurrent('the roles allow large values, and only electable agents and operators reach the stream', async () => {
   const { server, fleet, as } = await guarded(permissionsFolder);
   expect(await echoes({ fleet }, big, { agent: 'cas' })).toBe(true);
   const { id } = await fleet.submit({ type: 'reader', agent: 'cas' });
@@ -121,7 +125,7 @@ test('the roles allow large values, and only electable agents and operators reac
   expect(roles).toEqual(['electable-agent.conf', 'operator.conf']);
 });
 
-test('under the roles of 0.3.0 the fleet works quietly, and a large value is refused with the subject', async () => {
+test.concurrent('under the roles of 0.3.0 the fleet works quietly, and a large value is refused with the subject', async () => {
   const folder = temporaryFolder();
   cpSync(permissionsFolder, folder, { recursive: true });
   for (const path of readdirSync(folder).map((name) => join(folder, name)))
@@ -141,7 +145,7 @@ test('under the roles of 0.3.0 the fleet works quietly, and a large value is ref
   expect((await fleet.status()).reasons.join()).not.toContain('value stream');
 });
 
-test('a backup taken under load restores, and `verify` and `doctor` find a set without values', async () => {
+test.concurrent('a backup taken under load restores, and `verify` and `doctor` find a set without values', async () => {
   const [from, to, folder] = [await plainServer(), await plainServer(), temporaryFolder()];
   const ada = await agent({ ...from, settings: { endedTasksMs: 1, snapshotLookMs: 100 } });
   const { id } = await ada.fleet.submit({ type: 'later', payload: big });
@@ -168,7 +172,7 @@ test('a backup taken under load restores, and `verify` and `doctor` find a set w
   expect(await findingOf(to)).toMatchObject({ verdict: 'ok' });
 });
 
-test('the command submits, sends and shows a large value, and accepts the loss of the stream', async () => {
+test.concurrent('the command submits, sends and shows a large value, and accepts the loss of the stream', async () => {
   const access = await plainServer();
   const ada = await agent(access);
   const run = (words: string[], input = '') =>

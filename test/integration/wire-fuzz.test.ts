@@ -9,12 +9,14 @@ import type { Headers } from '../../src/ports.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom } from '../../src/simulation/index.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patientSettings } from '../support/patient-settings.ts';
+import { SEED } from '../support/seed.ts';
 import { fuzzMessages } from '../support/wire-fuzz.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const MESSAGES = 4_000;
 const AT_ONCE = 50;
-const SEED = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
+
 const server = withServer();
 const agents: Agent[] = [];
 let client: Fleet | undefined;
@@ -36,7 +38,7 @@ function logTo(errors: string[], refused: { total: number; lines: number }): Log
   };
 }
 
-test(`a real fleet survives ${MESSAGES} malformed messages (FUZZ_SEED=${SEED})`, async () => {
+test(`a real fleet survives ${MESSAGES} malformed messages (SEED=${SEED})`, async () => {
   const { url: servers } = server();
   const errors: string[] = [];
   const refused = { total: 0, lines: 0 };
@@ -48,7 +50,7 @@ test(`a real fleet survives ${MESSAGES} malformed messages (FUZZ_SEED=${SEED})`,
         priority: id === 'ada' ? 1 : 0,
         slots: 4,
         electable: id !== 'dot',
-        settings: { leaveGraceMs: 100, heartbeatIntervalMs: 200 },
+        settings: { ...patientSettings, leaveGraceMs: 100, heartbeatIntervalMs: 200 },
         tasks: { work: () => 'done' },
         handleSignals: false,
         log:
@@ -57,7 +59,7 @@ test(`a real fleet survives ${MESSAGES} malformed messages (FUZZ_SEED=${SEED})`,
             : { ...silentLog, error: (_, message) => errors.push(message) },
       }),
     );
-  client = await connectFleet({ servers, log: silentLog });
+  client = await connectFleet({ servers, log: silentLog, timeoutMs: PATIENCE_MS });
   const { term } = await client.election();
   const startMs = performance.now();
   const nc = await connect({ servers });

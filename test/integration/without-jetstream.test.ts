@@ -1,9 +1,9 @@
 /** If a fleet has no leader because JetStream is unavailable, callers are told that cause. */
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet } from '../../src/index.ts';
 import { freePort } from '../support/free-port.ts';
 import { startRawServer } from '../support/raw-server.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 const ends: (() => Promise<void>)[] = [];
 
@@ -17,8 +17,9 @@ test('a client of a server that has JetStream off is told so', async () => {
   const fleet = await connectFleet({ servers: server.url, timeoutMs: 500 });
   ends.push(() => fleet.close());
   const why = { code: 'NO_LEADER', message: expect.stringContaining('the NATS server has JetStream off') };
-  await expect(fleet.submit({ type: 'scan' })).rejects.toMatchObject(why);
-  await expect(fleet.status()).rejects.toMatchObject(why);
+  // On a slow machine, a call's time can be over before it has learnt the cause.
+  await vi.waitFor(() => expect(fleet.submit({ type: 'scan' })).rejects.toMatchObject(why), PATIENCE_MS);
+  await vi.waitFor(() => expect(fleet.status()).rejects.toMatchObject(why), PATIENCE_MS);
 });
 
 test('a call names what the standbys know of the ledger', async () => {
@@ -26,7 +27,13 @@ test('a call names what the standbys know of the ledger', async () => {
   const at = `listen: "127.0.0.1:${port}"\n`;
   const before = await startRawServer(`${at}jetstream { store_dir: "$FOLDER" }`);
   const { url: servers } = before;
-  const agent = await joinFleet({ servers, id: 'ada', timeoutMs: 1_000, handleSignals: false });
+  const agent = await joinFleet({
+    servers,
+    id: 'ada',
+    timeoutMs: 1_000,
+    settings: { leaveGraceMs: 200 },
+    handleSignals: false,
+  });
   ends.push(() => agent.leave());
   await before.stop();
   const after = await startRawServer(at);
@@ -36,8 +43,12 @@ test('a call names what the standbys know of the ledger', async () => {
     return !hasLeader && reasons.some((each) => each.includes('the ledger'));
   };
   await until(() => knows().catch(() => false));
-  await expect(agent.fleet.submit({ type: 'scan' })).rejects.toMatchObject({
+  const why = {
     code: 'NO_LEADER',
     message: expect.stringMatching(/^fleet default has no leader: the ledger cannot be used: /),
-  });
+  };
+  await vi.waitFor(
+    () => expect(agent.fleet.submit({ type: 'scan' })).rejects.toMatchObject(why),
+    PATIENCE_MS,
+  );
 });
