@@ -9,7 +9,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { startAgent, endAgents } from '../support/agent-process.ts';
 import { conclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { until } from '../support/until.ts';
 
@@ -47,7 +47,7 @@ async function join(options: Partial<JoinOptions>): Promise<Agent> {
     handleSignals: false,
     tasks,
     ...options,
-    settings: { ...patientSettings, heartbeatIntervalMs: 250, leaveGraceMs: 200, ...options.settings },
+    settings: { ...probingSettings, heartbeatIntervalMs: 250, leaveGraceMs: 200, ...options.settings },
   });
   agents.push(agent);
   return agent;

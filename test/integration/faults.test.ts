@@ -10,7 +10,7 @@ import {
 } from '../support/agent-process.ts';
 import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { binary, withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { verifyStarts } from '../support/verify-starts.ts';
 
@@ -33,7 +33,7 @@ interface Running {
   release(): void;
 }
 
-/** The first member leads. A member has the patient settings unless it has others. All end with the test. */
+/** The first member leads. A member has `probingSettings` unless it has others. All end with the test. */
 async function fleetOf(
   { onTestFinished }: TestContext,
   members: readonly Member[],
@@ -51,7 +51,7 @@ async function fleetOf(
   const starts: Start[] = [];
   const onStart = (each: Start): void => void starts.push(each);
   const start: Running['start'] = async (options) => {
-    const agent = launchAgent({ servers, fleet, settings: patientSettings, ...options }, { onStart });
+    const agent = launchAgent({ servers, fleet, settings: probingSettings, ...options }, { onStart });
     launched.push(agent);
     agents.set(options.id, agent);
     await agent.joined;
@@ -131,7 +131,7 @@ test.concurrent.for(['before', 'sent', 'acked'] as const)(
 test.concurrent('a frozen leader disrupts nothing when it thaws after being replaced', async (context) => {
   const running = await fleetOf(context, [
     { id: 'first', priority: 3 },
-    { id: 'second', priority: 2, slots: 8, settings: { ...patientSettings, leaderSilenceMs: 1_000 } },
+    { id: 'second', priority: 2, slots: 8, settings: { ...probingSettings, leaderSilenceMs: 1_000 } },
     { id: 'third', isElectable: false, slots: 8 },
   ]);
   const { client } = running;
@@ -262,7 +262,7 @@ test.concurrent('after each kill of the leader, its successor has ranked the bes
 test.concurrent('a restart of the broker under a running fleet kills no agent', async (context) => {
   const broker = await startPrivateServer({ binary });
   context.onTestFinished(() => broker.stop());
-  const settings = { ...patientSettings, unreachableMs: 60_000 };
+  const settings = { ...probingSettings, unreachableMs: 60_000 };
   const members = ['first', 'second', 'third'].map((id, i) => ({ id, priority: 3 - i, settings }));
   const running = await fleetOf(context, members, broker.url);
   const { client } = running;
@@ -308,7 +308,7 @@ test.concurrent.for([
 ] as const)(
   'a fail-over to a process whose clock is an hour %s expires nothing early and hangs nothing',
   async ([, wallSkewMs], context) => {
-    const given = { settings: { ...patientSettings, retryBackoffMs: 12_000 }, handles: [] };
+    const given = { settings: { ...probingSettings, retryBackoffMs: 12_000 }, handles: [] };
     const running = await fleetOf(context, [
       { id: 'first', priority: 3, ...given },
       { id: 'second', priority: 2, ...given, wallSkewMs },

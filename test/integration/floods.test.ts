@@ -15,7 +15,7 @@ import { PATIENCE_MS } from '../support/until.ts';
 
 const fleet = 'guarded';
 const AT_ONCE = 1_000;
-const ROUNDS = sample({ usual: 60, small: 15 });
+const ROUNDS = sample({ large: 60, small: 15 });
 /** So low that the slowest machine exceeds it. */
 const PER_SECOND_MAX = 100;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;

@@ -7,7 +7,7 @@ import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index
 import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 
 const agents: Agent[] = [];
@@ -65,7 +65,7 @@ test('a leader whose server goes into lame duck mode hands over at once, and one
       priority,
       tasks,
       replicas: 3,
-      settings: patientSettings,
+      settings: probingSettings,
       handleSignals: false,
     });
     agents.push(agent);

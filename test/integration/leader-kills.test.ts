@@ -12,7 +12,7 @@ import {
 } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { until } from '../support/until.ts';
 
 /** By hand: KILLS=20. */
@@ -33,7 +33,7 @@ afterEach(async () => {
 });
 
 function start(id: string): Promise<AgentProcess> {
-  const settings = { ...patientSettings, unreachableMs: 300 };
+  const settings = { ...probingSettings, unreachableMs: 300 };
   return startAgent({
     servers: server().url,
     fleet: fleetName,

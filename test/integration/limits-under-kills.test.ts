@@ -8,7 +8,7 @@ import type { LedgerEvent, TaskSpec } from '../../src/domain/base/events.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskInput } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { sample } from '../support/sample.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
@@ -85,7 +85,7 @@ test('no limit is exceeded or leaked, and each tick has one task, while leaders 
 
 function start(id: string): Promise<AgentProcess> {
   // Frequent snapshots, so that restarted agents load limits and schedules from one.
-  const settings = { ...patientSettings, unreachableMs: 300, snapshotEntries: 50, snapshotLookMs: 1_000 };
+  const settings = { ...probingSettings, unreachableMs: 300, snapshotEntries: 50, snapshotLookMs: 1_000 };
   const killAt = killPoints[id as AgentName];
   return startAgent({ servers: server().url, fleet: FLEET, id, slots: 32, killAt, settings });
 }

@@ -17,13 +17,13 @@ import {
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { conclave } from '../support/command.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const fleet = 'guarded';
 const settings = {
-  ...patientSettings,
+  ...probingSettings,
   // This is also how long a sleeping agent waits for a leader.
   deadAfterIntervals: 25,
   heartbeatIntervalMs: 200,

@@ -12,7 +12,7 @@ import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-co
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
 import { apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -59,7 +59,7 @@ async function join(id: string, log: Log = silentLog): Promise<Agent> {
     id,
     electable: id === 'ada',
     arePrefixesPinned: true,
-    settings: { ...patientSettings, heartbeatIntervalMs: 200, leaveGraceMs: 100, unreachableMs: 300 },
+    settings: { ...probingSettings, heartbeatIntervalMs: 200, leaveGraceMs: 100, unreachableMs: 300 },
     slots: 4,
     tasks: id === 'ada' ? {} : { echo: ({ payload }) => payload, stay },
     handleSignals: false,

@@ -8,7 +8,7 @@ import { endAgents, startAgent } from '../support/agent-process.ts';
 import { conclave } from '../support/command.ts';
 import { root } from '../support/docs.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
 const NATS_PY = '2.17.0';
@@ -35,7 +35,7 @@ async function install(): Promise<string | null> {
 describe.skipIf(missing !== null).concurrent('an agent in Python', () => {
   const server = withServer();
   afterAll(endAgents);
-  const settings = { ...patientSettings, heartbeatIntervalMs: 250, unreachableMs: 300 };
+  const settings = { ...probingSettings, heartbeatIntervalMs: 250, unreachableMs: 300 };
 
   test('passes all conformance checks', async () => {
     const { stdout, exitCode } = await conclave([

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { until } from '../support/until.ts';
 
 const server = withServer();
@@ -20,7 +20,7 @@ test.each([
   '%s a subscriber to all subjects, a standby finds a killed leader gone, and finishes its task',
   async (_, isWatched) => {
     const fleet = freshName();
-    const settings = { ...patientSettings, heartbeatIntervalMs: 200, unreachableMs: 300, retryBackoffMs: 10 };
+    const settings = { ...probingSettings, heartbeatIntervalMs: 200, unreachableMs: 300, retryBackoffMs: 10 };
     if (isWatched) {
       const watcher = await stranger();
       watcher.subscribe('>', { callback: () => undefined });

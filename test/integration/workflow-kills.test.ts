@@ -4,7 +4,7 @@ import { connectFleet, verifyLedger } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
 const server = withServer();
@@ -12,7 +12,7 @@ afterAll(endAgents);
 
 test('killing the agent and the leader at each suspension changes no result', async () => {
   const address = { servers: server().url, fleet: 'killed' };
-  const settings = { ...patientSettings, heartbeatIntervalMs: 200, unreachableMs: 300 };
+  const settings = { ...probingSettings, heartbeatIntervalMs: 200, unreachableMs: 300 };
   // Nobody handles the children until after the first kill, so the workflow is sure to be waiting for them.
   const startBoth = (handles: string[]) =>
     Promise.all([
