@@ -270,8 +270,9 @@ test('under floods of permitted messages the fleet works within its memory, and 
   }
   await works();
   // Wait until the last is processed. A sender over its rate limit gets no reply in that second.
+  const eachTry = { timeout: 1_000 };
   const untilAnswered = (nc: NatsConnection, subject: string) =>
-    vi.waitFor(() => nc.request(`conclave.${fleet}.${subject}`, '{}', { timeout: 1_000 }), PATIENCE_MS);
+    vi.waitFor(() => nc.request(`conclave.${fleet}.${subject}`, '{}', eachTry), PATIENCE_MS);
   await Promise.all([untilAnswered(cas, 'agent.join.cas'), untilAnswered(mal, 'api.submit')]);
   const { hasLeader, term } = await client.election();
   expect([hasLeader, term]).toEqual([true, 1]);
