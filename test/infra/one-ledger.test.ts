@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { connect, headers } from 'nats';
-import { test, vi, type TestContext } from 'vitest';
+import { test, type TestContext } from 'vitest';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
@@ -19,9 +19,6 @@ import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
 import { startRawServer } from '../support/raw-server.ts';
 import { startTcpProxy } from '../support/tcp-proxy.ts';
 import { until } from '../support/until.ts';
-
-// These tests wait for links and for the doctor nearly all the time.
-vi.setConfig({ maxConcurrency: 10 });
 
 const quiet = { log: silentLog, handleSignals: false, settings: { leaveGraceMs: 1_000 } };
 

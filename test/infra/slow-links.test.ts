@@ -1,7 +1,7 @@
 /** Large values cross slow links, long round trips work, and nothing exceeds a leaf node's `max_payload`. */
 import { createHash } from 'node:crypto';
 import { connect } from 'nats';
-import { test, vi, type TestContext } from 'vitest';
+import { test, type TestContext } from 'vitest';
 import {
   ConclaveError,
   connectFleet,
@@ -16,9 +16,6 @@ import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
-
-// These tests wait for their links nearly all the time.
-vi.setConfig({ maxConcurrency: 10 });
 
 /** 256 kbit/s. */
 const SLOW = 32_000;
