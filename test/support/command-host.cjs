@@ -17,6 +17,16 @@ const outputs = [process.stdout, process.stderr];
 /** The command listens to these, and relies on its exit to stop. */
 const listenedEvents = ['uncaughtException', 'unhandledRejection', 'SIGINT', 'SIGTERM', 'SIGHUP'];
 
+/** The timers of the current run. An exit would end them too. */
+const timers = [];
+for (const name of ['setTimeout', 'setInterval'])
+  globalThis[name] = new Proxy(globalThis[name], {
+    apply(set, self, given) {
+      timers.push(Reflect.apply(set, self, given));
+      return timers.at(-1);
+    },
+  });
+
 createInterface({ input: new Socket({ fd: 3 }) })
   .on('line', (line) => run(JSON.parse(line)))
   .on('close', () => exit(1));
@@ -34,6 +44,7 @@ function run({ words, env, cwd }) {
 }
 
 async function finish(code, before) {
+  for (const timer of timers.splice(0)) clearTimeout(timer);
   for (const event of listenedEvents) process.removeAllListeners(event);
   for (const output of outputs) output.removeAllListeners('error');
   // A socket that was just closed is listed until the end of this turn of the event loop.
@@ -42,7 +53,7 @@ async function finish(code, before) {
   for (const output of outputs) output.write(`${separator}${code}\n`);
 }
 
-/** Sockets, timers and child processes, the work that is left for the exit, and whether the standard input was read. */
+/** Sockets, child processes and other resources, the work that is left for the exit, and whether the standard input was read. */
 function leftovers() {
   return String([
     process.getActiveResourcesInfo().sort(),
