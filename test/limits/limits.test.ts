@@ -1,10 +1,10 @@
-/** Ten times each fixed limit is refused clearly, with work that grows no faster than the input, in bounded memory. */
+/** Input far beyond each fixed limit is refused clearly, with work that grows no faster than the input, in bounded memory. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { root, tableRows, textOf } from '../support/docs.ts';
-import { excesses, titleOf } from './over-limit-cases.ts';
+import { excesses, FAR_TIMES, titleOf } from './over-limit-cases.ts';
 import type { Measured } from './measure.ts';
 
 /** Limits that no input exceeds here, by the start of their row. A new limit belongs in `over-limit-cases.ts` if it refuses anything. */
@@ -75,8 +75,8 @@ const unmeasured = {
 };
 
 const HEAP_MIB = 384;
-/** Five times the input may take this many times the work. Quadratic work would take 25 times as much. */
-const GROWTH_MAX = 7;
+/** The work may grow 1.4 times as fast as the input. Quadratic work would grow at least twice as fast. */
+const GROWTH_MAX = 1.4 * (FAR_TIMES / 2);
 /** Well below the 15 s for which a call is retried. */
 const AT_ONCE_MS = 10_000;
 
@@ -89,7 +89,7 @@ test('every fixed limit has a row, and every row a limit', () => {
   expect(starts.map(rowOf).toSorted()).toEqual(limits.toSorted());
 });
 
-describe('ten times the limit is refused', () => {
+describe(`${FAR_TIMES} times the limit is refused`, () => {
   const measured = new Map<string, Measured>();
 
   beforeAll(async () => {
@@ -112,11 +112,11 @@ describe('ten times the limit is refused', () => {
   test.each(excesses.map((each) => [titleOf(each), each] as const))(
     '%s',
     (title, { code, names, mayWait }) => {
-      const { twice, tenTimes } = measured.get(title)!;
-      for (const run of [twice, tenTimes])
+      const { twice, far } = measured.get(title)!;
+      for (const run of [twice, far])
         expect(run).toMatchObject({ code, message: expect.stringMatching(names), term: 1, problems: [] });
-      expect(tenTimes.calls).toBeLessThan(GROWTH_MAX * twice.calls);
-      expect(tenTimes.tookMs).toBeLessThan(mayWait === true ? 3 * AT_ONCE_MS : AT_ONCE_MS);
+      expect(far.calls).toBeLessThan(GROWTH_MAX * twice.calls);
+      expect(far.tookMs).toBeLessThan(mayWait === true ? 3 * AT_ONCE_MS : AT_ONCE_MS);
     },
   );
 });

@@ -1,5 +1,5 @@
 /**
- * A program that exceeds each limit twice and ten times in a simulated fleet, and prints one `Measured` a line. It counts work as calls
+ * A program that exceeds each limit twice and `FAR_TIMES` times in a simulated fleet, and prints one `Measured` a line. It counts work as calls
  * of functions, which does not depend on the machine. An argument selects the rows whose title contains it.
  */
 import { Session } from 'node:inspector/promises';
@@ -18,7 +18,7 @@ export interface Run {
 export interface Measured {
   readonly title: string;
   readonly twice: Run;
-  readonly tenTimes: Run;
+  readonly far: Run;
 }
 
 const session = new Session();
@@ -27,7 +27,7 @@ await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false });
 // Only code that is loaded from here on is counted.
 const { simulateFleet } = await import('../../src/simulation/index.ts');
-const { excesses, titleOf } = await import('./over-limit-cases.ts');
+const { excesses, FAR_TIMES, titleOf } = await import('./over-limit-cases.ts');
 
 /** The calls since the last time. */
 async function takeCalls(): Promise<number> {
@@ -60,6 +60,6 @@ async function run({ exceed }: Excess, times: number): Promise<Run> {
 for (const excess of excesses) {
   const title = titleOf(excess);
   if (!title.includes(process.argv[2] ?? '')) continue;
-  const measured: Measured = { title, twice: await run(excess, 2), tenTimes: await run(excess, 10) };
+  const measured: Measured = { title, twice: await run(excess, 2), far: await run(excess, FAR_TIMES) };
   process.stdout.write(`${JSON.stringify(measured)}\n`);
 }

@@ -4,6 +4,10 @@ import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import type { Fleet, Handler, JoinOptions } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
+import { sample } from '../support/sample.ts';
+
+/** By what factor the larger of the two inputs exceeds its limit. */
+export const FAR_TIMES = sample({ large: 10, small: 4 });
 
 export interface Scene {
   readonly fleet: Fleet;
