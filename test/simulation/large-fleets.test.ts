@@ -1,16 +1,14 @@
 /**
  * Hundreds of agents that all may lead, on a few cores. `make simulate-large SEEDS=200` plays more of them, with up to a thousand
- * agents; by default there is one of 150, or of 300 with `SAMPLES=large`.
+ * agents; by default there is one of three hundred.
  */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { runLargeFleet, LargeFleet } from './support/large-fleet.ts';
-import { sample } from '../support/sample.ts';
 
 const count = Number(process.env['CROWDS'] ?? 0);
 const seeds = Array.from({ length: Math.max(1, count) }, (_, i) => i + 1);
-const agentsOf = (seed: number): number =>
-  count === 0 ? sample({ large: 300, small: 150 }) : 300 + 100 * (seed % 8);
+const agentsOf = (seed: number): number => (count === 0 ? 300 : 300 + 100 * (seed % 8));
 
 test.each(seeds)(
   'a large fleet survives startup, a broker outage and churn with no false deaths: seed %i',

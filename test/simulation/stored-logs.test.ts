@@ -64,7 +64,7 @@ test('a busy instance keeps its latest 10,000 events, in few writes and little m
   expect(first).toBeGreaterThan(1);
   expect(entries.length).toBeGreaterThanOrEqual(10_000);
   const sent = events('task.messaged').map(({ data }) => data);
-  expect(entries.map(({ data }) => JSON.stringify(data)).join()).toBe(sent.slice(first - 2).join());
+  expect(entries.map(({ data }) => JSON.stringify(data))).toEqual(sent.slice(first - 2));
   expect(await instance.history({ limit: 1 })).toMatchObject({
     first,
     total: 15_003,
