@@ -6,6 +6,7 @@ import { perimeter } from '../night/perimeter.ts';
 import { stage, type Stage } from '../night/stage.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withReader } from './console-session.ts';
+import { useBuiltPast } from '../http/built-past.ts';
 
 /** The number of samples to take of moving elements. */
 const LOOKS = 6;
@@ -63,6 +64,7 @@ const views: Readonly<Record<string, readonly View[]>> = {
 
 describe.skipIf(hasNoBrowser)('console accessibility', () => {
   const { open } = withReader();
+  useBuiltPast();
   const visitor = makeToken('oncall', ['read', 'operate', 'admin']);
   let shown: Stage | undefined;
   beforeAll(async () => {
@@ -74,9 +76,14 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
     const page = await open(shown?.http.url ?? '', how);
     // As at the server: otherwise the page would wait for a sign of life.
     await page.clock.setFixedTime(story.now);
-    await page.getByLabel('Token').fill(visitor.token);
-    await page.getByRole('button', { name: 'Open the console' }).click();
-    await page.getByRole('heading', { name: 'hunter_2 leads' }).waitFor();
+    const [token, leader] = [page.getByLabel('Token'), page.getByRole('heading', { name: 'hunter_2 leads' })];
+    await token.or(leader).waitFor();
+    // Only the first page of a context has to log in.
+    if (await token.isVisible()) {
+      await token.fill(visitor.token);
+      await page.getByRole('button', { name: 'Open the console' }).click();
+    }
+    await leader.waitFor();
     return page;
   }
 
@@ -138,7 +145,7 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
   });
 
   test('fits a phone screen and respects reduced motion there', async () => {
-    const phone = { viewport: { width: 390, height: 844 }, hasTouch: true };
+    const phone = { viewport: { width: 390, height: 844 }, context: { hasTouch: true } };
     const page = await enter({ ...phone, reducedMotion: 'reduce' });
     for (const view of Object.values(views).flat()) {
       await show(page, view);
@@ -183,15 +190,15 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
   });
 
   test('draws no moving elements with reduced motion', async () => {
-    const pictures = async (reducedMotion: 'reduce' | 'no-preference'): Promise<number> => {
-      const page = await enter({ reducedMotion });
-      const seen = new Set<string>();
-      for (let each = 0; each < LOOKS; each += 1)
-        seen.add((await page.locator('.map canvas').screenshot()).toString('base64'));
-      return seen.size;
-    };
+    const pictureOf = async (page: Page): Promise<string> =>
+      (await page.locator('.map canvas').screenshot()).toString('base64');
+    const still = await enter({ reducedMotion: 'reduce' });
+    const seen = new Set<string>();
+    for (let each = 0; each < LOOKS; each += 1) seen.add(await pictureOf(still));
     // It may be redrawn once, after the page has measured its size.
-    expect(await pictures('reduce')).toBeLessThanOrEqual(2);
-    expect(await pictures('no-preference')).toBeGreaterThan(2);
+    expect(seen.size).toBeLessThanOrEqual(2);
+    const moving = await enter({ reducedMotion: 'no-preference' });
+    const moves = new Set<string>();
+    await expect.poll(async () => moves.add(await pictureOf(moving)).size).toBeGreaterThan(2);
   });
 });

@@ -1,12 +1,16 @@
 /** Runs axe-core's accessibility checks on a page. */
-import axe, { type AxeResults } from 'axe-core';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type { Result } from 'axe-core';
 import type { Page } from 'playwright-core';
+
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** The page's violations, as `light: rule: element`. In dark mode only colours are checked again. */
 export async function faultsOn(page: Page): Promise<readonly string[]> {
   // A view that is still loading has no heading yet.
   await page.locator('h1').first().waitFor({ state: 'attached' });
-  if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(`${axe}\n;undefined`);
   const faults: string[] = [];
   for (const [colorScheme, runOnly] of [
     ['dark', ['color-contrast']],
@@ -14,7 +18,9 @@ export async function faultsOn(page: Page): Promise<readonly string[]> {
   ] as const) {
     await page.emulateMedia({ colorScheme });
     const options = JSON.stringify({ runOnly, resultTypes: ['violations'] });
-    const { violations } = await page.evaluate<AxeResults>(`axe.run(document, ${options})`);
+    const violations = await page.evaluate<Result[]>(
+      `axe.run(document, ${options}).then((all) => all.violations)`,
+    );
     for (const { id, nodes } of violations)
       faults.push(...nodes.map(({ target }) => `${colorScheme}: ${id}: ${target.join(' ')}`));
   }

@@ -1,19 +1,18 @@
 /** The chat example in a real browser, against a mock model, while its processes are killed and replaced. */
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
-import { browserPath } from '../support/browser.ts';
 import { answerOf, startConclave, startUp, type Running } from '../support/command.ts';
 import { root } from '../support/docs.ts';
 import { startFakeModel, type Answer } from '../support/fake-model.ts';
 import { freePort } from '../support/free-port.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
-import { hasNoBrowser } from './console-session.ts';
+import { hasNoBrowser, launchBrowser, patientWords } from './console-session.ts';
 
 const ROUNDS = 30;
 const rounds = Array.from({ length: ROUNDS }, (_, i) => i);
-const picture = randomBytes(5_000_000);
+/** Incompressible, and the same in every run. */
+const picture = createHash('shake256', { outputLength: 5_000_000 }).digest();
 const startExample = (name: string, env: Record<string, string>): Running =>
   startConclave([], { program: join(root, `dist/examples/chat/${name}.js`), env });
 
@@ -61,7 +60,7 @@ async function startModel(stalling: readonly number[]) {
 
 test.skipIf(hasNoBrowser)(
   'the page shows the exact conversation through reloads, kills and a deployment, and nothing saved is repeated',
-  { timeout: 3 * PATIENCE_MS },
+  { timeout: 5 * PATIENCE_MS },
   async () => {
     const model = await startModel([5, 10, 15, 20]);
     const origin = `http://127.0.0.1:${await freePort()}`;
@@ -72,6 +71,7 @@ test.skipIf(hasNoBrowser)(
       String(await freePort()),
       '--cors',
       origin,
+      ...patientWords(),
     ]);
     const agents: Running[] = [];
     const startAgent = (MODEL_NAME: string): void =>
@@ -79,7 +79,7 @@ test.skipIf(hasNoBrowser)(
     startAgent('old');
     await startExample('server', { CONCLAVE_URL: fleet.http, PORT: new URL(origin).port }).line(/^Open/);
 
-    const browser = await chromium.launch({ executablePath: browserPath() ?? '', args: ['--disable-gpu'] });
+    const browser = await launchBrowser();
     onTestFinished(() => browser.close());
     const page = await browser.newPage({ viewport: { width: 900, height: 700 } });
     page.setDefaultTimeout(PATIENCE_MS);

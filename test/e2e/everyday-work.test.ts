@@ -14,7 +14,10 @@ interface Listed {
 }
 
 describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
-  const { fleet, open, call, join, serve, excuse } = withVisitor(['--agents', '1']);
+  const { fleet, open, call, join, serve, excuse, excuseOnce } = withVisitor(['--agents', '1'], {
+    // No vote may expire while a slow browser gets to it.
+    proposalTimeoutMs: 3_600_000,
+  });
 
   const submit = async (task: object): Promise<string> =>
     (await call<{ readonly task_id: string }>('tasks', task)).task_id;
@@ -290,7 +293,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
       payload: { size: 1 },
       approval,
     });
-    const page = await open(`http://127.0.0.1:${port}/#/tasks/100%`, {});
+    const page = await open(`http://127.0.0.1:${port}/#/tasks/100%`, { context: {} });
     excuse(/status of 40[04]/);
     await page.getByLabel('Token').fill(joan.token);
     await page.getByRole('button', { name: 'Open the console' }).click();
@@ -376,7 +379,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     };
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
     expect(await faultsOn(page)).toEqual([]);
-    excuse(/401 \(Unauthorized\) .*\/session$/);
+    excuseOnce(`401 (Unauthorized) ${url}/coordination/session`);
     await logIn('conclave_guess');
     await page.getByRole('alert').getByText('unknown token').waitFor();
     await logIn(reader.token);
@@ -390,10 +393,18 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     expect(await pause.getAttribute('title')).toBe('Requires a token with the admin scope');
     await page.goto(`${url}/#/tasks/${id}`);
 
+    // Logging out clears the cookie and then reloads the page. Only a read that the old page sends in between may be refused.
+    let isLoggingOut = false;
+    page.on('response', (response) => {
+      if (isLoggingOut && response.status() === 401 && response.request().method() === 'GET')
+        excuseOnce(`401 (Unauthorized) ${response.url()}`);
+    });
     await page.reload();
-    // A read can be in flight when the session ends.
-    excuse(/401 \(Unauthorized\) /);
-    await page.getByRole('button', { name: 'Log out reader' }).click();
+    const logOut = page.getByRole('button', { name: 'Log out reader' });
+    await logOut.waitFor();
+    page.once('domcontentloaded', () => (isLoggingOut = false));
+    isLoggingOut = true;
+    await logOut.click();
     await logIn(grace.token);
     await cancel.click();
     await page.getByRole('button', { name: 'Cancel the task' }).click();
@@ -405,6 +416,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
 const TABS_MAX = 100;
 
 async function tabTo(page: Page, target: Locator): Promise<void> {
+  await target.waitFor();
   for (let tabs = 0; tabs < TABS_MAX; tabs += 1) {
     if ((await target.and(page.locator(':focus')).count()) > 0) return;
     await page.keyboard.press('Tab');

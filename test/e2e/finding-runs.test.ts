@@ -1,13 +1,18 @@
-/** An operator comes in the morning: sees what needs attention, finds a run by its name, and lists runs by their state. */
+/**
+ * An operator comes in the morning: sees what needs attention, finds a run by its name, lists runs by their state, and asks about one
+ * run. Here all runs are in memory; `one-run.test.ts` asks about runs that are in the value stream.
+ */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { conclave } from '../support/command.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
-import { playNight, type Night } from './one-run-night.ts';
+import { coldTasksAt, playNight, type Night } from './one-run-night.ts';
+import { askAboutOneRun } from './one-run-questions.ts';
 
 describe.skipIf(hasNoBrowser)('finding runs', () => {
-  const { open, fleet, call } = withVisitor(['--agents', '1']);
+  const visitor = withVisitor(['--agents', '1'], { coldAfterMs: 86_400_000 });
+  const { open, fleet, call } = visitor;
   let night: Night;
   beforeAll(async () => {
     night = await playNight(fleet().servers);
@@ -48,7 +53,7 @@ describe.skipIf(hasNoBrowser)('finding runs', () => {
     await page.getByRole('combobox', { name: /^Find a task/ }).fill(text);
     await page.getByRole('option', { selected: true }).getByText(kind, { exact: true }).waitFor();
     await page.keyboard.press('Enter');
-    expect(new URL(page.url()).hash).toBe(address());
+    await expect.poll(() => new URL(page.url()).hash).toBe(address());
   });
 
   test('one click lists the instances that have been in a state longest, and the list sorts by name', async () => {
@@ -73,7 +78,7 @@ describe.skipIf(hasNoBrowser)('finding runs', () => {
   });
 
   test('a custom time range follows the address after Back', async () => {
-    const page = await open('#/tasks?since=2026-03-01T11:40:00Z', { timezoneId: 'UTC' });
+    const page = await open('#/tasks?since=2026-03-01T11:40:00Z', { context: { timezoneId: 'UTC' } });
     const from = page.getByLabel('From');
     await from.waitFor();
     await page.evaluate("location.hash = '#/tasks?since=2026-03-01T11:45:00Z'");
@@ -104,5 +109,13 @@ describe.skipIf(hasNoBrowser)('finding runs', () => {
       /order-17 +shipping\.inTransit +\d/,
     );
     expect(await printed('schedules')).toMatch(/nightly-report .* failed .* ago/);
+  });
+
+  describe('one run that is warm', () => {
+    askAboutOneRun(visitor, () => night);
+
+    test('no run has left memory', async () => {
+      expect(await coldTasksAt(fleet().http)).toBe(0);
+    });
   });
 });

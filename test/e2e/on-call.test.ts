@@ -106,19 +106,23 @@ describe.skipIf(hasNoBrowser)('on call', () => {
     return { address, victim, killedAt, reaches, run };
   }
 
-  test('every question has an answer in the console and in one command', { timeout: 400_000 }, async () => {
-    const night = await playNight();
-    await askCommands(night);
-    const page = await open(night.address, { timezoneId: ZONE });
-    await askAboutTypes(page);
-    await askAboutFailures(page, night);
-    await askAboutHistory(page, night);
+  test(
+    'every question has an answer in the console and in one command',
+    { timeout: 5 * PATIENCE_MS },
+    async () => {
+      const night = await playNight();
+      await askCommands(night);
+      const page = await open(night.address, { context: { timezoneId: ZONE } });
+      await askAboutTypes(page);
+      await askAboutFailures(page, night);
+      await askAboutHistory(page, night);
 
-    // The console has retried the other cause, and has paused another type.
-    await night.run('pause', 'type:charge');
-    await night.run('retry', '--error', 'declined', '--yes');
-    await night.reaches('status', { tasks: { by_status: { failed: 0, pending: 3 } } });
-  });
+      // The console has retried the other cause, and has paused another type.
+      await night.run('pause', 'type:charge');
+      await night.run('retry', '--error', 'declined', '--yes');
+      await night.reaches('status', { tasks: { by_status: { failed: 0, pending: 3 } } });
+    },
+  );
 });
 
 async function askCommands({ run, victim, killedAt }: Night): Promise<void> {

@@ -3,7 +3,8 @@ import { assign, setup } from 'xstate';
 import { connectFleet, joinFleet, type Fleet, type Handler } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
+import { patientSettings } from '../support/patient-settings.ts';
 
 const HOUR_MS = 3_600_000;
 export const ORDERS = 300;
@@ -124,9 +125,16 @@ export async function playNight(servers: string, text = MARKUP): Promise<Night> 
   let end = (): void => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
   const handlers = Object.entries(handlersOf(ended, text)).map(([type, handler]) => ({ type, handler }));
-  const common = { servers, log: silentLog };
+  const common = { servers, log: silentLog, timeoutMs: PATIENCE_MS };
   const tasks = [order.handle(), ...handlers];
-  const agent = await joinFleet({ ...common, id: 'shop', slots: 32, handleSignals: false, tasks });
+  const agent = await joinFleet({
+    ...common,
+    id: 'shop',
+    slots: 32,
+    handleSignals: false,
+    settings: patientSettings,
+    tasks,
+  });
   const client = await connectFleet(common);
   const ids: Record<string, string> = {};
   for (const [type, name, payload] of [
@@ -173,4 +181,10 @@ export async function playNight(servers: string, text = MARKUP): Promise<Night> 
       await agent.leave();
     },
   };
+}
+
+/** The number of tasks in the value stream, according to the HTTP server at this URL. */
+export async function coldTasksAt(url: string): Promise<number> {
+  const metrics = await (await fetch(`${url}/metrics`)).text();
+  return Number(/^conclave_cold_tasks\S* (\d+)$/m.exec(metrics)?.[1]);
 }

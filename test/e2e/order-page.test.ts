@@ -4,16 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
-import { chromium } from 'playwright-core';
 import { rolldown } from 'rolldown';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { browserPath } from '../support/browser.ts';
 import { withUp } from '../support/command.ts';
 import { root, textOf } from '../support/docs.ts';
 import { freePort } from '../support/free-port.ts';
 import { stepsOf } from '../support/tutorial.ts';
 import { PATIENCE_MS } from '../support/until.ts';
-import { hasNoBrowser } from './console-session.ts';
+import { hasNoBrowser, launchBrowser, patientWords } from './console-session.ts';
 
 const port = await freePort();
 const origin = `http://127.0.0.1:${port}`;
@@ -47,7 +45,7 @@ test('the client is a few kilobytes, and imports nothing', async () => {
 });
 
 describe.skipIf(hasNoBrowser)('the page of the guide', () => {
-  const up = withUp(['--agents', '1', '--cors', origin]);
+  const up = withUp(['--agents', '1', '--cors', origin, ...patientWords()]);
 
   test('moves an order through useSelector, across a reload and an outage', async () => {
     const { http, servers } = up().document;
@@ -78,7 +76,7 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
     });
     await expect.poll(async () => (await fetch(origin)).ok).toBe(true);
 
-    const browser = await chromium.launch({ executablePath: browserPath() ?? '', args: ['--disable-gpu'] });
+    const browser = await launchBrowser();
     onTestFinished(() => browser.close());
     const page = await browser.newPage();
     page.setDefaultTimeout(PATIENCE_MS);

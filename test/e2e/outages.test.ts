@@ -1,15 +1,15 @@
-/** The console while the fleet's leader or the console's own server fails. */
+/** The console while the fleet's leader or the console's own server fails. `bench/console-fail-over.ts` measures how soon it shows the next leader. */
 import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, saysThat, withVisitor } from './console-session.ts';
 
-/** After a leader's death the page shows the next one within this time. */
-const FAIL_OVER_MS = 2_000;
-
 describe.skipIf(hasNoBrowser)('the console during outages', () => {
-  const { fleet, open, call, serve, excuse } = withVisitor(['--agents', '2']);
+  const { fleet, open, call, serve, excuse } = withVisitor(['--agents', '2'], {
+    // When all agents are gone, only their silence tells the server that nobody leads.
+    suspectAfterIntervals: 3,
+  });
 
   test('shows the age of its data while the server is down, and misses nothing afterwards', async () => {
     const port = await freePort();
@@ -25,8 +25,7 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
     let loads = 0;
     for (const each of [page, events]) each.on('load', () => (loads += 1));
     await event('before');
-    await cancel.waitFor();
-    expect(await cancel.isEnabled()).toBe(true);
+    await expect.poll(() => cancel.isEnabled()).toBe(true);
 
     server.signal('SIGSTOP');
     for (const each of [page, events])
@@ -45,20 +44,16 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
     expect(loads).toBe(0);
   });
 
-  test('shows the next leader within 2 s; the time rail returns to the dead one, and Esc to the present', async ({
-    skip,
-  }) => {
+  test('shows the next leader; the time rail returns to the dead one, and Esc to the present', async () => {
     const { leader, agents } = fleet();
     const page = await open();
     await saysThat(page, new RegExp(`${leader} leads`));
     let loads = 0;
     page.on('load', () => (loads += 1));
 
-    const killedAt = performance.now();
     for (const { id, pid } of agents) if (id === leader) process.kill(pid, 'SIGKILL');
     const anotherLeads = new RegExp(`(?!${leader})agent_\\d leads`);
     await saysThat(page, anotherLeads);
-    const takenMs = Math.round(performance.now() - killedAt);
 
     await dragBackTo(page, leader);
     await page.getByRole('heading', { name: `${leader} led` }).waitFor();
@@ -75,9 +70,6 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
     await page.getByRole('heading', { name: 'No leader' }).waitFor();
     expect(await faultsOn(page)).toEqual([]);
     expect(loads).toBe(0);
-    if (takenMs <= FAIL_OVER_MS) return;
-    process.stdout.write(`SKIPPED: too slow here: the next leader was shown after ${takenMs} ms\n`);
-    skip();
   });
 });
 

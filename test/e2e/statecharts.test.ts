@@ -119,7 +119,10 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
   });
 
   test('loads the layout program only for a chart, which the keyboard, the wheel, the mouse and fingers zoom and pan', async () => {
-    const page = await open('#/overview', { viewport: { width: 1_280, height: 720 }, hasTouch: true });
+    const page = await open('#/overview', {
+      viewport: { width: 1_280, height: 720 },
+      context: { hasTouch: true },
+    });
     await page.getByRole('heading', { name: /leads/ }).waitFor();
     expect(page.workers()).toEqual([]);
     await page.getByRole('link', { name: 'Statecharts' }).click();

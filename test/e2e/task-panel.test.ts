@@ -1,0 +1,40 @@
+/** The panel of one task, for a version that was rolled back and for large values. */
+import { describe, expect, test } from 'vitest';
+import { defineTask } from '../../src/index.ts';
+import { faultsOn } from './accessibility.ts';
+import { hasNoBrowser, withVisitor } from './console-session.ts';
+
+describe.skipIf(hasNoBrowser)('the task panel', () => {
+  const { open, call, join } = withVisitor(['--agents', '1']);
+
+  test('names the version that is missing after a rollback, and lowers it', async () => {
+    const tasks = [defineTask('order', { version: 2 }).handle(() => 'done')];
+    await join({ id: 'shop', capabilities: ['shop'], tasks });
+    const task = { task_type: 'order', required_capabilities: ['shop'], min_version: 3 };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    const page = await open(`#/tasks/${id}`);
+    const panel = page.getByRole('complementary');
+    await panel
+      .getByText(/needs version 3/)
+      .first()
+      .waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await panel.getByRole('button', { name: 'Lower to version 2' }).click();
+    await page.getByRole('alertdialog').getByRole('button', { name: 'Lower to version 2' }).click();
+    await panel.getByRole('heading', { name: 'Result' }).waitFor();
+  });
+
+  test('shows the start and the size of a large value, with a link to the whole', async () => {
+    await join({ id: 'reader', tasks: { summarise: ({ payload }) => ({ of: payload }) } });
+    const payload = { url: 'https://example.org/report', page: 'A long page of text. '.repeat(20_000) };
+    const { task_id: id } = await call<{ task_id: string }>('tasks', { task_type: 'summarise', payload });
+    const page = await open(`#/tasks/${id}`);
+    const links = page.getByRole('link', { name: /^show the full value \(420,0\d\d bytes\)$/ });
+    await expect.poll(() => links.count()).toBe(2);
+    expect(await page.locator('pre').last().textContent()).toMatch(/^\{"url":"https:.{100,300} … show/);
+    const whole = await page.request.get(
+      new URL((await links.first().getAttribute('href'))!, page.url()).href,
+    );
+    expect((await whole.json()).result.of.page).toHaveLength(420_000);
+  });
+});
