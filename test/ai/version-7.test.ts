@@ -26,8 +26,15 @@ test('conclave/ai works with version 7 of the AI SDK on Node 22', async ({ skip,
     process.stdout.write(`SKIPPED: ai@${VERSION} cannot be installed: ${installed.stderr.split('\n')[0]}\n`);
     skip();
   }
-  const env = { AI_PACKAGE: join(cwd, 'node_modules/ai/dist/index.js'), TESTS: 'quick', NO_COLOR: '1' };
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', 'test/ai/durable.test.ts', 'test/ai/chat.test.ts'];
+  const env = { AI_PACKAGE: join(cwd, 'node_modules/ai/dist/index.js'), TESTS: undefined, NO_COLOR: '1' };
+  // One process loads the sources once for both files.
+  const vitest = [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--maxWorkers=1',
+    'test/ai/durable.test.ts',
+    'test/ai/chat.test.ts',
+  ];
   const { all, exitCode } = await execa(node, vitest, {
     cwd: root,
     env,
@@ -36,6 +43,7 @@ test('conclave/ai works with version 7 of the AI SDK on Node 22', async ({ skip,
     cancelSignal: signal,
   });
   expect(exitCode, all).toBe(0);
+  expect(all).toMatch(/Test Files +2 passed/);
   // The tests of `toolApproval` run only with version 7.
   expect(all).not.toContain('skipped');
 });
