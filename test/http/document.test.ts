@@ -1,8 +1,8 @@
 /** The OpenAPI document matches the responses, its examples work, and its page is served correctly. */
-import { Ajv2020 } from 'ajv/dist/2020.js';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { problemLike, root, withSites, type Site } from './site.ts';
+import { newAjv } from './fuzz-document.ts';
 
 const open = withSites();
 
@@ -193,7 +193,7 @@ test('problems are documented for every route below /coordination', async () => 
 function validatorOf(
   document: Document,
 ): (path: string, method: string, status: number, body: unknown) => string[] {
-  const ajv = new Ajv2020({ strict: false, allErrors: true });
+  const ajv = newAjv();
   ajv.addSchema({ $id: 'doc', components: document.components });
   return (path, method, status, body) => {
     const content = document.paths[path]?.[method]?.responses[String(status)]?.content ?? {};

@@ -121,9 +121,14 @@ function parsed(text: string): unknown {
   }
 }
 
+/** Most validators run only a few times, so this one spends no time on making them fast. */
+export function newAjv(): Ajv2020 {
+  return new Ajv2020({ strict: false, allErrors: true, inlineRefs: false, code: { optimize: false } });
+}
+
 /** Validators by JSON Pointer into the document; each is compiled once. */
 function compilerOf(document: RawDocument): (path: readonly (string | number)[]) => ValidateFunction {
-  const ajv = new Ajv2020({ strict: false, allErrors: true });
+  const ajv = newAjv();
   addFormats.default(ajv);
   // Responses may contain only documented fields.
   ajv.addSchema(closed(document) as object, 'document');
