@@ -6,6 +6,7 @@ import { answerOf, startConclave, startUp, type Running } from '../support/comma
 import { root } from '../support/docs.ts';
 import { startFakeModel, type Answer } from '../support/fake-model.ts';
 import { freePort } from '../support/free-port.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { hasNoBrowser, launchBrowser, patientWords } from './console-session.ts';
 
@@ -71,7 +72,7 @@ test.skipIf(hasNoBrowser)(
       String(await freePort()),
       '--cors',
       origin,
-      ...patientWords(),
+      ...patientWords(probingSettings),
     ]);
     const agents: Running[] = [];
     const startAgent = (MODEL_NAME: string): void =>

@@ -2,14 +2,13 @@
 import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { freePort } from '../support/free-port.ts';
+import { probingSettings } from '../support/patient-settings.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, saysThat, withVisitor } from './console-session.ts';
 
 describe.skipIf(hasNoBrowser)('the console during outages', () => {
-  const { fleet, open, call, serve, excuse } = withVisitor(['--agents', '2'], {
-    // When all agents are gone, only their silence tells the server that nobody leads.
-    suspectAfterIntervals: 3,
-  });
+  // When all agents are gone, only their silence tells the server that nobody leads.
+  const { fleet, open, call, serve, excuse } = withVisitor(['--agents', '2'], probingSettings);
 
   test('shows the age of its data while the server is down, and misses nothing afterwards', async () => {
     const port = await freePort();
