@@ -14,7 +14,7 @@ import { endProcess, startProcess } from './processes.ts';
 const FLEET = 'flooded';
 const PER_SECOND = 30_000;
 const AT_ONCE = 500;
-const TASKS = 500;
+const TASKS = 100;
 const report = { kind: 'completed', id: 't', attempt: 1, result: 1 };
 /** The body of each flood's messages, by subject. */
 const floods: Readonly<Record<string, object>> = {

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import type { Result } from '../../src/cli/try-agent/run-checks.ts';
 import { agentFlaws, flawedAgent } from '../support/agent-flaws.ts';
 import { cleanUpAfterAll } from '../support/clean-up.ts';
@@ -51,16 +51,19 @@ async function tried(
 
 const all = Object.fromEntries(Object.keys(agentFlaws).map((id) => [id, null]));
 
-test.concurrent.each([[['--slots', '4']], [['--slots', '2', '--no-electable']]])(
-  'our own agent passes all checks: %j',
-  async (words) => {
-    const agent = [process.execPath, program, 'agent', '--module', handlers, ...words];
-    expect(await tried([], agent)).toEqual(all);
-  },
-);
+// Some checks time the agent, so these do not share the machine with the many processes of the other tests.
+describe('a correct agent', () => {
+  test.concurrent.each([[['--slots', '4']], [['--slots', '2', '--no-electable']]])(
+    'our own agent passes all checks: %j',
+    async (words) => {
+      const agent = [process.execPath, program, 'agent', '--module', handlers, ...words];
+      expect(await tried([], agent)).toEqual(all);
+    },
+  );
 
-test.concurrent('an agent written from the guide alone passes all checks', async () => {
-  expect(await tried([], [process.execPath, 'test/support/plain-agent.mjs'])).toEqual(all);
+  test.concurrent('an agent written from the guide alone passes all checks', async () => {
+    expect(await tried([], [process.execPath, 'test/support/plain-agent.mjs'])).toEqual(all);
+  });
 });
 
 test.concurrent('the checks of a feature are skipped without the feature, or without its task type', async () => {
