@@ -22,7 +22,9 @@ Module.prototype._compile = function (code, file, ...rest) {
   const cachedData = existsSync(kept) ? readFileSync(kept) : undefined;
   const script = new Script(Module.wrap(code.replace(/^#!.*/, '')), { filename: file, cachedData });
   if (cachedData === undefined || isAdding) unsaved.set(kept, script);
-  return script.runInThisContext()(this.exports, Module.createRequire(file), this, file, dirname(file));
+  // Loading through the module itself records its children, by which `command-host.cjs` finds what to unload.
+  const load = Object.assign((id) => this.require(id), Module.createRequire(file));
+  return script.runInThisContext()(this.exports, load, this, file, dirname(file));
 };
 
 function save() {
