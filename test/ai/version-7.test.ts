@@ -31,7 +31,7 @@ test('conclave/ai works with version 7 of the AI SDK on Node 22', async ({ skip,
   const vitest = [
     'node_modules/vitest/vitest.mjs',
     'run',
-    '--maxWorkers=1',
+    '--no-file-parallelism',
     'test/ai/durable.test.ts',
     'test/ai/chat.test.ts',
   ];
