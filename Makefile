@@ -124,7 +124,7 @@ fuzz: build ## send REQUESTS requests generated from the OpenAPI document to a r
 fuzz-wire: setup ## send MESSAGES malformed messages to every subject of a fleet
 	FUZZ_MESSAGES=$(MESSAGES) $(vitest) test/simulation/wire-fuzz.test.ts test/simulation/reply-fuzz.test.ts test/integration/wire-fuzz.test.ts
 
-schemathesis: build ## test the HTTP API with Schemathesis (half a minute; needs Python)
+schemathesis: build ## test the HTTP API with Schemathesis (a minute; needs Python)
 	node --import ./test/support/typescript.mjs infra/scripts/schemathesis.ts
 
 chaos: build ## inject faults into real agents and three real servers for MINUTES (SEED: repeat a run)

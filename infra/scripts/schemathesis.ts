@@ -10,7 +10,8 @@ import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 
 const VERSION = '4.32.5';
-const SECONDS = 20;
+/** Generated cases for each operation. With a time limit instead, the machine's speed would decide which cases are tried. */
+const EXAMPLES = 5;
 const folder = resolve(`.local/schemathesis-${VERSION}`);
 
 const problem = await install();
@@ -44,7 +45,8 @@ async function run(): Promise<number> {
       `${folder}/bin/st`,
       [
         ...['--config-file', resolve('infra/schemathesis.toml'), 'run', `${server.url}/openapi.json`],
-        ...['--max-time', String(SECONDS), '--seed', '1', '--continue-on-failure', '--no-color'],
+        ...['--max-examples', String(EXAMPLES), '--seed', '1', '--generation-database', 'none'],
+        ...['--continue-on-failure', '--no-color'],
         // Without agents nobody leads; a WebSocket answers no plain request; and a stream or a request to a waiting task stays open.
         ...[
           '--exclude-operation-id-regex',
