@@ -86,7 +86,8 @@ test.concurrent("with a caller's connection, a WebSocket address is refused only
   await expect(join(options)).rejects.toThrow('WebSocket address');
 });
 
-test.concurrent('an agent works over WebSocket with `connect: wsconnect`', async () => {
+// It runs alone: `wsconnect` replaces the library's transport for the whole process, also for connections that reconnect.
+test('an agent works over WebSocket with `connect: wsconnect`', async () => {
   const port = await freePort();
   await serverWith(`${jetstream}\nwebsocket { listen: "127.0.0.1:${port}", no_tls: true }`);
   // Node has a global WebSocket from version 22.
