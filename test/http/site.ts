@@ -14,7 +14,7 @@ import {
 } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withServer } from '../support/nats-server.ts';
-import { patientSettings } from '../support/patient-settings.ts';
+import { patientSettings, patientWith } from '../support/patient-settings.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { useBuiltPast } from './built-past.ts';
 
@@ -79,7 +79,7 @@ export function agentOptions(given: Partial<JoinOptions>): JoinOptions {
     log: silentLog,
     timeoutMs: PATIENCE_MS,
     ...given,
-    settings: { ...patientSettings, leaveGraceMs: 200, retryBackoffMs: 10, ...given.settings },
+    settings: patientWith({ leaveGraceMs: 200, retryBackoffMs: 10, ...given.settings }),
   };
 }
 

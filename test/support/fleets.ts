@@ -9,7 +9,7 @@ import {
   type Fleet,
   type JoinOptions,
 } from '../../src/index.ts';
-import { patientSettings } from './patient-settings.ts';
+import { patientWith } from './patient-settings.ts';
 import { PATIENCE_MS } from './until.ts';
 
 export interface Fleets {
@@ -38,7 +38,7 @@ export function withFleets(server: () => { readonly url: string }): Fleets {
   });
   return {
     join: async (options) => {
-      const settings = { ...patientSettings, ...options.settings };
+      const settings = patientWith(options.settings);
       const agent = await joinFleet({
         servers: server().url,
         handleSignals: false,

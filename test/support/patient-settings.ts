@@ -1,4 +1,5 @@
 /** Settings for real fleets in tests that are not about silence. */
+import { defaultSettings, type JoinOptions } from '../../src/index.ts';
 import { PATIENCE_MS } from './until.ts';
 
 /**
@@ -13,6 +14,16 @@ export const patientSettings = {
   appendTimeoutMs: PATIENCE_MS,
   appendResignReplicatedMs: 2 * PATIENCE_MS,
 } as const;
+
+/**
+ * Patient settings for a fleet whose leader may leave, with the test's own on top. If it leaves before it has named a standby, a dormant
+ * agent wakes only after one to two times `deadAfterIntervals`. So that must be well within a test's patience, whatever the interval.
+ */
+export function patientWith(own: JoinOptions['settings'] = {}): NonNullable<JoinOptions['settings']> {
+  const intervalMs = own.heartbeatIntervalMs ?? defaultSettings.heartbeatIntervalMs;
+  const deadAfterIntervals = Math.ceil(PATIENCE_MS / 4 / intervalMs);
+  return { ...patientSettings, suspectAfterIntervals: deadAfterIntervals - 1, deadAfterIntervals, ...own };
+}
 
 /**
  * For tests in which a killed agent must be declared dead although nobody has a message for it. The leader suspects it as soon as
