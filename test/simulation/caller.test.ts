@@ -43,7 +43,16 @@ function play(): Played {
 test('a reply carries its term and the sequence at which it is visible', async () => {
   const played = play();
   played.serve((message) => answer(message, { who: 'b' }, { term: 3, sequence: 12 }));
-  expect(await played.asked()).toEqual({ value: { who: 'b' }, term: 3, sequence: 12 });
+  expect(await played.asked()).toEqual({
+    value: { who: 'b' },
+    term: 3,
+    sequence: 12,
+    headers: {
+      'Conclave-Sequence': '12',
+      'Conclave-Term': '3',
+      'Content-Type': 'application/msgpack; columns=1',
+    },
+  });
 });
 
 test('a reply from an older term is ignored after one from a newer term', async () => {
