@@ -186,6 +186,7 @@ describe('each rule notices a planted violation', () => {
       { 'test/a.test.ts': 'vi.setConfig({ testTimeout: 60_000 });' },
       'test/a.test.ts:1: has a time limit',
     ],
+    ['no test fails by chance', { 'test/a.test.ts': 'const x = Math.random();' }, 'without a seed'],
   ];
 
   it.each(planted)('%s: %o', (name, files, message) => {

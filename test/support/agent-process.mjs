@@ -6,7 +6,7 @@
  * `sent` and stored but the acknowledgement is unread, or when it is `acked` and its first effect is about to be sent.
  * `wallSkewMs` offsets its wall clock, from the start or on command.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { problemOf } from '../../src/domain/base/errors.ts';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';
@@ -79,11 +79,20 @@ const heard = (handler) => (task, context) => {
   return handler(task, context);
 };
 
+/** Bytes that look random, and differ between attempts, so that a step which runs again gives another result. */
+function bytesFor({ payload, attempt }, name, outputLength) {
+  return createHash('shake256', { outputLength }).update(`${payload.mark} ${attempt} ${name}`).digest();
+}
+
+/** Such a number, from 0 up to 1. */
+const drawFor = (task, name) => bytesFor(task, name, 4).readUInt32BE() / 2 ** 32;
+
 // A replay that took another way would save both payments, or return another winner than it noted.
-const saga = defineTask('workflow', { cleanupMs: 3_600_000 }).handle(async ({ payload }, { step, sleep }) => {
+const saga = defineTask('workflow', { cleanupMs: 3_600_000 }).handle(async (task, { step, sleep }) => {
+  const { payload } = task;
   const quote = (name) =>
-    step(name, () => new Promise((resolve) => setTimeout(resolve, 40 * Math.random(), name)));
-  const card = () => (Math.random() < 0.5 ? 'card' : Promise.reject(new Error('declined')));
+    step(name, () => new Promise((resolve) => setTimeout(resolve, 40 * drawFor(task, name), name)));
+  const card = () => (drawFor(task, 'card') < 0.5 ? 'card' : Promise.reject(new Error('declined')));
   try {
     const by = await step('card', card).catch((error) =>
       error.name === 'Cancelled' ? Promise.reject(error) : step('wallet', () => 'wallet'),
@@ -104,10 +113,10 @@ const saga = defineTask('workflow', { cleanupMs: 3_600_000 }).handle(async ({ pa
 const digestOf = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
 // Every value is read back after a sleep in which the task moves to the value stream, and is compared with a digest taken before.
-async function archive({ payload }, { step, call, sleep, receive }) {
-  const { mark, file, sleepMs } = payload;
-  const small = await step('small', () => randomBytes(2_000).toString('hex'));
-  const large = await step('large', () => randomBytes(140_000).toString('hex'));
+async function archive(task, { step, call, sleep, receive }) {
+  const { mark, file, sleepMs } = task.payload;
+  const small = await step('small', () => bytesFor(task, 'small', 2_000).toString('hex'));
+  const large = await step('large', () => bytesFor(task, 'large', 140_000).toString('hex'));
   const digest = await step('digest', () => digestOf([file, small, large]));
   const message = await receive('file');
   const echoed = await call('copy', { type: 'echo', payload: { mark, large } });
@@ -126,7 +135,7 @@ const handlers = withSteps({
     if (isSaga) return saga(task, context);
     if (task.payload.file !== undefined) return archive(task, context);
     const { step, call, sleep, receive } = context;
-    const draw = await step('draw', () => Math.random());
+    const draw = await step('draw', () => drawFor(task, 'draw'));
     const tasks = [0, 1, 2].map((child) => ({ type: 'echo', payload: { mark, draw, child } }));
     const children = await call('children', tasks);
     await sleep('pause', sleepMs);

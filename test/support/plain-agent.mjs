@@ -141,8 +141,11 @@ async function report({ id: task, attempt }, what) {
   return report({ id: task, attempt }, { kind: 'failed', error: { message: said.message }, isFinal: true });
 }
 
+/** Its opinion changes each time that it is asked, so only `ballots` keeps a repeated ballot the same. */
+let opinions = 0;
+
 function vote({ id: proposal }) {
-  if (!ballots.has(proposal)) ballots.set(proposal, Math.random() < 0.5 ? 'approve' : 'reject');
+  if (!ballots.has(proposal)) ballots.set(proposal, opinions++ % 2 === 0 ? 'approve' : 'reject');
   void ask('ballot', { proposal, decision: ballots.get(proposal) });
 }
 

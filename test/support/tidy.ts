@@ -190,6 +190,12 @@ export const rules = {
       ({ path, line, found }) => `${path}:${line}: ${found} leaves tests out. Run it, or delete it.`,
     ),
 
+  'no test fails by chance': (files) =>
+    matches(files, isTest, /\b(?:Math\.random|randomInt)\(/g).map(
+      ({ path, line }) =>
+        `${path}:${line}: draws a number without a seed. Derive it from SEED (test/support/seed.ts).`,
+    ),
+
   'no test fails because the machine is slow': (files) =>
     matches(
       files,
