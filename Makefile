@@ -26,7 +26,7 @@ MINUTES ?= 5
 # For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
 # limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-all test-integration e2e scenarios-update simulate replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
+.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-all test-times test-integration e2e scenarios-update simulate replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -47,7 +47,7 @@ demo: build ## run the threat-hunting demo, which kills its leader and loses no 
 test-unit: setup ## run the tests that need no server
 	$(vitest) test/unit test/machines test/tidy.test.ts
 
-test: build ## run the quick tests, including some on a real nats-server (three minutes)
+test: build ## run the quick tests, including some on a real nats-server (two minutes)
 	TESTS=quick $(vitest)
 
 check: setup format lint types package api ## run all static checks: format, lint, types, package and api
@@ -86,10 +86,13 @@ api: build ## lint the OpenAPI document
 
 ##@ More tests (VITEST_FLAGS is passed to vitest)
 
-test-long: build dist/lib/index.d.cts ## run the slow tests: chaos, long simulations, fuzzing, browsers and commands (ten minutes)
+test-long: build dist/lib/index.d.cts ## run the slow tests: chaos, long simulations, fuzzing, browsers and commands (twenty minutes)
 	TESTS=long $(vitest)
 
 test-all: test test-long ## run test and test-long
+
+test-times: build dist/lib/index.d.cts ## run all tests, or FILES, and record the times that decide which are quick (needs Linux)
+	TESTS=timed $(vitest) --reporter=default --reporter=./test/support/times-reporter.ts $(FILES)
 
 test-integration: build ## run the tests that need a real nats-server
 	$(vitest) test/conformance test/integration test/http examples test/infra

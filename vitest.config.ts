@@ -1,10 +1,11 @@
+import { relative } from 'node:path';
 import { configDefaults, defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { longFiles } from './test/long.ts';
+import { longFiles, recordedTimes } from './test/selection.ts';
 
-/** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
+/** `quick` leaves out the files that take long, and `long` runs only those. `timed` runs all and notes their CPU time. Default: all. */
 const choice = process.env['TESTS'];
-const left = choice === 'quick' ? longFiles : [];
+const times = recordedTimes();
 const root = import.meta.dirname.replaceAll(/\W/g, '\\$&');
 const execArgv = [
   ...['--import', new URL('test/support/typescript.mjs', import.meta.url).href],
@@ -17,11 +18,9 @@ const execArgv = [
 /** A file that takes minutes and begins last would leave the machine idle. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => {
-      const place = longFiles.findIndex((file) => moduleId.endsWith(file));
-      return place < 0 ? longFiles.length : place;
-    };
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+    const wallOf = ({ moduleId }: TestSpecification): number =>
+      times.get(relative(import.meta.dirname, moduleId))?.wall ?? 0;
+    return files.toSorted((a, b) => wallOf(b) - wallOf(a) || a.moduleId.localeCompare(b.moduleId));
   }
 }
 
@@ -30,11 +29,16 @@ export default defineConfig({
     // Processes, not threads: tests start servers, send signals and read exit codes.
     pool: 'forks',
     execArgv,
-    setupFiles: ['test/support/seed-properties.ts'],
+    setupFiles: [
+      'test/support/seed-properties.ts',
+      ...(choice === 'timed' ? ['test/support/cpu-time.ts'] : []),
+    ],
     // Node loads these directly: the runner would turn every use of an import into a call.
     server: { deps: { external: [new RegExp(`^${root}/(src|actors|test/simulation/support)/.*\\.ts$`)] } },
     // More than most machines have cores here: many tests wait for other processes, long ones most of the time.
-    maxWorkers: choice === 'long' ? 5 : 3,
+    maxWorkers: choice === 'quick' ? 3 : 5,
+    // Tests that are marked as concurrent mostly wait.
+    maxConcurrency: 10,
     // Only catches hangs: a slow machine must not fail a test.
     testTimeout: 300_000,
     hookTimeout: 300_000,
@@ -42,20 +46,12 @@ export default defineConfig({
     // A promise that nobody handles fails the run even if every expectation held.
     dangerouslyIgnoreUnhandledErrors: false,
     sequence: { sequencer: LongestFirst },
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'shared',
-          // Files share processes, so that what they import is loaded once; each file ends what it started.
-          isolate: false,
-          env: {
-            NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
-          },
-          include: choice === 'long' ? [...longFiles] : ['{test,examples}/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...left],
-        },
-      },
-    ],
+    // Files share processes, so that what they import is loaded once; each file ends what it started.
+    isolate: false,
+    env: {
+      NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
+    },
+    include: choice === 'long' ? longFiles(times) : ['{test,examples}/**/*.test.ts'],
+    exclude: [...configDefaults.exclude, ...(choice === 'quick' ? longFiles(times) : [])],
   },
 });

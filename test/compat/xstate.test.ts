@@ -54,7 +54,7 @@ async function runOn(
   const words = ['run', 'test/machines/', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json'];
   const { stderr, exitCode } = await execa(join(root, 'node_modules/.bin/vitest'), words, {
     cwd,
-    env: { TESTS: 'all', SAMPLES: 'small' },
+    env: { TESTS: undefined, SAMPLES: undefined },
     cancelSignal: signal,
     reject: false,
   });
