@@ -3,6 +3,7 @@
  * from reporting that nobody listens. test/simulation/wildcard-subscriber.test.ts bounds the delay that this causes.
  */
 import { afterEach, expect, test } from 'vitest';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -27,10 +28,17 @@ test.each([
       await watcher.flush();
     }
     const ada = await startAgent({ servers: server().url, fleet, id: 'ada', settings });
-    const bob = await join({ fleet, id: 'bob', settings, tasks: { slow: () => 'by bob' } });
+    const states = new Set();
+    const log = { ...silentLog, debug: ({ chart, to }) => states.add(`${chart} ${to}`) };
+    const bob = await join({ fleet, id: 'bob', settings, log, tasks: { slow: () => 'by bob' } });
+    await until(() => states.has('election follower'));
     await bob.fleet.drain('bob');
     const task = await bob.fleet.submit({ type: 'slow', payload: { ms: 3_600_000 } });
     await until(async () => (await task.status()) === 'running');
+    // A standby asks the broker that the leader's last heartbeat names, so it must have heard one. It has when `resume` is answered.
+    await (
+      await stranger()
+    ).subscribe(`conclave.${fleet}.agent.heartbeat.ada`, { max: 1, callback: () => undefined }).closed;
     await bob.fleet.resume('bob');
 
     ada.signal('SIGKILL');
