@@ -17,10 +17,12 @@ const execArgv = [
 
 /** A file that takes minutes and begins last would leave the machine idle. */
 class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+  override sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const wallOf = ({ moduleId }: TestSpecification): number =>
       times.get(relative(import.meta.dirname, moduleId))?.wall ?? 0;
-    return files.toSorted((a, b) => wallOf(b) - wallOf(a) || a.moduleId.localeCompare(b.moduleId));
+    return Promise.resolve(
+      files.toSorted((a, b) => wallOf(b) - wallOf(a) || a.moduleId.localeCompare(b.moduleId)),
+    );
   }
 }
 

@@ -1,5 +1,6 @@
 /** The bounds of the logs of snapshots. */
 import { expect, test, vi } from 'vitest';
+import { textIn } from '../../src/domain/base/stored-value.ts';
 import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import type { FleetState } from '../../src/domain/base/state.ts';
 import { emptyWorkflow } from '../../src/domain/workflows/workflow-state.ts';
@@ -21,7 +22,7 @@ function start() {
   const watch = logs.watch({ id: 'a' }, onChange);
   const { position } = watch.after(null, Infinity);
   const unseen = (bytesMax = Infinity): unknown[] =>
-    watch.after(position, bytesMax).snapshots.map(({ state: text }) => String(text).trim());
+    watch.after(position, bytesMax).snapshots.map(({ state }) => textIn(state)?.trim());
   return { logs, clock, save, onChange, unseen };
 }
 

@@ -27,7 +27,7 @@ import {
 } from './running-attempt.ts';
 import { DoNotRetry } from './do-not-retry.ts';
 import { RecentKeys } from './recent-keys.ts';
-import { assignedTaskOf, type RunningTask } from './running-task.ts';
+import { assignedTaskOf } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../../wire/messages/workflows.ts';
