@@ -85,6 +85,13 @@ export const formatTable = [
       retriedTicks: "a retry of a tick's task after its `lateMs`",
     },
   },
+  {
+    format: 5,
+    release: '0.5.0',
+    adds: {
+      storedBases: 'a state that stays in the value stream while its instance runs, and edits of it',
+    },
+  },
 ] as const satisfies readonly FormatRow[];
 
 type Row = (typeof formatTable)[number];

@@ -16,6 +16,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   2: [],
   3: [requeueEnded, adoptKeys],
   4: [requeueEnded, adoptKeys],
+  5: [],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {
