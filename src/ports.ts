@@ -4,7 +4,7 @@
  * They use callbacks instead of promises: an outcome is an event that an actor handles, and a simulation that runs callbacks in
  * virtual time is deterministic without draining microtasks. Each `done` is called at most once, and never synchronously.
  */
-import type { Broker } from './domain/health/durability.ts';
+import type { Broker, StreamFault } from './domain/health/durability.ts';
 import type { Problem } from './domain/base/errors.ts';
 import type { StreamFacts } from './domain/values/stream-room.ts';
 
@@ -318,6 +318,11 @@ export interface LedgerConnection {
    * decreases. An empty stream has first = last + 1, or both 0.
    */
   readBounds(done: (outcome: BoundsOutcome) => void): void;
+  /**
+   * Finds the streams of the fleet that are misconfigured, or less safe than the ledger. It asks about the value stream only if the
+   * fleet has one, because older roles may not. Absent if the broker's streams have no configuration that an operator can change.
+   */
+  inspectStreams?(hasValueStream: boolean, done: (faults: readonly StreamFault[]) => void): void;
   /**
    * Removes all entries up to and including `upTo`, but never the last entry. It purges by sequence, not by a count to keep, so a
    * delayed request cannot remove newer entries. Idempotent, and does not affect sequence numbers. It is not fenced: the caller

@@ -26,11 +26,11 @@ import type { StreamPlacement } from './streams/stream-config.ts';
 
 export interface NatsPortsOptions extends NatsAddress {
   /**
-   * Replicas of the ledger and snapshot streams. By default a new stream gets 1, or 3 if the account allows only that, and an
+   * Replicas of the ledger, which the other streams follow. By default a new stream gets 1, or 3 if the account allows only that, and an
    * existing stream may have any number.
    */
   readonly replicas?: 1 | 3;
-  /** Where the two streams are created. Default: the cluster that this process is connected to. */
+  /** Where the streams are created. Default: the cluster that this process is connected to. */
   readonly placement?: StreamPlacement;
   /** Size limit of a new ledger stream; the snapshot stream reserves the same again. Default 1 GiB, or as much as fits. */
   readonly ledgerBytesMax?: number;

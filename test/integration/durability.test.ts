@@ -105,5 +105,6 @@ test('the status and log name a stream field changed at runtime, until it is fix
   await streams.update(subjectsOf(fleet).stream, { max_age: 0 });
   await vi.waitFor(async () => expect((await asking.status()).durability.word).toBe('durable'), PATIENCE_MS);
   await nc.close();
-  expect(said).toEqual([expect.stringContaining(wrong)]);
+  expect(said).toContainEqual(expect.stringContaining(wrong));
+  expect(said.filter((line) => !line.startsWith('the fleet is degraded'))).toHaveLength(1);
 });

@@ -11,6 +11,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';
 import type { AgentId } from '../../src/domain/base/ids.ts';
+import { streamNamesOf } from '../../src/nats/streams/stream-table.ts';
 import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf, type AgentOperation } from '../../src/wire/subjects.ts';
 import { apiSubjects } from '../../src/wire/operations.ts';
@@ -73,7 +74,7 @@ const replies = [
   `_INBOX_client.${fleet}.shop.x`,
   `_INBOX_http.${fleet}.web.x`,
 ];
-const streams = [subjects.stream, snapshots.stream];
+const streams = streamNamesOf(subjects);
 
 /** The calls of JetStream's API that change or empty a stream and that a leader does not need. */
 const ruining = streams.flatMap((stream) => [

@@ -31,6 +31,7 @@ import { taskOptions } from './task-options.ts';
 import { versions } from './versions.ts';
 import { waiting } from './waiting.ts';
 import { cold } from './cold.ts';
+import { streams } from './streams.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -41,6 +42,7 @@ export const mutants: readonly Mutant[] = [
   ...messages,
   ...permissions,
   ...topology,
+  ...streams,
   ...accounts,
   ...liveness,
   ...limits,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
-import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
+import { streamKinds, streamNamesOf, streamTable } from '../../src/nats/streams/stream-table.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';
 import { apiSubjects } from '../../src/wire/operations.ts';
@@ -52,15 +52,33 @@ test('both kinds of agents may publish every agent message', () => {
     expect(listOf(role, 'publish')).toEqual(expect.arrayContaining(said));
 });
 
-test('an HTTP server and an operator may read the ledger and its snapshots', () => {
-  const { stream } = snapshotSubjectsOf('red');
-  const read = [
-    `$JS.API.STREAM.INFO.${subjects.stream}`,
-    `$JS.API.CONSUMER.CREATE.${subjects.stream}.*`,
-    `$JS.FC.${subjects.stream}.>`,
-    `$JS.API.STREAM.INFO.${stream}`,
-    `$JS.API.STREAM.MSG.GET.${stream}`,
-  ];
-  for (const role of ['http-server', 'operator', 'electable-agent'])
-    expect(listOf(role, 'publish')).toEqual(expect.arrayContaining(read));
+/** The requests of JetStream's API that each role may make about every stream. The other roles may make none. */
+const streamRights: Readonly<Record<string, readonly string[]>> = {
+  'electable-agent': ['CREATE', 'INFO', 'MSG.GET', 'PURGE'],
+  'http-server': ['INFO', 'MSG.GET'],
+  operator: ['INFO', 'MSG.GET'],
+};
+
+test.each(['electable-agent', 'http-server', 'operator', 'agent', 'client', 'person'])(
+  'the role %s has the same rights on every stream',
+  (role) => {
+    const needed = streamNamesOf(subjects).flatMap((stream) =>
+      (streamRights[role] ?? []).flatMap((verb) =>
+        ['$JS', '$JS.*'].map((api) => `${api}.API.STREAM.${verb}.${stream}`),
+      ),
+    );
+    const listed = listOf(role, 'publish').filter((each) => each.includes('.API.STREAM.'));
+    expect(listed.sort()).toEqual(needed.sort());
+  },
+);
+
+test('an electable agent may write to every stream', () => {
+  const written = streamKinds.map((kind) => streamTable[kind].subject(subjects, '*'));
+  expect(listOf('electable-agent', 'publish')).toEqual(expect.arrayContaining(written));
+});
+
+test('whoever may read the streams may follow the ledger', () => {
+  const follow = [`$JS.API.CONSUMER.CREATE.${subjects.stream}.*`, `$JS.FC.${subjects.stream}.>`];
+  for (const role of Object.keys(streamRights))
+    expect(listOf(role, 'publish')).toEqual(expect.arrayContaining(follow));
 });

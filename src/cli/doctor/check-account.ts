@@ -20,16 +20,16 @@ const check = 'account limits';
 const SHARE_LEFT = 0.1;
 
 export function checkAccount(diagnostics: Diagnostics): Finding {
-  const { account, ledgerStream } = diagnostics;
+  const { account, streams } = diagnostics;
   if (account.kind !== 'answer')
     return unknown(check, 'not told', 'see `JetStream`; `nats account info` shows them');
-  if (ledgerStream.kind === 'answer') return forLedger(account.body, ledgerStream.body);
-  if (isFault(ledgerStream, 'streamMissing')) return forNewFleet(account.body, diagnostics);
+  if (streams.ledger.kind === 'answer') return forLedger(account.body, streams.ledger.body);
+  if (isFault(streams.ledger, 'streamMissing')) return forNewFleet(account.body, diagnostics);
   return unknown(check, 'they depend on the ledger, which could not be read', 'see `ledger stream`');
 }
 
-function forNewFleet(account: Json, { desired, snapshotStream }: Diagnostics): Finding {
-  const snapshots = snapshotStream.kind === 'answer' ? objectAt(snapshotStream.body, 'config') : null;
+function forNewFleet(account: Json, { desired, streams }: Diagnostics): Finding {
+  const snapshots = streams.snapshots.kind === 'answer' ? objectAt(streams.snapshots.body, 'config') : null;
   const plan = planStreams({ desired, account, snapshots });
   if (plan.kind === 'fault')
     return error(check, plan.reason, creationRemedy(plan, desired)?.advice ?? ACCOUNT_FULL_REMEDY);

@@ -180,10 +180,10 @@ interface ServerTime {
   readonly wallAt: number;
 }
 
-function serverTime({ ledgerStream, user, wallAt }: Diagnostics): ServerTime | null {
+function serverTime({ streams, user, wallAt }: Diagnostics): ServerTime | null {
   const reported = timeIn(user, 'server', 'time');
   if (reported !== null) return { serverMs: reported, wallAt: wallAt.user };
-  const stamped = timeIn(ledgerStream, null, 'ts');
+  const stamped = timeIn(streams.ledger, null, 'ts');
   return stamped === null ? null : { serverMs: stamped, wallAt: wallAt.ledgerStream };
 }
 

@@ -1,17 +1,11 @@
-/** Checks that JetStream is available, and the state of the ledger and its snapshots. */
+/** Checks that JetStream is available, and the state of the fleet's streams. */
 import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
-import {
-  isFault,
-  numberAt,
-  objectAt,
-  whyNot,
-  type ApiOutcome,
-  type Json,
-} from '../../nats/streams/jetstream-api.ts';
-import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
-import { mismatchRemedy, streamMismatch, type DesiredStream } from '../../nats/streams/stream-config.ts';
+import { isFault, numberAt, objectAt, whyNot, type Json } from '../../nats/streams/jetstream-api.ts';
+import { replicationOf, streamFaultOf } from '../../nats/streams/stream-check.ts';
+import { streamKinds, streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
+import { isSuperseded, supersededError } from '../../nats/topology/superseded.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
@@ -49,33 +43,50 @@ function isOff({ account, ports }: Pick<Diagnostics, 'account' | 'ports'>): bool
   return account.kind === 'noResponders';
 }
 
-/** Always one finding for the ledger and one for the snapshot stream. */
+/** One finding for each stream. For the value stream, which a fleet may lack, it reports only faults, and leaves the rest to `checkValues`. */
 export function checkStreams(diagnostics: Diagnostics): Finding[] {
-  const { ledgerStream, status, desired } = diagnostics;
+  const findings: Record<StreamKind, Finding | null> = {
+    ledger: checkLedgerStream(diagnostics),
+    snapshots: checkSnapshotStream(diagnostics),
+    values: misconfigurationOf('values', diagnostics),
+  };
+  return Object.values(findings).filter((each) => each !== null);
+}
+
+/** Null if the stream is configured correctly, or was not described. */
+export function misconfigurationOf(kind: StreamKind, diagnostics: Diagnostics): Finding | null {
+  const { streams, subjects, desired } = diagnostics;
+  const info = streams[kind];
+  if (info.kind !== 'answer') return null;
+  const { title, name } = streamTable[kind];
+  if (isSuperseded(objectAt(info.body, 'config')))
+    return error(title, `${name(subjects)} was superseded`, supersededError(name(subjects)).message);
+  const ledger = streams.ledger.kind === 'answer' ? replicationOf(streams.ledger.body) : null;
+  const fault = streamFaultOf(kind, info.body, { subjects, desired, ledger });
+  return fault && (fault.isTolerated ? warning : error)(title, fault.found, fault.remedy);
+}
+
+function checkLedgerStream(diagnostics: Diagnostics): Finding {
+  const { streams, status, desired } = diagnostics;
   const hasLed = 'value' in status && status.value.term > 0;
-  const ledger =
-    isFault(ledgerStream, 'streamMissing') && hasLed
-      ? gone(desired.stream)
-      : checkStream('ledger stream', ledgerStream, desired, diagnostics);
-  return [ledger, checkSnapshotStream(diagnostics)];
+  const isGone = isFault(streams.ledger, 'streamMissing') && hasLed;
+  return isGone ? gone(desired.stream) : checkStream('ledger', diagnostics);
 }
 
 function checkSnapshotStream(diagnostics: Diagnostics): Finding {
-  const check = 'snapshot stream';
-  const { ledgerStream, snapshotStream, subjects } = diagnostics;
-  const { stream, all: subject } = snapshotSubjectsOf(subjects.fleet);
-  if (ledgerStream.kind !== 'answer')
-    return checkStream(check, snapshotStream, { stream, subject }, diagnostics);
-  const ledger = objectAt(ledgerStream.body, 'config');
-  const replicas = numberAt(ledger, 'num_replicas') ?? 1;
-  if (isFault(snapshotStream, 'streamMissing')) return notCreatedYet(stream, replicas, diagnostics);
-  const finding = checkStream(check, snapshotStream, { stream, subject, replicas }, diagnostics);
-  if (finding.verdict !== 'ok' || snapshotStream.kind !== 'answer') return finding;
-  const bytesMax = numberAt(objectAt(snapshotStream.body, 'config'), 'max_bytes') ?? 0;
-  const needed = Math.min(numberAt(ledger, 'max_bytes') ?? 0, LEDGER_BYTES_DEFAULT);
+  const { streams, subjects } = diagnostics;
+  const stream = subjects.snapshotStream;
+  const finding = checkStream('snapshots', diagnostics);
+  if (streams.ledger.kind !== 'answer') return finding;
+  if (isFault(streams.snapshots, 'streamMissing'))
+    return notCreatedYet(stream, replicationOf(streams.ledger.body).replicas, diagnostics);
+  if (finding.verdict !== 'ok' || streams.snapshots.kind !== 'answer') return finding;
+  const bytesMaxOf = (info: Json): number => numberAt(objectAt(info, 'config'), 'max_bytes') ?? 0;
+  const bytesMax = bytesMaxOf(streams.snapshots.body);
+  const needed = Math.min(bytesMaxOf(streams.ledger.body), LEDGER_BYTES_DEFAULT);
   if (bytesMax >= needed) return finding;
   return warning(
-    check,
+    finding.check,
     `${stream} holds ${mebibytes(bytesMax)}, less than the ledger: snapshots of a large backlog may not fit`,
     `raise its max_bytes to ${needed} with \`nats stream edit ${stream}\`, after raising the account's storage limit if necessary`,
   );
@@ -105,66 +116,80 @@ function gone(stream: string): Finding {
   return error(
     'ledger stream',
     `${stream} was deleted after the running agents had read it`,
-    "restore it from a backup; or stop every agent, delete the fleet's snapshot stream too, and start them again for a new ledger",
+    "restore it from a backup; or stop every agent, delete the fleet's other streams too, and start them again for a new ledger",
   );
 }
 
-function checkStream(
-  check: string,
-  outcome: ApiOutcome,
-  desired: DesiredStream,
-  { jetstreamDomain }: Diagnostics,
-): Finding {
+function checkStream(kind: StreamKind, diagnostics: Diagnostics): Finding {
+  const { streams, subjects, jetstreamDomain } = diagnostics;
+  const [outcome, check, stream] = [streams[kind], streamTable[kind].title, streamTable[kind].name(subjects)];
   if (isFault(outcome, 'streamMissing'))
     return unknown(
       check,
-      `${desired.stream} does not exist: this fleet has never had a leader`,
+      `${stream} does not exist: this fleet has never had a leader`,
       'start an electable agent',
     );
   if (outcome.kind !== 'answer') {
-    const advice = `see \`JetStream\`; these credentials need to publish to \`${apiOf(jetstreamDomain)}.STREAM.INFO.${desired.stream}\``;
+    const advice = `see \`JetStream\`; these credentials need to publish to \`${apiOf(jetstreamDomain)}.STREAM.INFO.${stream}\``;
     return unknown(check, whyNot(outcome), advice);
   }
-  const mismatch = streamMismatch(objectAt(outcome.body, 'config'), desired);
-  if (mismatch === null) return ok(check, `${desired.stream} is configured correctly`);
-  const found = mismatch.fields.map(({ field, message }) => `${field} ${message}`).join('; ');
-  return error(check, found, mismatchRemedy(desired.stream, mismatch.fields));
+  return misconfigurationOf(kind, diagnostics) ?? ok(check, `${stream} is configured correctly`);
 }
 
-export function checkReplicas({ ledgerStream }: Diagnostics): Finding[] {
-  if (ledgerStream.kind !== 'answer') return [];
-  const { body } = ledgerStream;
-  const count = numberAt(objectAt(body, 'config'), 'num_replicas') ?? 1;
-  if (count === 1) return [ok('replicas', '1: the ledger is as safe as one disk')];
-  const cluster = objectAt(body, 'cluster');
+/** One finding for each stream whose replicas are not all current, or else one for all. */
+export function checkReplicas({ streams, subjects }: Diagnostics): Finding[] {
+  if (streams.ledger.kind !== 'answer') return [];
+  const described = streamKinds.flatMap((kind) => {
+    const info = streams[kind];
+    return info.kind === 'answer' ? { stream: streamTable[kind].name(subjects), info: info.body } : [];
+  });
+  const findings = described.flatMap(({ stream, info }) => unsoundReplicas(stream, info) ?? []);
+  if (findings.length > 0) return findings;
+  const count = Math.min(...described.map(({ info }) => replicationOf(info).replicas));
+  if (count > 1) return [ok('replicas', `${count}, all current`)];
+  if (replicationOf(streams.ledger.body).replicas === 1)
+    return [ok('replicas', '1: the ledger is as safe as one disk')];
+  return [
+    warning(
+      'replicas',
+      '1 for some streams, so the fleet is as safe as one disk',
+      'see the result for each stream',
+    ),
+  ];
+}
+
+function unsoundReplicas(stream: string, info: Json): Finding | null {
+  const count = replicationOf(info).replicas;
+  if (count === 1) return null;
+  const cluster = objectAt(info, 'cluster');
   const others = Array.isArray(cluster['replicas']) ? (cluster['replicas'] as readonly Json[]) : [];
   const behind = others.filter((each) => each['current'] !== true || each['offline'] === true);
   if (typeof cluster['leader'] !== 'string' || cluster['leader'] === '') {
     const advice = 'check that a majority of its servers are running: `nats server report jetstream`';
-    return [error('replicas', `${count}, and none of them leads: nothing can be written`, advice)];
+    return error('replicas', `${count}, and none of them leads: nothing can be written to ${stream}`, advice);
   }
-  if (behind.length === 0) return [ok('replicas', `${count}, all current`)];
+  if (behind.length === 0) return null;
   const names = behind.map(
     (each) =>
       `${String(each['name'])} (${each['offline'] === true ? 'offline' : `${numberAt(each, 'lag') ?? 0} behind`})`,
   );
-  const found = `${count}, of which ${names.join(', ')}`;
-  return [warning('replicas', found, 'check why these servers lag: `nats server report jetstream`')];
+  const found = `${count}, of which ${names.join(', ')}, for ${stream}`;
+  return warning('replicas', found, 'check why these servers lag: `nats server report jetstream`');
 }
 
 /** Usage that triggers a warning, well before the ledger starts rejecting submits. */
 const CROWDED_SHARE = 0.6;
 
-export function checkSpace({ ledgerStream, settings }: Diagnostics): Finding[] {
-  if (ledgerStream.kind !== 'answer') return [];
-  const { body } = ledgerStream;
+export function checkSpace({ streams, settings }: Diagnostics): Finding[] {
+  if (streams.ledger.kind !== 'answer') return [];
+  const { body } = streams.ledger;
   const bytes = numberAt(objectAt(body, 'state'), 'bytes') ?? 0;
   const bytesMax = numberAt(objectAt(body, 'config'), 'max_bytes') ?? -1;
   if (bytesMax <= 0) return [];
   const share = bytes / bytesMax;
   const found = `${Math.floor(share * 100)} % of ${bytesMax} bytes`;
   const advice =
-    'check that an electable agent is running and can save snapshots (they shorten the ledger), or raise max_bytes of both streams with `nats stream edit`';
+    'check that an electable agent is running and can save snapshots (they shorten the ledger), or raise max_bytes of the ledger and the snapshot stream with `nats stream edit`';
   if (share >= settings.ledgerFullShare)
     return [error('ledger space', `${found}: submits and proposals are refused`, advice)];
   return [share >= CROWDED_SHARE ? warning('ledger space', found, advice) : ok('ledger space', found)];

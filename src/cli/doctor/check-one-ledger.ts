@@ -61,7 +61,7 @@ async function mayPublish(ports: Diagnostics['ports'], subject: string): Promise
   return !Array.isArray(allow) || allow.some(covers);
 }
 
-export function checkOneLedger({ ledgerStream, status }: Diagnostics, survey: LedgerSurvey): Finding {
+export function checkOneLedger({ streams, status }: Diagnostics, survey: LedgerSurvey): Finding {
   const { active, superseded, heard } = survey;
   if (active > 1 || heard.length > 1 || ('value' in status && hasCause(status, 'two_ledgers'))) {
     const where = heard.length > 1 ? heard.map(describeLedger).join('; ') : 'in different JetStream domains';
@@ -69,9 +69,9 @@ export function checkOneLedger({ ledgerStream, status }: Diagnostics, survey: Le
   }
   if (superseded > 0)
     return error(check, 'a second ledger was superseded, and may hold tasks that never ran', RECOVERY_GUIDE);
-  if (ledgerStream.kind === 'answer') return ok(check, describeLedger(identityOf(ledgerStream.body)));
+  if (streams.ledger.kind === 'answer') return ok(check, describeLedger(identityOf(streams.ledger.body)));
   const [elsewhere] = heard;
-  const isMissing = ledgerStream.kind === 'noResponders' || isFault(ledgerStream, 'streamMissing');
+  const isMissing = streams.ledger.kind === 'noResponders' || isFault(streams.ledger, 'streamMissing');
   if (!isMissing || (active === 0 && (elsewhere?.domain ?? '') === ''))
     return ok(check, 'no other was found');
   const where = elsewhere === undefined ? 'in another JetStream' : describeLedger(elsewhere);

@@ -13,6 +13,8 @@ export function checkPermissions({ refusals, subjects }: Diagnostics): Finding[]
     const { operation, subject } = refusal;
     // A forbidden probe is reported by the `private subjects` check.
     if (subject.startsWith(probes) || seen.has(`${operation} ${subject}`)) continue;
+    // The `value stream` check reports this, if the fleet has that stream.
+    if (subject.endsWith(`.${subjects.valueStream}`)) continue;
     if (refusals.some((other) => covers(other, refusal))) continue;
     seen.add(`${operation} ${subject}`);
     const say = subject.startsWith(apiRoot) ? error : warning;

@@ -6,6 +6,7 @@ import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
 import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
 import type { LedgerSource } from '../../runtime/reads/index.ts';
+import { misconfigurationOf } from './check-jetstream.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import { ProbeReplySchema, VALUE_HEADER } from '../../wire/messages/values.ts';
@@ -29,6 +30,8 @@ export async function checkValues(
         "add the stream's subjects from infra/nats/permissions/electable-agent.conf to the role of every electable agent",
       ),
     ];
+  // A stream that cannot be used as it is configured has its own finding.
+  if (misconfigurationOf('values', diagnostics)?.verdict === 'error') return [];
   if (state.valueStream === null) return checkRoom(diagnostics);
   try {
     const { stream, problems } = await archive.inspectValues(state, false);
@@ -57,9 +60,9 @@ export async function checkValues(
 }
 
 /** Nothing is wrong with a fleet that has no large values, so this is no warning. */
-function checkRoom({ account, ledgerStream, settings }: Diagnostics): Finding[] {
-  if (account.kind !== 'answer' || ledgerStream.kind !== 'answer') return [];
-  const replicas = numberAt(objectAt(ledgerStream.body, 'config'), 'num_replicas') ?? 1;
+function checkRoom({ account, streams, settings }: Diagnostics): Finding[] {
+  if (account.kind !== 'answer' || streams.ledger.kind !== 'answer') return [];
+  const replicas = numberAt(objectAt(streams.ledger.body, 'config'), 'num_replicas') ?? 1;
   if (limitsOf(account.body, replicas)?.streamsFree !== 0) return [];
   const found = `none, and the account allows no further stream, so a value has at most ${settings.payloadBytesMax} bytes`;
   return [ok(check, found)];

@@ -6,7 +6,7 @@ import type { Settings } from '../../domain/settings/settings.ts';
 import type { PermissionViolation } from '../../nats/connection/server-errors.ts';
 import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
-import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
+import { streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
 import type { DesiredStream } from '../../nats/streams/stream-config.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
@@ -31,8 +31,8 @@ export interface Diagnostics {
   readonly desired: DesiredStream;
   /** Permission violations so far. */
   readonly refusals: readonly PermissionViolation[];
-  readonly ledgerStream: ApiOutcome;
-  readonly snapshotStream: ApiOutcome;
+  /** The answers to `STREAM.INFO`. */
+  readonly streams: Readonly<Record<StreamKind, ApiOutcome>>;
   readonly account: ApiOutcome;
   /** The server's report on the current user, which also carries the server's time. */
   readonly user: ApiOutcome;
@@ -63,19 +63,31 @@ export async function diagnose(
   const send = inDomain(ports.bus.request.bind(ports.bus), of.jetstreamDomain);
   const api = (verb: string): Promise<ApiOutcome> =>
     new Promise((resolve) => callApi(send, { verb, timeoutMs: QUESTION_MS }, resolve));
-  const ledgerStream = await api(`STREAM.INFO.${subjects.stream}`);
+  const describe = (kind: StreamKind): Promise<ApiOutcome> =>
+    api(`STREAM.INFO.${streamTable[kind].name(subjects)}`);
+  const ledger = await describe('ledger');
   const wallAtLedger = ports.clock.wallNow();
   const user = await ask(ports, '$SYS.REQ.USER.INFO');
   const wallAt = { ledgerStream: wallAtLedger, user: ports.clock.wallNow() };
-  const [snapshotStream, account, status, agents] = await Promise.all([
-    api(`STREAM.INFO.${snapshotSubjectsOf(fleet).stream}`),
+  const [snapshots, values, account, status, agents] = await Promise.all([
+    describe('snapshots'),
+    describe('values'),
     api('INFO'),
     askStatus(parts),
     asked(client.agents()),
   ]);
   const heartbeats = await listening.end(listenMs);
   await client.close();
-  return { ...parts, ledgerStream, snapshotStream, account, user, wallAt, status, agents, heartbeats };
+  return {
+    ...parts,
+    streams: { snapshots, ledger, values },
+    account,
+    user,
+    wallAt,
+    status,
+    agents,
+    heartbeats,
+  };
 }
 
 /** Also works for `$SYS` requests, whose replies have the same form as JetStream's. */

@@ -3,6 +3,7 @@
  * monitoring port can), so the policy is asserted by an operator, known because we started the server, or unknown. An unknown
  * policy is reported as unknown, never as durable.
  */
+import { problemReason, type WorkFinding } from '../base/work-problems.ts';
 
 export const fsyncPolicies = ['always', 'lazy'] as const;
 /** `always`: an entry is on disk before it is acknowledged. `lazy`: it is flushed later. */
@@ -33,6 +34,31 @@ export interface Broker {
   readonly duplicate?: string;
 }
 
+/** What is wrong with the configuration of one of the fleet's streams. */
+export interface StreamFault {
+  readonly stream: string;
+  /** What the fleet loses with the stream. */
+  readonly contents: string;
+  readonly found: string;
+  readonly remedy: string;
+}
+
+export function misconfiguredStreams(faults: readonly StreamFault[]): WorkFinding | null {
+  const [first] = faults;
+  if (first === undefined) return null;
+  return {
+    subject: first.stream,
+    count: faults.length,
+    text: faults
+      .map(
+        ({ stream, contents, found }) =>
+          `stream ${stream}, which holds ${contents}, is misconfigured: ${found}`,
+      )
+      .join('; '),
+    remedy: faults.map(({ remedy }) => remedy).join('; '),
+  };
+}
+
 export const durabilityWords = ['durable', 'unknown', 'at_risk'] as const;
 
 export interface Durability {
@@ -50,13 +76,21 @@ const notLooked: Durability = {
   reasons: ['the broker has not been checked'],
 };
 
-/** `broker` is null if it has not been inspected yet. */
-export function durabilityOf(broker: Broker | null): Durability {
+/**
+ * `broker` is null if it has not been inspected yet. It describes only the ledger, so `misconfigured` adds what the leader has found
+ * in all streams, the ledger included.
+ */
+export function durabilityOf(broker: Broker | null, misconfigured?: WorkFinding): Durability {
   if (broker === null) return notLooked;
-  const risks = risksOf(broker);
+  const faults = misconfigured === undefined ? broker.faults : [problemReason(misconfigured)];
+  const risks = risksOf({ ...broker, faults });
   const gaps = gapsOf(broker);
   const word = risks.length > 0 ? 'at_risk' : gaps.length > 0 ? 'unknown' : 'durable';
-  return { word, meaning: meaningOf(broker), reasons: [...risks, ...gaps] };
+  const meaning =
+    misconfigured === undefined
+      ? meaningOf(broker)
+      : `only as safe as the misconfigured stream ${misconfigured.subject}`;
+  return { word, meaning, reasons: [...risks, ...gaps] };
 }
 
 function risksOf({ version, isSound, fsync, faults, duplicate }: Broker): string[] {

@@ -99,6 +99,12 @@ export class RequestMux {
         waiting.why = `these credentials may not publish to ${subject}; allow it for this user`;
   }
 
+  /** Like `refused`, but ends the requests on this subject now, as if they had timed out. */
+  endRefused(subject: string, why: string): void {
+    for (const [token, waiting] of [...this.#waiting])
+      if (waiting.subject === subject) this.#end(token, { kind: 'timeout', why });
+  }
+
   /** Ends all pending requests in a microtask. */
   endAll(outcome: RequestOutcome): void {
     for (const token of [...this.#waiting.keys()]) queueMicrotask(() => this.#end(token, outcome));

@@ -48,6 +48,10 @@ import { countStreams, domainOf, neverStored } from '../topology/stream-census.t
 import type { StreamConfig, DesiredStream } from '../streams/stream-config.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { given } from '../../domain/base/fields.ts';
+import { run } from '../../coroutine.ts';
+import type { StreamFault } from '../../domain/health/durability.ts';
+import { placementLike, replicationOf, type Replication } from '../streams/stream-check.ts';
+import type { StreamInspector } from '../streams/stream-inspector.ts';
 import { NatsValueStream } from './value-stream.ts';
 
 const rehearsalTimeoutMs = 2_000;
@@ -72,11 +76,13 @@ export interface NatsLedgerConnectionOptions {
   /** Called for permission violations that are not handled here. */
   readonly refused: RefusalHandler;
   readonly duplicates: DuplicateWatch;
+  readonly inspector: StreamInspector;
 }
 
 export class NatsLedgerConnection implements LedgerConnection {
+  /** The ledger's, as last described. The other streams are created like it. */
+  replication: Replication = { replicas: 1 };
   /** Set once the stream has been verified. */
-  replicas = 1;
   bytesMax = LEDGER_BYTES_DEFAULT;
   /** The stream's JetStream domain, set once the stream has been verified. Acknowledgements from other domains are ignored. */
   domain = '';
@@ -92,6 +98,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   readonly values: ValueStream;
   readonly #listeners: (() => void)[] = [];
   readonly #duplicates: DuplicateWatch;
+  readonly #inspector: StreamInspector;
   #census: Promise<boolean> | null = null;
   #firstAppendDelays = 0;
   #isClosed = false;
@@ -108,6 +115,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     this.#subject = options.desired.subject;
     this.#onConfig = options.onConfig;
     this.#duplicates = options.duplicates;
+    this.#inspector = options.inspector;
     this.#mux = new RequestMux(nc, { ...options, onStray: (data) => this.#heardStray(data) });
     const request = inDomain((message, done) => this.#request(message, done), options.jetstreamDomain);
     this.request = awaitingLargeReplies(request, () => this.#isClosed);
@@ -117,7 +125,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       subjects,
       request: this.request,
       log: options.log,
-      like: () => ({ replicas: this.replicas, ...given({ placement: options.desired.placement }) }),
+      like: () => this.#likeLedger(),
       mayCreate: options.mayCreate && options.createLedger,
       isForbidden: () => this.#areValuesForbidden,
     });
@@ -134,6 +142,8 @@ export class NatsLedgerConnection implements LedgerConnection {
       this.#isAccountHidden ||= isOfAccount;
       const isOfValues = subject.endsWith(`.${subjects.valueStream}`);
       this.#areValuesForbidden ||= isOfValues;
+      // Roles of earlier releases lack this stream. A page of the console should not wait for a timeout to learn that.
+      if (isOfValues) this.#mux.endRefused(subject, valuesForbidden(subject, subjects.valueStream));
       // A forbidden append is reported by the writer.
       return isOfAccount || isOfValues || subject === this.#subject ? 'handled' : options.refused(refusal);
     });
@@ -142,6 +152,10 @@ export class NatsLedgerConnection implements LedgerConnection {
   /** Whether the connection was lost, as opposed to closed by `close`. */
   get hasBroken(): boolean {
     return this.#hasBroken;
+  }
+
+  get replicas(): number {
+    return this.replication.replicas;
   }
 
   get isRemote(): boolean {
@@ -221,10 +235,17 @@ export class NatsLedgerConnection implements LedgerConnection {
   readBounds(done: (outcome: BoundsOutcome) => void): void {
     callApi(this.request, { verb: `STREAM.INFO.${this.#stream}` }, (outcome) =>
       fence(this.#log, 'ledger bounds', () => {
-        if (outcome.kind === 'answer') this.#onConfig(objectAt(outcome.body, 'config'));
+        if (outcome.kind === 'answer') {
+          this.replication = replicationOf(outcome.body);
+          this.#onConfig(objectAt(outcome.body, 'config'));
+        }
         done(boundsOf(outcome));
       }),
     );
+  }
+
+  inspectStreams(hasValueStream: boolean, done: (faults: readonly StreamFault[]) => void): void {
+    run(this.#inspector.inspect(this.request, hasValueStream), (faults) => this.#later(() => done(faults)));
   }
 
   purge(upTo: number, done: (outcome: PurgeOutcome) => void): void {
@@ -245,6 +266,12 @@ export class NatsLedgerConnection implements LedgerConnection {
     });
   }
 
+  #likeLedger(): Pick<DesiredStream, 'placement'> & { readonly replicas: number } {
+    // Beyond a leaf connection, the request does not come from this server's cluster.
+    const placement = placementLike(this.replication, this.isRemote ? undefined : this.#nc.info?.cluster);
+    return { replicas: this.replicas, ...given({ placement }) };
+  }
+
   #snapshotsOf({ snapshots: subjects, desired, mayCreate, log }: NatsLedgerConnectionOptions): Snapshots {
     return natsSnapshots({
       mayCreate,
@@ -256,7 +283,8 @@ export class NatsLedgerConnection implements LedgerConnection {
         ...desired,
         stream: subjects.stream,
         subject: subjects.all,
-        replicas: this.replicas,
+        ...this.#likeLedger(),
+        acceptsMoreReplicas: true,
         bytesMax: this.bytesMax,
       }),
       payloadBytesMax: () => this.#nc.info?.max_payload ?? payloadBytesMin,
@@ -364,6 +392,13 @@ export class NatsLedgerConnection implements LedgerConnection {
   #later(run: () => void): void {
     queueMicrotask(() => fence(this.#log, 'ledger', run));
   }
+}
+
+function valuesForbidden(subject: string, stream: string): string {
+  return (
+    `these credentials may not publish to ${subject}; ` +
+    `add the subjects of ${stream} from this user's role in infra/nats/permissions`
+  );
 }
 
 /**

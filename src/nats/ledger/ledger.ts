@@ -32,6 +32,8 @@ import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type DesiredStream } from '../streams/stream-config.ts';
 import { createLedgerStreams } from '../streams/stream-creation.ts';
 import { setUpStream, streamGone, type SetupOutcome } from '../streams/stream-setup.ts';
+import { StreamInspector } from '../streams/stream-inspector.ts';
+import { subjectsOf } from '../../wire/subjects.ts';
 import { supersede } from '../topology/superseded.ts';
 
 /** A broker that restarts or fails over may report a stream as missing for a while: NATS's own fail-over takes 4–10 s. */
@@ -67,6 +69,7 @@ export interface NatsLedgerOptions {
 export class NatsLedger implements Ledger {
   readonly topology: NatsLedgerTopology;
   readonly #duplicates: DuplicateWatch;
+  readonly #inspector: StreamInspector;
   readonly #options: NatsLedgerOptions;
   readonly #connections = new Set<NatsLedgerConnection>();
   readonly #followers = new Set<Follower>();
@@ -89,6 +92,10 @@ export class NatsLedger implements Ledger {
     this.#options = options;
     this.topology = new NatsLedgerTopology(options, this.#connections);
     this.#duplicates = new DuplicateWatch(options, options.desired.stream);
+    this.#inspector = new StreamInspector({
+      subjects: subjectsOf(options.address.fleet),
+      desired: options.desired,
+    });
     this.#createdAt = options.clock.now();
     this.#redial = new Redial(options);
     this.#outage = new Outage({
@@ -234,6 +241,7 @@ export class NatsLedger implements Ledger {
       onConfig: (config) => this.#saw(nc.info?.version, config),
       refused: refusal.heard,
       duplicates: this.#duplicates,
+      inspector: this.#inspector,
       ...given({ inboxPrefix, jetstreamDomain }),
     });
     // With an explicit domain, the connected server does not need JetStream itself.
@@ -267,7 +275,7 @@ export class NatsLedger implements Ledger {
     this.#gone = null;
     this.topology.stream = outcome.identity;
     connection.domain = outcome.identity.domain;
-    connection.replicas = Number(outcome.config['num_replicas']);
+    connection.replication = outcome.replication;
     connection.bytesMax = Number(outcome.config['max_bytes']);
     this.#saw(nc.info?.version, outcome.config);
     this.#hasOpened = true;

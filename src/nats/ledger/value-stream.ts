@@ -28,7 +28,9 @@ import {
   type SendRequest,
 } from '../streams/jetstream-api.ts';
 import { boundsOf } from '../streams/stream-bounds.ts';
+import { desiredOf } from '../streams/stream-check.ts';
 import { newStreamConfig, streamMismatch, type DesiredStream } from '../streams/stream-config.ts';
+import { streamIdIn } from '../streams/stream-table.ts';
 
 /** Timeout for one message, which may be up to half the broker's maximum payload. */
 const MESSAGE_TIMEOUT_MS = 10_000;
@@ -41,7 +43,7 @@ const STREAM_BYTES_MIN = 2 * MIB;
 
 export interface NatsValueStreamOptions {
   readonly request: SendRequest;
-  readonly subjects: Pick<Subjects, 'valueStream' | 'values'>;
+  readonly subjects: Subjects;
   /** The replicas and the placement of the ledger. */
   readonly like: () => Pick<DesiredStream, 'placement'> & { readonly replicas: number };
   readonly mayCreate: boolean;
@@ -83,16 +85,14 @@ export class NatsValueStream implements ValueStream {
   }
 
   #found(outcome: ApiOutcome): Exclude<ValueStreamInfo, { kind: 'missing' }> {
-    const { valueStream: stream, values } = this.#options.subjects;
     const bounds = boundsOf(outcome);
     if (bounds.kind === 'unavailable') return { kind: 'unavailable', reason: bounds.reason };
     const config = outcome.kind === 'answer' ? objectAt(outcome.body, 'config') : {};
-    const id = /\.([A-Za-z0-9]+)$/.exec(String(config['subjects']))?.[1] ?? 'ID';
     // A limit of age or of messages would remove live values.
-    const mismatch = streamMismatch(config, { stream, subject: values(id), bytesMax: 1 });
+    const mismatch = streamMismatch(config, desiredOf('values', this.#options.subjects, config));
     if (mismatch !== null) return { kind: 'unavailable', reason: mismatch.message };
     const { first, last, bytes, bytesMax } = bounds;
-    return { kind: 'found', id, first, last, bytes, bytesMax };
+    return { kind: 'found', id: streamIdIn(config), first, last, bytes, bytesMax };
   }
 
   *#create({ id, bytesMax: wanted }: { id: string; bytesMax: number }): Coroutine<ValueCreateOutcome> {

@@ -1,11 +1,13 @@
 /**
- * The configuration with which a fleet's ledger and snapshot streams are created, and its verification. The ledger is verified
- * each time a connection opens, and the snapshot stream before a connection's first save. Only fields that a guarantee depends
- * on are checked.
+ * The configuration with which a fleet's streams are created, and its verification. The ledger is verified each time a connection
+ * opens, the snapshot stream before a connection's first save, and the value stream whenever it is described. Only fields that a
+ * guarantee depends on are checked.
  */
 import { ConclaveError, type FieldProblem } from '../../domain/base/errors.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../../domain/capacity/ledger-size.ts';
+import { subjectsOf } from '../../wire/subjects.ts';
 import { isSuperseded, supersededError } from '../topology/superseded.ts';
+import { streamNamesOf } from './stream-table.ts';
 
 export interface DesiredStream {
   readonly stream: string;
@@ -13,9 +15,11 @@ export interface DesiredStream {
   readonly subject: string;
   /** By default a new stream gets 1, or 3 if the account allows only that, and an existing stream may have any number. */
   readonly replicas?: number;
+  /** Accepts an existing stream with more than `replicas`. Default false. */
+  readonly acceptsMoreReplicas?: boolean;
   /** Size limit of a new stream. Default 1 GiB, or as much as fits. An existing stream may have a different limit. */
   readonly bytesMax?: number;
-  /** Placement of a new stream. Not verified, because moving an existing stream affects no guarantee. */
+  /** Placement of a new stream. An existing stream may have been moved. */
   readonly placement?: StreamPlacement;
   /** Accepts a ledger that was superseded by an older one, to read it. Default false. */
   readonly acceptsSuperseded?: boolean;
@@ -105,18 +109,24 @@ export function mismatchRemedy(stream: string, fields: readonly FieldProblem[]):
   const isPermanent = ({ field, message }: FieldProblem): boolean =>
     permanent.has(field) || (field === 'retention' && message.includes('workqueue'));
   const fixed = fields.filter(isPermanent).map(({ field }) => field);
+  // Every stream's name ends with that of its fleet, after the first underscore.
+  const subjects = subjectsOf(stream.slice(stream.indexOf('_') + 1));
+  const all = streamNamesOf(subjects);
+  const isLedger = stream === subjects.stream;
   if (fixed.length > 0) {
+    const ifEmpty = isLedger ? '' : `if ${stream} has never held a message, delete it; otherwise `;
     return (
-      `NATS cannot change ${fixed.join(', ')} of an existing stream: restore both of the fleet's streams from a backup, ` +
-      "or stop the agents and delete both with `nats stream rm`, which loses the fleet's tasks"
+      `NATS cannot change ${fixed.join(', ')} of an existing stream: ${ifEmpty}restore all of the fleet's streams from a backup ` +
+      `(${all.join(', ')}), or stop the agents and delete them with \`nats stream rm\`, which loses the fleet's tasks`
     );
   }
   const edit = `change it with \`nats stream edit ${stream}\``;
-  const isAsDesired = fields.some(({ field }) => field === 'num_replicas') && stream.startsWith('CONCLAVE_');
-  return isAsDesired ? `${edit}, and the snapshot stream likewise, or leave out the option replicas` : edit;
+  if (!isLedger || !fields.some(({ field }) => field === 'num_replicas')) return edit;
+  const others = all.filter((name) => name !== stream).join(' and ');
+  return `${edit}, and likewise ${others} if they exist, or leave out the option replicas`;
 }
 
-function mismatchesOf(actual: StreamConfig, desired: DesiredStream): FieldProblem[] {
+export function mismatchesOf(actual: StreamConfig, desired: DesiredStream): FieldProblem[] {
   const wrong: FieldProblem[] = [];
   const note = (field: string, expected: string): void => {
     wrong.push({ field, message: `is ${shown(actual[field])} and must be ${expected}` });
@@ -124,9 +134,9 @@ function mismatchesOf(actual: StreamConfig, desired: DesiredStream): FieldProble
   for (const [field, expected] of Object.entries({ ...required(desired), ...forbidden })) {
     if (!isSame(actual[field], expected)) note(field, shown(expected));
   }
-  if (desired.replicas !== undefined && actual['num_replicas'] !== desired.replicas) {
+  const surplus = desired.replicas === undefined ? 0 : Number(actual['num_replicas']) - desired.replicas;
+  if (surplus !== 0 && !(surplus > 0 && desired.acceptsMoreReplicas === true))
     note('num_replicas', shown(desired.replicas));
-  }
   if (![undefined, 0, 1].includes(actual['first_seq'] as number | undefined)) note('first_seq', '1');
   const bytesMin = Math.min(desired.bytesMax ?? Infinity, LEDGER_BYTES_MIN);
   const bytes = actual['max_bytes'];

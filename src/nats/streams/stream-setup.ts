@@ -14,10 +14,16 @@ import {
   type SendRequest,
 } from './jetstream-api.ts';
 import { identityOf } from '../topology/stream-census.ts';
+import { replicationOf, type Replication } from './stream-check.ts';
 import { streamMismatch, type StreamConfig, type DesiredStream } from './stream-config.ts';
 
 export type SetupOutcome =
-  | { readonly kind: 'ready'; readonly config: StreamConfig; readonly identity: StreamIdentity }
+  | {
+      readonly kind: 'ready';
+      readonly config: StreamConfig;
+      readonly identity: StreamIdentity;
+      readonly replication: Replication;
+    }
   | { readonly kind: 'unavailable'; readonly reason: string; readonly isMissing?: true }
   | { readonly kind: 'broken'; readonly error: ConclaveError };
 
@@ -47,7 +53,12 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
     const config = objectAt(outcome.body, 'config');
     const error = streamMismatch(config, setup.desired);
     return error === null
-      ? { kind: 'ready', config, identity: identityOf(outcome.body) }
+      ? {
+          kind: 'ready',
+          config,
+          identity: identityOf(outcome.body),
+          replication: replicationOf(outcome.body),
+        }
       : { kind: 'broken', error };
   }
   if (outcome.kind === 'noResponders' && !setup.hasJetStream)
@@ -73,7 +84,7 @@ export function streamGone(stream: string): ConclaveError {
   return new ConclaveError(
     'LEDGER_BROKEN',
     `stream ${stream} is missing: it was deleted, and with it the fleet's ledger; ` +
-      "restore it from a backup, or delete the fleet's snapshot stream too and start the agents again for a new ledger",
+      "restore it from a backup, or delete the fleet's other streams too and start the agents again for a new ledger",
   );
 }
 

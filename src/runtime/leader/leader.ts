@@ -149,6 +149,10 @@ export class Leader {
     return this.stoppedBy ?? (fullness === null ? null : `it ${fullness}`);
   }
 
+  get streamFaults(): LedgerWatch['streamFaults'] {
+    return this.#ledgerWatch.streamFaults;
+  }
+
   /** Whether the leader decides requests, only answers them, or does neither. A closed leader ignores the chart's later terms. */
   get phase(): Phase {
     return this.committer.isStopped ? 'over' : this.options.phase();

@@ -254,6 +254,7 @@ export class Queries {
     );
     const outdated = format.behind.filter((each) => each.format < state.format).map(({ id }) => id);
     const unmet = statistics.unmet();
+    const problems = this.problems();
     const facts: HealthFacts = {
       ...troubled,
       fleet,
@@ -264,14 +265,24 @@ export class Queries {
       alive,
       averageHealth,
       duplicate: broker()?.duplicate,
-      problems: this.problems(),
+      problems,
       unmet,
       unmetMore: statistics.unmetKinds - unmet.length,
     };
     const health = fleetHealth(facts);
     const at = ledgerNow();
     const pace = statistics.pace(at);
-    const view = statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
+    const view = statusView(state, {
+      fleet,
+      hasLeader,
+      at,
+      health,
+      agents,
+      pace,
+      format,
+      problems,
+      broker: broker(),
+    });
     const status = { ...view, ...given({ capacity: this.#source.capacity?.() }) };
     return { status, causes: health.causes, facts };
   }

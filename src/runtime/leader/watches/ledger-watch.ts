@@ -1,9 +1,10 @@
 /**
- * Polls the broker for the ledger's size and health, and for the broker's clock, since an idle leader would not otherwise notice that it cannot write. Above
- * `ledgerFullShare`, new work is refused so that work in progress can still be recorded (ledger rule 7 in
+ * Polls the broker for the ledger's size and health, the configuration of the streams and the broker's clock, since an idle leader
+ * would not otherwise notice that it cannot write. Above `ledgerFullShare`, new work is refused so that work in progress can still be recorded (ledger rule 7 in
  * docs/internals/design.md).
  */
 import { burstBytes } from '../../../domain/capacity/ledger-size.ts';
+import type { StreamFault } from '../../../domain/health/durability.ts';
 import type { BoundsOutcome, LedgerConnection } from '../../../ports.ts';
 import type { LeaderOptions } from '../options.ts';
 import { Timeout } from '../../messaging/timeout.ts';
@@ -31,6 +32,9 @@ export class LedgerWatch {
   /** The count of written bytes at which the next burst is noticed. */
   #burstAt = Infinity;
   #isClosed = false;
+  /** What is wrong with the configuration of the fleet's streams, as of the last poll. */
+  streamFaults: readonly StreamFault[] = [];
+  #isInspecting = false;
 
   constructor(options: LedgerWatchOptions) {
     this.#options = options;
@@ -80,7 +84,18 @@ export class LedgerWatch {
           onClock({ lowMs: serverAt - ledgerNow(), highMs: serverAt - askedAt });
         }
         this.#rehearse(connection, bounds);
+        if (bounds.kind === 'bounds') this.#inspect(connection);
       });
+    });
+  }
+
+  /** An operator can edit any stream while the fleet runs, and the broker tells nobody. */
+  #inspect(connection: LedgerConnection): void {
+    if (this.#isInspecting || connection.inspectStreams === undefined) return;
+    this.#isInspecting = true;
+    connection.inspectStreams(this.#options.replica.state.valueStream !== null, (faults) => {
+      this.#isInspecting = false;
+      this.streamFaults = faults;
     });
   }
 

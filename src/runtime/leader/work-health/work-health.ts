@@ -9,6 +9,7 @@ import {
   type WorkProblem,
   commandText,
 } from '../../../domain/base/work-problems.ts';
+import { misconfiguredStreams, type StreamFault } from '../../../domain/health/durability.ts';
 import { leaderCauses, type LeaderCause } from '../../../domain/health/reasons.ts';
 import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
@@ -38,6 +39,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly log: Log;
   readonly capacity: () => Capacity;
   readonly valueProblem?: () => WorkFinding | null;
+  readonly streamFaults?: () => readonly StreamFault[];
 }
 
 /** A problem that comes and goes, or whose subject changes, is logged at most this often. */
@@ -89,6 +91,7 @@ export class WorkHealth {
       skipping_schedules: schedules.skipping,
       clock_went_back: clockProblem(fleet, state, at),
       value_stream: this.#options.valueProblem?.() ?? null,
+      misconfigured_streams: misconfiguredStreams(this.#options.streamFaults?.() ?? []),
     };
     const problems = leaderCauses
       .flatMap((cause) => problemOf(cause, findings[cause]) ?? [])
@@ -128,6 +131,7 @@ interface CheckedLeader {
   readonly state: WorkHealthOptions['state'];
   readonly room: { readonly capacity: Capacity };
   readonly values: { readonly keeper: { readonly problem: WorkFinding | null } };
+  readonly streamFaults: readonly StreamFault[];
   readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
 }
@@ -139,6 +143,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     state: leader.state,
     capacity: () => leader.room.capacity,
     valueProblem: () => leader.values.keeper.problem,
+    streamFaults: () => leader.streamFaults,
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),
   });

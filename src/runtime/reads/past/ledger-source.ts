@@ -96,7 +96,8 @@ export class LedgerSource implements PastSource {
     const read = connection && (await answerOf(connection.readSlot.bind(connection, sequence)));
     if (read?.kind === 'entry') return read.data;
     if (read?.kind === 'compacted') return null;
-    throw new ConclaveError('NO_NATS', `entry ${sequence} of the ledger cannot be read`);
+    const why = read?.kind === 'unavailable' ? `: ${read.reason}` : '';
+    throw new ConclaveError('NO_NATS', `entry ${sequence} of the ledger cannot be read${why}`);
   }
 
   /** Streams entries in order through `to`, or until `take` returns `enough`. Throws `Shortened`. */

@@ -1,6 +1,8 @@
 /** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
 import { neededVersion } from '../../../domain/versions/task-versions.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import type { WorkProblem } from '../../../domain/base/work-problems.ts';
+import { problemWith } from '../../../domain/health/reasons.ts';
 import { durabilityOf, type Broker } from '../../../domain/health/durability.ts';
 import type { People, TaskError } from '../../../domain/base/events.ts';
 import type { Health } from '../../../domain/health/health.ts';
@@ -272,6 +274,7 @@ export interface StatusFacts {
   readonly format: FormatView;
   /** Null if this process has not inspected the broker yet. */
   readonly broker: Broker | null;
+  readonly problems?: readonly WorkProblem[];
 }
 
 export function statusView(state: FleetState, of: StatusFacts): StatusView {
@@ -308,7 +311,7 @@ export function statusView(state: FleetState, of: StatusFacts): StatusView {
     },
     proposals: { total: state.proposals.size, byStatus: { ...counts.proposals } },
     recovery: { deaths: counts.deaths, reassigned: counts.reassigned, reElections: counts.reElections },
-    durability: durabilityView(of.broker),
+    durability: durabilityView(of),
     format: of.format,
   };
 }
@@ -318,9 +321,12 @@ export function termViews(terms: readonly Term[]): TermView[] {
   return terms.map((term, i) => ({ ...term, endedAt: terms[i + 1]?.startedAt ?? null }));
 }
 
-function durabilityView(broker: Broker | null): StatusView['durability'] {
+function durabilityView({
+  broker,
+  problems = [],
+}: Pick<StatusFacts, 'broker' | 'problems'>): StatusView['durability'] {
   return {
-    ...durabilityOf(broker),
+    ...durabilityOf(broker, problemWith('misconfigured_streams', problems)),
     version: broker?.version ?? null,
     replicas: broker?.replicas ?? null,
     storage: broker?.storage ?? null,

@@ -1,0 +1,21 @@
+/** What holds for the ledger holds for every stream. */
+import { of, type Mutant } from './mutant.ts';
+
+const rows: readonly Omit<Mutant, 'rule'>[] = [
+  {
+    breaks: 'a stream may have fewer replicas than the ledger',
+    file: 'src/nats/streams/stream-check.ts',
+    find: 'stream.replicas < ledger.replicas',
+    replace: 'stream.replicas < 1',
+    tests: of('unit/stream-check', 'must be as safe as the ledger'),
+  },
+  {
+    breaks: 'a stream that is not described counts as sound',
+    file: 'src/nats/streams/stream-inspector.ts',
+    find: "!isFault(info, 'streamMissing')) continue;",
+    replace: "isFault(info, 'streamMissing')) continue;",
+    tests: of('unit/stream-check', 'a stream that is not described keeps its fault'),
+  },
+];
+
+export const streams: readonly Mutant[] = rows.map((row) => ({ rule: 'streams', ...row }));
