@@ -31,12 +31,16 @@ export function editOf(before: string, after: string): TextEdit | null {
       skip = Math.max(PROBE_LENGTH, 2 * skip);
       continue;
     }
-    let [start, source] = [probed, found];
+    // In a repetitive text, the first match may be a shifted copy. Combined edits would grow with every such shift.
+    const aligned = skip === 0 ? [] : [from + skip, probed + before.length - after.length];
+    const others = aligned.filter((each) => each > found && each < before.length);
+    const best = longestMatch(before, after, probed, [...others, found]);
+    let [start, source] = [probed, best.source];
     while (start > done && source > 0 && after.charCodeAt(start - 1) === before.charCodeAt(source - 1)) {
       start -= 1;
       source -= 1;
     }
-    let end = probed + commonLength(before, found, after, probed);
+    let end = probed + best.length;
     if (isInsidePair(after, start)) [start, source] = [start + 1, source + 1];
     if (isInsidePair(after, end)) end -= 1;
     copies.push(start - done, source, end - start);
@@ -61,6 +65,69 @@ export function edited(before: string, { text, copies }: TextEdit, lengthMax = I
   parts.push(text.slice(taken));
   // Joining copies the characters. Concatenating would keep every earlier text alive.
   return total > lengthMax ? null : parts.join('');
+}
+
+/** A stretch of an edited text: new text, or a position and a length in the earlier text. */
+type Stretch = string | readonly [from: number, length: number];
+
+/** One edit with the effect of `first` and then `second`, which must fit the text that `first` gives. It needs neither text. */
+export function composed(first: TextEdit, second: TextEdit): TextEdit {
+  const middle = stretchesOf(first);
+  const copies: number[] = [];
+  const texts: string[] = [];
+  let own = 0;
+  for (const outer of stretchesOf(second)) {
+    for (const stretch of typeof outer === 'string' ? [outer] : sliceOf(middle, ...outer)) {
+      if (typeof stretch === 'string') {
+        texts.push(stretch);
+        own += stretch.length;
+        continue;
+      }
+      const [from, length] = stretch;
+      const [lastFrom = -1, lastLength = 0] = copies.slice(-2);
+      if (own === 0 && lastFrom + lastLength === from) copies[copies.length - 1] = lastLength + length;
+      else copies.push(own, from, length);
+      own = 0;
+    }
+  }
+  return { text: texts.join(''), copies };
+}
+
+function stretchesOf({ text, copies }: TextEdit): Stretch[] {
+  const stretches: Stretch[] = [];
+  let taken = 0;
+  for (let i = 0; i < copies.length; i += 3) {
+    const [own = 0, from = 0, length = 0] = copies.slice(i, i + 3);
+    stretches.push(text.slice(taken, taken + own), [from, length]);
+    taken += own;
+  }
+  return [...stretches, text.slice(taken)];
+}
+
+/** The stretches that make up this part of the text that all of them give. None is empty. */
+function sliceOf(stretches: readonly Stretch[], from: number, length: number): Stretch[] {
+  const slice: Stretch[] = [];
+  let position = 0;
+  for (const each of stretches) {
+    const size = typeof each === 'string' ? each.length : each[1];
+    const [start, end] = [Math.max(0, from - position), Math.min(size, from + length - position)];
+    if (start < end)
+      slice.push(typeof each === 'string' ? each.slice(start, end) : [each[0] + start, end - start]);
+    position += size;
+  }
+  return slice;
+}
+
+/** Of these positions in `before`, the one from which it agrees longest with `after` from `probed` on. */
+function longestMatch(
+  before: string,
+  after: string,
+  probed: number,
+  positions: readonly number[],
+): { readonly source: number; readonly length: number } {
+  return positions
+    .map((source) => ({ source, length: commonLength(before, source, after, probed) }))
+    .reduce((best, each) => (each.length > best.length ? each : best));
 }
 
 /** Compares whole slices, which is many times faster than a loop over characters. */

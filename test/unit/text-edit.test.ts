@@ -1,6 +1,6 @@
 /** Edits of long texts. */
 import { expect, test } from 'vitest';
-import { edited, editOf } from '../../src/lib/text-edit.ts';
+import { composed, edited, editOf } from '../../src/lib/text-edit.ts';
 import { SeededRandom } from '../../src/simulation/index.ts';
 
 const isWellFormed = (text: string) => Buffer.from(text).toString() === text;
@@ -35,6 +35,32 @@ test.each([
   const textOf = (state: string, count: number) =>
     JSON.stringify({ state, bulk, count, last: [state, count] });
   expect(editOf(textOf('even', 9), textOf('odd', 10))?.text.length).toBeLessThan(80);
+});
+
+test('successive edits combine into one that gives the last text from the first', () => {
+  const random = new SeededRandom(1);
+  const textOf = (length: number) => Array.from({ length }, () => random.below(36).toString(36));
+  for (let round = 0; round < 50; round += 1) {
+    const text = textOf(2_000);
+    const first = text.join('');
+    let combined = editOf(first, first)!;
+    for (let step = 0; step < 10; step += 1) {
+      const before = text.join('');
+      for (let i = random.below(4); i > 0; i -= 1)
+        text.splice(random.below(text.length + 1), random.below(50), ...textOf(random.below(50)));
+      combined = composed(combined, editOf(before, text.join(''))!);
+      expect(edited(first, combined)).toBe(text.join(''));
+    }
+  }
+});
+
+test('the combined edit of a counter stays small', () => {
+  const textOf = (count: number) => JSON.stringify({ a: 'x'.repeat(99), count, b: 'y'.repeat(99) });
+  let combined = editOf(textOf(0), textOf(1))!;
+  for (let count = 1; count < 1_234; count += 1)
+    combined = composed(combined, editOf(textOf(count), textOf(count + 1))!);
+  expect(edited(textOf(0), combined)).toBe(textOf(1_234));
+  expect(JSON.stringify(combined).length).toBeLessThan(60);
 });
 
 test('there is no edit between unrelated texts', () => {

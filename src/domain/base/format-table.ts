@@ -89,7 +89,8 @@ export const formatTable = [
     format: 5,
     release: '0.5.0',
     adds: {
-      storedBases: 'a state that stays in the value stream while its instance runs, and edits of it',
+      storedBases: 'a long payload or state that stays in the value stream when its task wakes',
+      attemptRuns: "a compact form of a cold task's old attempts",
     },
   },
 ] as const satisfies readonly FormatRow[];

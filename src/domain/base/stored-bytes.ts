@@ -21,7 +21,7 @@ export function storedBytes(stored: StoredValue | NoValue): number {
 
 /** The part of `storedBytes` that has left memory. */
 export function movedBytes(stored: StoredValue): number {
-  if (isStub(stored)) return stored.bytes;
+  if (isStub(stored)) return stored.bytes - valueBytes(stored.edit);
   stored satisfies JsonText | LargeValue;
   return 0;
 }

@@ -5,6 +5,7 @@
  * Code that depends on the form tests for some forms with the guards below, and names all that remain with `satisfies`. A new form then
  * fails to compile there, instead of silently taking the last branch. ARCHITECTURE.md has the steps for adding one.
  */
+import type { TextEdit } from '../../lib/text-edit.ts';
 import type { Brand } from './ids.ts';
 
 /** What a validated request has, and so what a decision is given. */
@@ -64,6 +65,8 @@ interface StubFields {
   readonly bytes: number;
   /** Only of a payload. Placement needs it. */
   readonly hasReservedKey?: true;
+  /** Only of a machine's state in a base: how it differs from the text there, after `count` edits. `bytes` is of the edited text. Format 5. */
+  readonly edit?: TextEdit & { readonly count: number };
 }
 
 /** Stands in for a payload, result or saved value that has moved to a segment of its task. */

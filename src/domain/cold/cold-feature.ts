@@ -15,7 +15,8 @@ import { logKinds, tailOf } from '../values/logs.ts';
 import { countParts, segmentsOf, type LogKind, type Segment } from '../values/segments.ts';
 import { setValue } from '../workflows/workflow-state.ts';
 import type { Departure, PartMove } from './cold-model.ts';
-import { removeCore, restorePiece, type Piece } from './core.ts';
+import { machineStateOf } from './bases.ts';
+import { removeCore, restorePiece, stubPayload, type Piece } from './core.ts';
 
 export const coldFeature: Feature<'cold'> = {
   apply: {
@@ -77,6 +78,8 @@ function depart(state: FleetState, task: Task, { add, drop, stubs }: Departure):
   removeSegments(state, task, ({ id }) => drop.includes(id));
   for (const segment of add)
     if (segment.kind === 'saved') stubValues(task, segment, stubs);
+    else if (segment.kind === 'payload') stubPayload(task, segment.id);
+    else if (segment.kind === 'state') stubValues(task, segment, [machineStateOf(task)?.name ?? '']);
     else if (segment.kind !== 'core') trimTail(task, segment.kind, segment.first + segment.count);
   const core = add.find(({ kind }) => kind === 'core');
   if (task.cold !== undefined) {
@@ -84,7 +87,7 @@ function depart(state: FleetState, task: Task, { add, drop, stubs }: Departure):
     return;
   }
   const used = new Set(segmentsNeededBy(task));
-  removeSegments(state, task, ({ kind, id }) => kind === 'saved' && !used.has(id));
+  removeSegments(state, task, ({ kind, id }) => (kind === 'saved' || kind === 'state') && !used.has(id));
   if (core !== undefined) removeCore(task, core.id);
 }
 

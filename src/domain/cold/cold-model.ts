@@ -22,7 +22,7 @@ export interface Cold {
 /** What leaves the memory of one task. */
 export interface Departure {
   readonly id: TaskId;
-  /** A log's segment takes its items from the tail, and a core makes the task cold. */
+  /** A log's segment takes its items from the tail, and a core makes the task cold. A base comes only with a core. */
   readonly add: readonly Segment[];
   /** The ids of segments of logs that were merged into a new one, or are too old. */
   readonly drop: readonly number[];

@@ -6,7 +6,6 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { utf8Length } from '../../lib/utf8-length.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { currentAttempt, type Attempt, type Task } from '../base/state.ts';
-import { valueBytes } from '../base/value-bytes.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
 import { given } from '../base/fields.ts';
 import {
@@ -26,12 +25,15 @@ import {
   type Child,
   type DurableValue,
 } from '../workflows/workflow-state.ts';
+import { storedBytes } from '../base/stored-bytes.ts';
+import { attemptsIn, fitsRun, runOf, type AttemptRun } from './attempt-runs.ts';
 import { isCachedAfter } from '../workflows/cached-values.ts';
 
 export type Piece =
   | { readonly payload: JsonText }
   | { readonly result: JsonText }
   | { readonly attempt: Attempt }
+  | { readonly attempts: AttemptRun }
   | { readonly output: NonNullable<Task['output']>[number] }
   | { readonly child: Child }
   | { readonly value: DurableValue };
@@ -67,6 +69,18 @@ export function piecesOf(task: Task): Piece[] {
   ];
 }
 
+/** The same pieces, with a run in place of consecutive attempts that fit one. */
+export function withAttemptRuns(pieces: readonly Piece[]): Piece[] {
+  const groups: (Piece | Attempt[])[] = [];
+  for (const piece of pieces) {
+    const last = groups.at(-1);
+    if (!('attempt' in piece) || !fitsRun(piece.attempt)) groups.push(piece);
+    else if (Array.isArray(last)) last.push(piece.attempt);
+    else groups.push([piece.attempt]);
+  }
+  return groups.map((each) => (Array.isArray(each) ? { attempts: runOf(each) } : each));
+}
+
 /** No decision looks at the attempts before the latest one that suspended. */
 function oldAttemptsOf({ attempts }: Task): number {
   return Math.max(
@@ -83,13 +97,9 @@ function movablePastOf({ durable }: Task): readonly Child[] {
 
 /** Removes what `piecesOf` returns. Large values stay, since the task holds them, and so does a stub of a machine's state. */
 export function removeCore(task: Task, segment: number): void {
-  const { spec, result, durable } = task;
-  const stubOf = (text: JsonText): Stub => stub({ segment, bytes: utf8Length(text) });
-  if (isMovable(spec.payload)) {
-    const keys = given({ hasReservedKey: hasReservedKey(spec.payload) || undefined });
-    task.spec = { ...spec, payload: Object.assign(stubOf(spec.payload), keys) };
-  }
-  if (isMovable(result)) task.result = stubOf(result);
+  const { result, durable } = task;
+  stubPayload(task, segment);
+  if (isMovable(result)) task.result = stub({ segment, bytes: utf8Length(result) });
   task.valueBytes = valuesIn(task);
   if (task.attempts.length > 1) task.attempts = task.attempts.slice(oldAttemptsOf(task));
   if (task.output !== undefined) task.output = task.output.slice(-1);
@@ -105,19 +115,25 @@ export function removeCore(task: Task, segment: number): void {
     if (isLargeValue(each.value)) continue;
     each.value satisfies JsonText | Stub;
     if (each.kind !== 'machine') removeValue(durable, each);
-    else setValue(durable, { ...each, value: stub({ segment, bytes: valueBytes(each.value) }) });
+    else setValue(durable, { ...each, value: stub({ segment, bytes: storedBytes(each.value) }) });
   }
+}
+
+/** Call when the segment has the task's payload. */
+export function stubPayload(task: Task, segment: number): void {
+  const { spec } = task;
+  if (!isMovable(spec.payload)) return;
+  const keys = given({ hasReservedKey: hasReservedKey(spec.payload) || undefined });
+  task.spec = { ...spec, payload: stub({ segment, bytes: utf8Length(spec.payload), ...keys }) };
 }
 
 export function restorePiece(task: Task, piece: Piece): void {
   const { durable } = task;
   if ('payload' in piece) task.spec = { ...task.spec, payload: piece.payload };
   else if ('result' in piece) task.result = piece.result;
-  else if ('attempt' in piece) {
-    // The task may have had so many attempts since that it has dropped the next one.
-    if (task.attempts[0]?.attempt === piece.attempt.attempt + 1)
-      task.attempts = [{ ...piece.attempt }, ...task.attempts];
-  } else if ('output' in piece) {
+  else if ('attempt' in piece) restoreAttempt(task, { ...piece.attempt });
+  else if ('attempts' in piece) for (const each of attemptsIn(piece.attempts)) restoreAttempt(task, each);
+  else if ('output' in piece) {
     const { output = [] } = task;
     if (piece.output.attempt < (output[0]?.attempt ?? 0)) task.output = [piece.output, ...output];
   } else if (durable === undefined) return;
@@ -130,6 +146,11 @@ export function restorePiece(task: Task, piece: Piece): void {
     setValue(durable, piece.value);
   }
   task.valueBytes = valuesIn(task);
+}
+
+function restoreAttempt(task: Task, attempt: Attempt): void {
+  // The task may have had so many attempts since that it has dropped the next one.
+  if (task.attempts[0]?.attempt === attempt.attempt + 1) task.attempts = [attempt, ...task.attempts];
 }
 
 /** A copy of a cold task as it would be after its recall, for a reader. */

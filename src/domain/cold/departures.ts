@@ -9,8 +9,16 @@ import { valueBytes } from '../base/value-bytes.ts';
 import { segmentNeededBy } from '../base/stored-value.ts';
 import { storedBytes } from '../base/stored-bytes.ts';
 import { logKinds, logLimits, tailOf } from '../values/logs.ts';
-import { segmentBytes, segmentsOf, type LogKind, type Segment, type Tail } from '../values/segments.ts';
+import {
+  isBase,
+  segmentBytes,
+  segmentsOf,
+  type LogKind,
+  type Segment,
+  type Tail,
+} from '../values/segments.ts';
 import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
+import { newBasesOf, type NewBases } from './bases.ts';
 import { isAt } from './cold-feature.ts';
 import type { Departure, PartMove } from './cold-model.ts';
 import { isMovable, piecesOf, type Piece } from './core.ts';
@@ -24,6 +32,7 @@ export interface Plan {
   readonly logs: readonly LogPlan[];
   /** Null unless the task is to go cold. */
   readonly pieces: readonly Piece[] | null;
+  readonly bases: NewBases;
 }
 
 export interface LogPlan {
@@ -49,11 +58,12 @@ export interface PlanLimits {
 
 /** A tail of this size moves even if its task is busy. */
 const TAIL_BYTES = 32_768;
-/** Saved values up to this size in all stay in the core, so that the next attempt needs no second read. */
-const CORE_VALUES_BYTES = 8_192;
-/** Segments are merged up to this size, and always if they are smaller than `SMALL_BYTES`. */
+/** Saved values up to this size in all stay in the core. The next attempt needs no second read for them, but each waking rewrites them. */
+const CORE_VALUES_BYTES = 2_048;
+/** Segments are merged up to this size. */
 const SEGMENT_BYTES = 262_144;
-const SMALL_BYTES = 4_096;
+/** A smaller segment is always merged. Each event to a cold instance rewrites that much of its history, and a further segment takes memory. */
+const SMALL_BYTES = 256;
 
 export function mayGoCold({ tasks, waking }: FleetState, task: Task): boolean {
   const { spec, status, attempt, cold } = task;
@@ -83,13 +93,14 @@ export function planDeparture(state: FleetState, task: Task, limits: PlanLimits)
   const { values, isAll } = valuesToMove(task, { ...limits, isCooling });
   const pieces = isCooling && isAll ? piecesOf(task) : null;
   if (pieces === null && values.length + logs.length === 0) return null;
+  const bases = pieces === null ? {} : newBasesOf(state, task);
   const nextId = (task.segments ?? []).reduce((next, { id }) => Math.max(next, id + 1), 0);
-  return { id: task.spec.id, nextId, values, logs, pieces };
+  return { id: task.spec.id, nextId, values, logs, pieces, bases };
 }
 
 /** Like a binary counter: an item is rewritten a few times, and a task has few small segments. */
 function absorbs(bytes: number, older: number): boolean {
-  return (older < SMALL_BYTES || older <= 2 * bytes) && older + bytes <= SEGMENT_BYTES;
+  return (older < SMALL_BYTES || older <= 1.5 * bytes) && older + bytes <= SEGMENT_BYTES;
 }
 
 function mergedWith(task: Task, kind: LogKind): Segment[] {
@@ -183,8 +194,8 @@ function departureOf(state: FleetState, { plan, segments }: WrittenPlan): Depart
   if (task === undefined || isSealed) return null;
   const stubs = plan.values.flatMap((each) => (task.durable?.saved.get(each.name) === each ? each.name : []));
   const isUnchanged = plan.pieces !== null && mayGoCold(state, task) && areSame(piecesOf(task), plan.pieces);
-  const add = segments.filter(({ kind }) =>
-    kind === 'core' ? isUnchanged : kind !== 'saved' || stubs.length > 0,
+  const add = segments.filter((each) =>
+    each.kind === 'core' || isBase(each) ? isUnchanged : each.kind !== 'saved' || stubs.length > 0,
   );
   const drop = plan.logs.flatMap(({ kind, merged }) => {
     const kept = segmentsOf(task, kind).filter(({ id }) => !merged.some((each) => each.id === id));

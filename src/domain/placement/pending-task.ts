@@ -1,5 +1,6 @@
 /** What a pending task requires of an agent, and the order of pending tasks. `queues.ts` indexes them. */
 import { runningRoleOf } from '../base/actor-tasks.ts';
+import { isBase } from '../values/segments.ts';
 import { declinersOf, neededVersion, ranVersion, type Versioned } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
@@ -19,7 +20,7 @@ function workflowFeatureOf({ spec, durable, cold }: Changing): 'durable' | 'jour
   return isJournaled || durable.cleanupMs !== undefined ? 'journal' : 'durable';
 }
 
-export interface PendingTask extends Versioned, Pick<Task, 'cold'> {
+export interface PendingTask extends Versioned, Pick<Task, 'cold' | 'segments'> {
   readonly spec: TaskSpec;
   readonly durable?: Kept;
   readonly ordinal: number;
@@ -48,7 +49,10 @@ export interface Requirement {
 
 /** The parts of a task from which its requirement can change. */
 type Changing = Versioned &
-  Pick<Task, 'cold'> & { readonly spec: Partial<Pick<TaskSpec, 'parent'>>; readonly durable?: Kept };
+  Pick<Task, 'cold' | 'segments'> & {
+    readonly spec: Partial<Pick<TaskSpec, 'parent'>>;
+    readonly durable?: Kept;
+  };
 
 /** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
 export function goesFirst(a: PendingTask, b: PendingTask): boolean {
@@ -71,10 +75,14 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(version > FIRST_VERSION && { version }),
     ...(ranVersion(task) > FIRST_VERSION && { needsAnnounced: true as const }),
     ...(decliners.length > 0 && { decliners }),
-    ...(task.cold !== undefined && { isCold: true as const }),
+    ...(needsStream(task) && { isCold: true as const }),
   };
   const maxPayload = maxPayloadFor(spec);
   return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
+}
+
+function needsStream({ cold, segments }: Changing): boolean {
+  return cold !== undefined || segments?.some(isBase) === true;
 }
 
 /** The part of the signature that can change while the task is pending. Empty for a plain task. */
@@ -83,7 +91,7 @@ export function variantOf(task: Changing): string {
   if ((durable ?? versions ?? cold ?? spec.options ?? spec.parent) === undefined) return '';
   const [feature, version, decliners] = [workflowFeatureOf(task), neededVersion(task), declinersOf(task)];
   const needs = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
-  const featured = cold === undefined ? needs : `${needs}>cold`;
+  const featured = needsStream(task) ? `${needs}>cold` : needs;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;

@@ -44,7 +44,7 @@ import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import { reasonToWait } from '../messages/decide-messages.ts';
 import type { Address } from '../base/request-fields.ts';
 import type { RequestValue, AnyValue, NoValue } from '../base/stored-value.ts';
-import { fullBytes } from '../base/stored-bytes.ts';
+import { fullBytes, storedBytes } from '../base/stored-bytes.ts';
 import { refusalOfEdits, type ValueEdits } from './edits.ts';
 import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
@@ -441,6 +441,8 @@ function refusalOfGrowth(
   const { children, votes, sends, starts = [] } = changes;
   const tasks = children.length + starts.length + sends.filter(({ start }) => start !== null).length;
   let growth = savedGrowthOf(task, changes, removals, valueBytes);
+  // The edit of a base brings no whole text into memory, so the task grows only as its text does.
+  for (const { before } of changes.edits?.values() ?? []) growth -= storedBytes(before) - valueBytes(before);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
   const lack = shortfallOf(context, tasks > 0);

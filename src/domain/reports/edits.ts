@@ -1,13 +1,17 @@
-/** Saved values that are reported and logged as edits of the text that they replace. The state always has the whole text. */
+/** Saved values that are reported and logged as edits of the text that they replace. The state has the whole text, unless that is in a base. */
 import type { TextEdit } from '../../lib/text-edit.ts';
 import { refused, type Refusal } from '../base/decision.ts';
+import { given } from '../base/fields.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { FleetState, Task } from '../base/state.ts';
+import type { JsonText, Stub } from '../base/stored-value.ts';
 import type { LoggedValue, NamedValue } from '../workflows/workflows-model.ts';
 
 export interface ValueEdit extends TextEdit {
-  /** The text that it was applied to when the report was read. */
-  readonly before: string;
+  /** The value that it was applied to when the report was read. */
+  readonly before: JsonText | Stub;
+  /** The size of the new text, if `before` is a stub. */
+  readonly bytes?: number;
 }
 
 /** By the name of the value. */
@@ -33,6 +37,7 @@ export function loggedValues<Value>(
   if (edits === undefined) return values;
   return values.map((each) => {
     const edit = edits.get(each.name);
-    return edit === undefined ? each : Object.assign({}, each, { value: edit.text, copies: edit.copies });
+    if (edit === undefined) return each;
+    return Object.assign({}, each, { value: edit.text, copies: edit.copies }, given({ bytes: edit.bytes }));
   });
 }

@@ -1,8 +1,8 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
 import type { ErrorCause, TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
-import { isLargeValue, needsRead, type Stub } from '../base/stored-value.ts';
-import { segmentBytes, segmentsOf } from '../values/segments.ts';
+import { isLargeValue, segmentNeededBy, type Stub } from '../base/stored-value.ts';
+import { segmentBytes } from '../values/segments.ts';
 
 let cached = { text: '', pattern: /(?:)/ };
 
@@ -46,10 +46,11 @@ export function errorLength(task: Task): number {
   return (error.causes ?? []).reduce((sum, { message }) => sum + message.length, error.message.length);
 }
 
-/** Characters that `taskContains` reads at most. A payload that has moved is read with its core. */
+/** Characters that `taskContains` reads at most. A payload that has moved is read with the rest of its segment. */
 export function taskLength(task: Task): number {
-  const [core] = needsRead(task.spec.payload) ? segmentsOf(task, 'core') : [];
-  const payloadLength = core === undefined ? payloadOf(task).length : segmentBytes(core);
+  const moved = segmentNeededBy(task.spec.payload);
+  const segment = moved === undefined ? undefined : task.segments?.find(({ id }) => id === moved);
+  const payloadLength = segment === undefined ? payloadOf(task).length : segmentBytes(segment);
   return (task.spec.target?.length ?? 0) + payloadLength + errorLength(task);
 }
 

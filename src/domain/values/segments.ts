@@ -8,10 +8,12 @@ import type { ValueState } from './values-model.ts';
 import type { Reference } from '../base/stored-value.ts';
 
 export type LogKind = 'history' | 'output';
+/** Format 5. */
+export type BaseKind = 'payload' | 'state';
 
 export interface Segment {
-  /** `core`: what a cold task needs back before it runs. `saved`: the values of stubs. */
-  readonly kind: 'core' | 'saved' | LogKind;
+  /** `core`: what a cold task needs back before it runs. `saved`: the values of stubs. For bases, see `cold/bases.ts`. */
+  readonly kind: 'core' | 'saved' | BaseKind | LogKind;
   /** Unique within its task. */
   readonly id: number;
   /** The number of its first item in a log, or 0. */
@@ -32,6 +34,10 @@ interface Segmented {
   readonly segments?: readonly Segment[];
 }
 
+export function isBase({ kind }: Pick<Segment, 'kind'>): boolean {
+  return kind === 'payload' || kind === 'state';
+}
+
 /** Oldest first. */
 export function segmentsOf({ segments = [] }: Segmented, kind: Segment['kind']): Segment[] {
   return segments.filter((each) => each.kind === kind);
@@ -39,6 +45,11 @@ export function segmentsOf({ segments = [] }: Segmented, kind: Segment['kind']):
 
 export function segmentBytes({ parts }: Pick<Segment, 'parts'>): number {
   return sumOf(parts, ({ length }) => length);
+}
+
+/** Equal for segments with equal bytes, wherever they lie. */
+export function digestsOf({ parts }: Pick<Segment, 'parts'>): string {
+  return parts.map(({ hash }) => hash).join();
 }
 
 /** What the task's segments take in the stream. */

@@ -21,10 +21,11 @@ import {
   type StoredMessage,
 } from './workflow-state.ts';
 import { areSameStates } from './runs.ts';
-import { edited } from '../../lib/text-edit.ts';
+import { edited, type TextEdit } from '../../lib/text-edit.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { measureWorkflow, workflowGrowth } from '../base/bytes.ts';
-import { textIn, type LedgerValue } from '../base/stored-value.ts';
+import { isStub, textIn, type NoValue, type StoredValue } from '../base/stored-value.ts';
+import { withEdit } from '../values/base-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 
@@ -57,7 +58,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       )
         task.failures = 0;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
-      setValue(durable, Object.assign({ at: state.at }, wholeValue(durable, value)));
+      setValue(durable, Object.assign({ at: state.at }, storedValueOf(durable, value)));
     }
     durable.shown = event.shown ?? durable.shown;
     if (event.late !== undefined) {
@@ -85,13 +86,22 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   });
 }
 
-function wholeValue({ saved }: WorkflowState, logged: LoggedValue): NamedValue<LedgerValue> {
+function storedValueOf({ saved }: WorkflowState, logged: LoggedValue): NamedValue<StoredValue> {
   if (logged.copies === undefined) return logged;
-  const { copies, ...named } = logged;
-  const before = textIn(saved.get(named.name)?.value);
-  const value = before === undefined ? null : edited(before, { text: named.value, copies });
+  const { copies, bytes, ...named } = logged;
+  const value = afterEdit(saved.get(named.name)?.value, { text: named.value, copies }, bytes);
   assert(value !== null, 'an edit does not apply to the saved value');
   return Object.assign(named, { value });
+}
+
+function afterEdit(
+  before: StoredValue | NoValue,
+  edit: TextEdit,
+  bytes: number | undefined,
+): StoredValue | null {
+  if (isStub(before)) return bytes === undefined ? null : withEdit(before, edit, bytes);
+  const text = textIn(before);
+  return text === undefined ? null : edited(text, edit);
 }
 
 export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | 'message'>): void {

@@ -28,10 +28,13 @@ export interface NamedValue<Value> {
   readonly journal?: JournalEntry;
 }
 
-/** A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4. */
+/**
+ * A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4.
+ * If that text is in a base, `bytes` is the size of the new one. Format 5.
+ */
 export type LoggedValue<Value = LedgerValue> =
   | (NamedValue<Value> & { readonly copies?: undefined })
-  | (NamedValue<string> & { readonly copies: readonly number[] });
+  | (NamedValue<string> & { readonly copies: readonly number[]; readonly bytes?: number });
 
 /** A saved value's place in the history of its workflow, which replay and repair follow. */
 export interface JournalEntry {

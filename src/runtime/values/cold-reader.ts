@@ -5,6 +5,7 @@
 import { ConclaveError, errorOf, problem, problemOf, type Problem } from '../../domain/base/errors.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
 import { isStub, type JsonText, type LargeValue, type StoredValue } from '../../domain/base/stored-value.ts';
+import { baseOf, basesOf, resolved, withBases, type BaseTexts } from '../../domain/cold/bases.ts';
 import { withCore, type Piece } from '../../domain/cold/core.ts';
 import { tailOf } from '../../domain/values/logs.ts';
 import { segmentsOf, type LogKind, type Segment } from '../../domain/values/segments.ts';
@@ -61,17 +62,29 @@ export class ColdReader {
     });
   }
 
-  /** The task with its core. Its saved values may still be stubs. Throws if the core cannot be read. */
+  /** The task with its core and its bases. Its other saved values may still be stubs. Throws if those cannot be read. */
   whole(task: Task): Task {
-    const pieces = this.pieces(task);
-    return pieces === null ? task : withCore(task, pieces);
+    if (task.segments === undefined) return task;
+    const [pieces, texts] = [this.pieces(task), this.bases(task)];
+    if (pieces !== null) return withBases(withCore(task, pieces), texts);
+    return task.cold === undefined ? withBases(task, texts) : task;
+  }
+
+  /** The texts of the task's bases that have been read. Throws like `whole`. */
+  bases(task: Task): BaseTexts {
+    return this.#textsOf(task.spec.id, basesOf(task));
+  }
+
+  /** The text of a value that is in this base, or its stub until that has been read. Throws like `whole`. */
+  based(id: string, stored: StoredValue, base: Segment): StoredValue {
+    return resolved(stored, this.#textsOf(id, [base]));
   }
 
   /** The task's core, or null if it is not cold. Throws like `whole`. */
   pieces(task: Task): readonly Piece[] | null {
     return task.cold === undefined
       ? null
-      : (this.#items(task, segmentsOf(task, 'core')[0]) as Piece[] | null);
+      : (this.#items(task.spec.id, segmentsOf(task, 'core')[0]) as Piece[] | null);
   }
 
   /** Like `whole`, but returns the task as it is, with the reason, if the core cannot be read. */
@@ -87,8 +100,10 @@ export class ColdReader {
   /** The stored form of one of the saved values of a `whole` task. Throws if it cannot be read. */
   saved(task: Task, { name, value }: DurableValue): StoredValue {
     if (!isStub(value)) return value satisfies JsonText | LargeValue;
+    const base = baseOf(task, value);
+    if (base !== undefined) return this.based(task.spec.id, value, base);
     const segment = segmentsOf(task, 'saved').find(({ id }) => id === value.segment);
-    const items = this.#items(task, segment) as readonly SavedItem[] | null;
+    const items = this.#items(task.spec.id, segment) as readonly SavedItem[] | null;
     return items?.find(([each]) => each === name)?.[1] ?? value;
   }
 
@@ -96,7 +111,10 @@ export class ColdReader {
   log(task: Task, kind: LogKind, from = 0, count = Infinity): { number: number; text: string }[] {
     const runs = segmentsOf(task, kind)
       .filter((each) => each.parts.length > 0 && each.first < from + count && each.first + each.count > from)
-      .map((each) => ({ first: each.first, items: (this.#items(task, each) ?? []) as readonly string[] }));
+      .map((each) => ({
+        first: each.first,
+        items: (this.#items(task.spec.id, each) ?? []) as readonly string[],
+      }));
     return [...runs, tailOf(task, kind)].flatMap(({ first, items }) => {
       const start = Math.max(0, from - first);
       const wanted = items.slice(start, Math.max(0, from + count - first));
@@ -104,14 +122,23 @@ export class ColdReader {
     });
   }
 
+  #textsOf(id: string, bases: readonly Segment[]): BaseTexts {
+    const texts = new Map<number, JsonText>();
+    for (const base of bases) {
+      const [text] = (this.#items(id, base) ?? []) as readonly JsonText[];
+      if (text !== undefined) texts.set(base.id, text);
+    }
+    return texts;
+  }
+
   /** Null if the segment has not been read yet. */
-  #items({ spec }: Task, segment: Segment | undefined): readonly unknown[] | null {
+  #items(id: string, segment: Segment | undefined): readonly unknown[] | null {
     if (this.#call === null || segment === undefined) return null;
     const key = segment.parts.map(({ sequence, hash }) => `${sequence} ${hash}`).join();
     const content = this.#call.read.get(key);
     if (content === undefined) this.#call.missed.set(key, segment);
     else if (!isReadable(content))
-      throw new ConclaveError(content.code, `a part of task ${spec.id} ${content.message}`);
+      throw new ConclaveError(content.code, `a part of task ${id} ${content.message}`);
     return content ?? null;
   }
 

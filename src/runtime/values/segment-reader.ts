@@ -1,11 +1,12 @@
 /** Reads and decodes segments. Neighbouring tasks share a message, so the latest messages are kept. */
 import { problem, type Problem } from '../../domain/base/errors.ts';
-import type { Reference } from '../../domain/base/stored-value.ts';
-import type { Segment } from '../../domain/values/segments.ts';
+import type { JsonText, Reference } from '../../domain/base/stored-value.ts';
+import { isBase, type Segment } from '../../domain/values/segments.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
 import type { Unavailable } from '../../ports.ts';
 import { Abandoned, answerTo, attempt, run, type Coroutine } from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/msgpack.ts';
+import { BaseCache } from './base-cache.ts';
 import { isIntact } from './records.ts';
 import { present } from '../../lib/assert.ts';
 
@@ -24,6 +25,7 @@ export function isReadable(content: SegmentContent): content is readonly unknown
 }
 
 export class SegmentReader {
+  readonly bases = new BaseCache();
   readonly #source: MessageSource;
   /** Oldest first. */
   readonly #cached = new Map<string, Uint8Array>();
@@ -35,8 +37,11 @@ export class SegmentReader {
   }
 
   /** Throws `Abandoned`. */
-  *read(stream: string, { parts }: Segment): Coroutine<SegmentContent> {
+  *read(stream: string, segment: Segment): Coroutine<SegmentContent> {
+    const { parts } = segment;
     if (parts.length === 0) return problem('LEDGER_BROKEN', 'was lost with the value stream');
+    const cached = isBase(segment) ? this.bases.get(segment) : undefined;
+    if (cached !== undefined) return [cached];
     const chunks: Uint8Array[] = [];
     for (const part of parts) {
       const chunk = yield* this.#part(stream, part);
@@ -44,7 +49,9 @@ export class SegmentReader {
         return problem('LEDGER_BROKEN', `is in message ${part.sequence} of the value stream, which ${chunk}`);
       chunks.push(chunk);
     }
-    return decodeTrusted(Buffer.concat(chunks)) as readonly unknown[];
+    const items = decodeTrusted(Buffer.concat(chunks)) as readonly unknown[];
+    if (isBase(segment)) this.bases.set(segment, items[0] as JsonText);
+    return items;
   }
 
   *#part(stream: string, part: Reference): Coroutine<Uint8Array | 'is no longer kept' | 'is damaged'> {

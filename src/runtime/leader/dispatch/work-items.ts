@@ -1,4 +1,5 @@
 /** An agent's outbox: chooses the items of one message, and removes them once they are acknowledged. */
+import { bytesToRead } from '../../../domain/base/stored-value.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { RECEIVABLE_BYTES } from '../../../domain/placement/message-size.ts';
@@ -36,7 +37,8 @@ export function likelyToFit(
   let count = 0;
   let bytes = 0;
   for (const id of assigned.keys()) {
-    bytes += bytesInMessage.assignment + (state.tasks.get(id)?.valueBytes ?? 0);
+    const task = state.tasks.get(id);
+    bytes += bytesInMessage.assignment + (task?.valueBytes ?? 0) + bytesToRead(task?.spec.payload);
     if (bytes > bytesMax) return Math.max(1, count);
     count += 1;
     if (count === ITEMS_MAX) break;

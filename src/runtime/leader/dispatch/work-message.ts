@@ -4,6 +4,8 @@ import { agentFeatures, type FeaturesOf } from '../../../domain/formats/agent-fe
 import { FORMAT_LATEST } from '../../../domain/base/format-table.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, partsOfKey, type FleetState, type Member } from '../../../domain/base/state.ts';
+import { needsRead } from '../../../domain/base/stored-value.ts';
+import { withBases, type BaseTexts } from '../../../domain/cold/bases.ts';
 import {
   maxPayloadFor,
   RECEIVABLE_BYTES,
@@ -41,6 +43,8 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly reachableFormat?: () => number;
   /** Whether the task's recall from the value stream is not committed yet. */
   readonly isRecalling?: (id: TaskId) => boolean;
+  /** The texts of an assigned task's bases, once it is no longer being recalled. */
+  readonly baseTextsOf?: (id: TaskId) => BaseTexts;
 }
 
 interface Composed extends Encoded {
@@ -93,7 +97,7 @@ function compose(
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );
   const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
-    const assignment = currentAssignment(id, task, attempt, draft, options.isRecalling?.(task) === true);
+    const assignment = currentAssignment(id, task, attempt, draft, options);
     return assignment !== null && mustWait(task) ? 'later' : assignment;
   });
   const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
@@ -124,11 +128,14 @@ function currentAssignment(
   id: TaskId,
   attemptNumber: number,
   draft: Draft,
-  isRecalling: boolean,
+  { isRecalling, baseTextsOf }: ComposeOptions,
 ): Assignment | 'later' | null {
   const task = draft.state.tasks.get(id);
   const attempt = task === undefined ? undefined : currentAttempt(task);
   if (task?.status !== 'assigned' || attempt?.agent !== agent || attempt.attempt !== attemptNumber)
     return null;
-  return isRecalling || task.cold !== undefined ? 'later' : assignmentOf(task, attempt, draft);
+  if (isRecalling?.(id) === true || task.cold !== undefined) return 'later';
+  if (task.segments === undefined) return assignmentOf(task, attempt, draft);
+  const whole = withBases(task, baseTextsOf?.(id) ?? new Map());
+  return needsRead(whole.spec.payload) ? 'later' : assignmentOf(whole, attempt, draft);
 }

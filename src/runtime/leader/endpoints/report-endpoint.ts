@@ -181,7 +181,8 @@ function withChanges(
     const { message, agent } = from;
     const upload = (id: string): UploadedValue => uploadOf(leader, agent, id);
     const format = formatOf(message.data, message.headers);
-    const edited = readEdits(sent, task, format, entryBytesMaxOf(settings, bus));
+    const bases = leader.values.bases.of(each.id);
+    const edited = readEdits(sent, task, { format, entryBytesMax: entryBytesMaxOf(settings, bus), bases });
     if (edited !== null && each.kind !== 'suspended')
       throw invalidField('changes.values', 'may have edits only in a report of the kind suspended');
     const changes = readChanges(edited?.changes ?? sent, each.id, { message, settings, upload });

@@ -2,9 +2,12 @@
 import { errorOf, invalidField } from '../../../domain/base/errors.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
-import { textIn } from '../../../domain/base/stored-value.ts';
+import { isStub, textIn, type Stub } from '../../../domain/base/stored-value.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { resolved, type BaseTexts } from '../../../domain/cold/bases.ts';
+import { isWorthKeeping, withEdit } from '../../../domain/values/base-edits.ts';
 import { unusableEdit, type ValueEdit, type ValueEdits } from '../../../domain/reports/edits.ts';
-import { edited } from '../../../lib/text-edit.ts';
+import { edited, type TextEdit } from '../../../lib/text-edit.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { storedFrom } from '../../../wire/encoding/json-text.ts';
 import { hasLoneSurrogate } from '../../../wire/encoding/plain.ts';
@@ -15,6 +18,13 @@ export interface EditedChanges {
   readonly edits: ValueEdits;
 }
 
+interface EditOptions {
+  readonly format: Format;
+  readonly entryBytesMax: number;
+  /** Those that the leader has read for the task's attempt. A new leader has none, and asks for the whole value. */
+  readonly bases: BaseTexts;
+}
+
 /**
  * Null if there are no edits. Throws `INVALID`, or `CONFLICT` if one does not apply. A whole text must fit into `entryBytesMax`, because a
  * recall puts it into one entry, and a page into one message.
@@ -22,8 +32,7 @@ export interface EditedChanges {
 export function readEdits(
   sent: Changes,
   task: Task | undefined,
-  format: Format,
-  entryBytesMax: number,
+  { format, entryBytesMax, bases }: EditOptions,
 ): EditedChanges | null {
   if (sent.values?.some(({ edit }) => edit !== undefined) !== true) return null;
   const edits = new Map<string, ValueEdit>();
@@ -33,9 +42,10 @@ export function readEdits(
     if (edit === undefined) return item;
     if (format !== 'columns' || typeof text !== 'string' || item.valueUpload !== undefined)
       throw invalidField(`changes.values.${i}.edit`, 'needs the encoding columns, and text as its value');
-    const before = textIn(task?.durable?.saved.get(name)?.value);
+    const stored = task?.durable?.saved.get(name)?.value;
+    const before = stored === undefined ? undefined : textIn(resolved(stored, bases));
     if (before === undefined || before.length !== edit.length) throw errorOf(unusableEdit.problem);
-    const checked = { before, text, copies: edit.copies };
+    const checked = { text, copies: edit.copies };
     const value = edited(before, checked, SAVED_VALUE_BYTES_MAX);
     // Every replica must get exactly the text that has been checked.
     if (
@@ -46,8 +56,16 @@ export function readEdits(
       storedFrom(value, format) !== value
     )
       throw errorOf(unusableEdit.problem);
-    edits.set(name, checked);
+    const logged = isStub(stored) ? editOfBase(stored, checked, value) : { ...checked, before };
+    if (logged !== null) edits.set(name, logged);
     return { ...item, value };
   });
   return { changes: { ...sent, values }, edits };
+}
+
+/** Null if the whole text is to be logged. The combined edit is stored as text too, so it must not split a surrogate pair. */
+function editOfBase(before: Stub, edit: TextEdit, value: string): ValueEdit | null {
+  const after = withEdit(before, edit, valueBytes(value));
+  if (!isWorthKeeping(after) || hasLoneSurrogate(after.edit?.text ?? '')) return null;
+  return { ...edit, before, bytes: after.bytes };
 }

@@ -20,6 +20,8 @@ import {
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import { isIntact } from '../../values/records.ts';
 import { partBytesWithin } from '../../values/transfer.ts';
+import type { BaseTexts } from '../../../domain/cold/bases.ts';
+import { AttemptBases } from './attempt-bases.ts';
 import { Collector } from './collector.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
 import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
@@ -47,6 +49,7 @@ const readValidator = validatorFor(ReadValueSchema);
 export class LeaderValues {
   readonly keeper: StreamKeeper;
   readonly uploads: Uploads;
+  readonly bases: AttemptBases;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
   readonly #trimmer = new LogTrimmer();
@@ -59,6 +62,7 @@ export class LeaderValues {
   readonly recalls = {
     canRecall: (): boolean => this.recaller?.canRecall !== false,
     isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
+    baseTextsOf: (id: TaskId): BaseTexts => this.bases.of(id),
   };
   #indexing: Timeout | null = null;
   readonly #listings: (() => void)[] = [];
@@ -67,6 +71,7 @@ export class LeaderValues {
   constructor(leader: ValuesLeader) {
     this.#leader = leader;
     this.keeper = new StreamKeeper(leader);
+    this.bases = new AttemptBases(leader, this.keeper.segments.bases);
     this.uploads = new Uploads(leader, this.keeper);
     this.#collector = new Collector(leader, this.keeper, this.#trimmer, () =>
       Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
@@ -76,7 +81,7 @@ export class LeaderValues {
   start(): void {
     const leader = this.#leader;
     if (leader.options.settings.coldAfterMs > 0) this.#mover = new Mover(leader, this.keeper);
-    this.recaller = new Recaller(leader, this.keeper);
+    this.recaller = new Recaller(leader, this.keeper, this.bases);
     if (leader.state.valueStream !== null) this.#collector.start();
     this.committed();
   }
@@ -115,6 +120,7 @@ export class LeaderValues {
     if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
     this.#mover?.observe(event);
     this.#trimmer.observe(event);
+    this.bases.observe(event);
     this.recaller?.observe(event);
     if (type === 'values.opened') this.#collector.start();
     if (type !== 'values.lost') return;

@@ -3,35 +3,23 @@ import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import {
-  isStub,
-  segmentNeededBy,
-  stub,
-  type JsonText,
-  type LargeValue,
-} from '../../../domain/base/stored-value.ts';
-import { storedBytes } from '../../../domain/base/stored-bytes.ts';
-import type { Piece } from '../../../domain/cold/core.ts';
-import {
   decideDepartures,
   planDeparture,
-  type LogPlan,
   type Plan,
   type WrittenPlan,
 } from '../../../domain/cold/departures.ts';
-import { segmentsOf, type Segment } from '../../../domain/values/segments.ts';
 import { streamShares } from '../../../domain/values/stream-room.ts';
-import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
-import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
-import { encodeMsgpack } from '../../../wire/encoding/msgpack.ts';
+import { Abandoned, answerTo, inLanes, type Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
-import type { SavedItem } from '../../values/cold-reader.ts';
-import { isReadable } from '../../values/segment-reader.ts';
 import { Candidates, type Leaver } from './candidates.ts';
 import { PackWriter } from './packs.ts';
+import { readSources, writeSegments } from './plan-segments.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 
 const BATCH_TASKS_MAX = 1_000;
 const BATCH_BYTES = 4_194_304;
+/** Tasks whose older segments are read at once. */
+const LANES = 8;
 /** Tasks that move because of their age wait this long for others. */
 const LINGER_MS = 1_000;
 /** After a failure the pause doubles from the first to the second. A stream that exists is tried at least as often as it is inspected. */
@@ -126,17 +114,24 @@ export class Mover {
       const plan = task === undefined ? null : planDeparture(state, task, limits);
       return task === undefined || plan === null ? null : [task, plan];
     };
-    try {
+    function* plans(): Generator<[Task, Plan]> {
       const seen = new Set<string>();
       for (const candidate of candidates.take(options.ledgerNow())) {
         const planned = planOf(candidate);
         if (planned === null) continue;
         taken.push(candidate);
         // Two plans for one task would use the same segment ids.
-        if (!seen.has(candidate.id)) written.push(yield* this.#encode(...planned, writer, facts.id));
+        const isFirst = !seen.has(candidate.id);
         seen.add(candidate.id);
-        if (taken.length >= BATCH_TASKS_MAX || writer.bytes >= Math.min(BATCH_BYTES, room)) break;
+        if (isFirst) yield planned;
+        if (taken.length >= BATCH_TASKS_MAX || writer.bytes >= Math.min(BATCH_BYTES, room)) return;
       }
+    }
+    try {
+      yield* inLanes(plans(), LANES, function* ([task, wanted]) {
+        const older = yield* readSources(task, wanted, (segment) => keeper.segments.read(facts.id, segment));
+        written.push(writeSegments(wanted, older, { writer, format: state.format }));
+      });
       yield* writer.write();
       yield* keeper.commit((context) => {
         if (losses === this.#losses) decideDepartures(context, written, eventBytes);
@@ -146,58 +141,4 @@ export class Mover {
       for (const each of taken) if (!isCompressed(each) && planOf(each) !== null) candidates.giveBack(each);
     }
   }
-
-  /** A segment that cannot be read is not merged, so the plan may shrink. */
-  *#encode(task: Task, wanted: Plan, writer: PackWriter, stream: string): Coroutine<WrittenPlan> {
-    const older = new Map<number, readonly unknown[]>();
-    const stubbed = new Set(wanted.values.flatMap(({ value }) => segmentNeededBy(value) ?? []));
-    const sources = segmentsOf(task, 'saved').filter(({ id }) => stubbed.has(id));
-    for (const segment of [...sources, ...wanted.logs.flatMap(({ merged }) => merged)]) {
-      const content = yield* this.#keeper.segments.read(stream, segment);
-      if (isReadable(content)) older.set(segment.id, content);
-    }
-    const values = wanted.values.filter(({ value }) => {
-      const source = segmentNeededBy(value);
-      return source === undefined || older.has(source);
-    });
-    const logs = wanted.logs.map((log): LogPlan =>
-      log.merged.every(({ id }) => older.has(id)) ? log : { ...log, merged: [] },
-    );
-    const plan = { ...wanted, values, logs };
-    const segments: Segment[] = [];
-    const add = (kind: Segment['kind'], items: readonly unknown[], first = 0): void => {
-      const parts = writer.add(plan.id, encodeMsgpack(items));
-      segments.push({ kind, id: plan.nextId + segments.length, first, count: items.length, parts });
-    };
-    if (values.length > 0) add('saved', savedItemsOf(values, older));
-    for (const { kind, tail, merged } of logs)
-      add(
-        kind,
-        [...merged.flatMap(({ id }) => older.get(id) ?? []), ...tail.items],
-        (merged[0] ?? tail).first,
-      );
-    if (plan.pieces !== null) add('core', withStubs(plan.pieces, plan));
-    return { plan, segments };
-  }
-}
-
-function savedItemsOf(
-  values: readonly DurableValue[],
-  older: ReadonlyMap<number, readonly unknown[]>,
-): unknown[] {
-  return values.map(({ name, value }) =>
-    isStub(value)
-      ? (older.get(value.segment) as readonly SavedItem[]).find(([each]) => each === name)
-      : [name, value satisfies JsonText | LargeValue],
-  );
-}
-
-/** The pieces as they are once the plan's values have moved to the first new segment. */
-function withStubs(pieces: readonly Piece[], { values, nextId: segment }: Plan): readonly Piece[] {
-  const moved = new Set(values);
-  return pieces.map((piece) =>
-    'value' in piece && moved.has(piece.value)
-      ? { value: { ...piece.value, value: stub({ segment, bytes: storedBytes(piece.value.value) }) } }
-      : piece,
-  );
 }

@@ -1,19 +1,27 @@
 /**
  * Brings cold tasks back through the ledger: when they are assigned, and before a retry that discards saved values. An assignment is sent
- * only when its recall is committed, so no report ever meets a cold task.
+ * only when its recall is committed, so no report ever meets a cold task. It also waits until the task's bases have been read.
  */
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { errorKinds, type Problem } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type Task } from '../../../domain/base/state.ts';
+import type { BaseTexts } from '../../../domain/cold/bases.ts';
 import type { Piece } from '../../../domain/cold/core.ts';
 import { decideRecall } from '../../../domain/cold/departures.ts';
 import { fail, takeBack } from '../../../domain/tasks/decide-attempts.ts';
 import { lackedByRetry, type RetryRequest } from '../../../domain/tasks/decide-retry.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { ColdReader, ColdOutcome } from '../../values/cold-reader.ts';
+import type { AttemptBases } from './attempt-bases.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+
+/** What an attempt needs from the stream. `pieces` is null unless its task is cold. */
+interface Recalled {
+  readonly pieces: readonly Piece[] | null;
+  readonly bases: BaseTexts;
+}
 
 /** How often a stream that could not be read is tried again. */
 const PROBE_MS = 1_000;
@@ -22,6 +30,7 @@ export class Recaller {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #cold: ColdReader;
+  readonly #bases: AttemptBases;
   /** Assigned tasks, from their assignment until their recall is committed or given up. */
   readonly #recalling = new Set<TaskId>();
   readonly #unread: TaskId[] = [];
@@ -31,7 +40,8 @@ export class Recaller {
   /** False from a failed read until one succeeds. */
   canRecall = true;
 
-  constructor(leader: ValuesLeader, keeper: StreamKeeper) {
+  constructor(leader: ValuesLeader, keeper: StreamKeeper, bases: AttemptBases) {
+    this.#bases = bases;
     this.#leader = leader;
     this.#keeper = keeper;
     this.#cold = leader.queries.cold;
@@ -80,7 +90,9 @@ export class Recaller {
   }
 
   #want(id: TaskId): void {
-    if (this.#leader.state.tasks.get(id)?.cold === undefined || this.#recalling.has(id)) return;
+    const task = this.#leader.state.tasks.get(id);
+    if (task?.segments === undefined || this.#recalling.has(id)) return;
+    if (task.cold === undefined && this.#bases.keepCached(task)) return;
     this.#recalling.add(id);
     // A cached message would be recalled in the middle of the decision that assigned the task.
     if (this.#unread.push(id) > 1) return;
@@ -89,22 +101,24 @@ export class Recaller {
     });
   }
 
-  /** The value is null if the task is no longer cold. */
-  #read(id: TaskId, done: (outcome: ColdOutcome<readonly Piece[] | null>) => void): void {
+  /** The value is null if the task is gone. */
+  #read(id: TaskId, done: (outcome: ColdOutcome<Recalled | null>) => void): void {
     this.#cold.complete(() => {
       const task = this.#leader.state.tasks.get(id);
-      return task === undefined ? null : this.#cold.pieces(task);
+      return task === undefined ? null : { pieces: this.#cold.pieces(task), bases: this.#cold.bases(task) };
     }, done);
   }
 
-  #recall(id: TaskId, outcome: ColdOutcome<readonly Piece[] | null>): void {
+  #recall(id: TaskId, outcome: ColdOutcome<Recalled | null>): void {
     const { state, committer, dispatch } = this.#leader;
     const task = state.tasks.get(id);
     if (task?.status !== 'assigned' || 'problem' in outcome) this.#recalling.delete(id);
     if (task?.status !== 'assigned') return;
     this.#decide((context) => {
       if ('value' in outcome) {
-        if (outcome.value !== null) decideRecall(context, task, outcome.value, this.#keeper.eventBytes);
+        const { pieces = null, bases = new Map() } = outcome.value ?? {};
+        this.#bases.keep(id, bases);
+        if (pieces !== null) decideRecall(context, task, pieces, this.#keeper.eventBytes);
         return;
       }
       const { code, message } = outcome.problem;

@@ -11,12 +11,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
-import {
-  isLargeValue,
-  type JsonText,
-  type StoredValue,
-  type Stub,
-} from '../../../domain/base/stored-value.ts';
+import { isLargeValue, isStub, type JsonText, type StoredValue } from '../../../domain/base/stored-value.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
@@ -297,9 +292,9 @@ function numberInNext({ mailbox, numbered, passedOn }: WorkflowState, number: nu
   return laterGone < passedOn ? passedOn - laterGone : null;
 }
 
-/** What a reader gets of a state beyond the form that the log has. A stub is not counted, since only a cold task's snapshot has one. */
+/** What a reader gets of a state beyond the form that the log has. */
 function fetchedBytes(state: StoredValue | undefined): number {
-  if (isLargeValue(state)) return state.bytes;
-  state satisfies JsonText | Stub | undefined;
+  if (isLargeValue(state) || isStub(state)) return state.bytes;
+  state satisfies JsonText | undefined;
   return 0;
 }

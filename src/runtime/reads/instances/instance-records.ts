@@ -4,6 +4,8 @@ import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { needsRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
+import { baseOf } from '../../../domain/cold/bases.ts';
+import { digestsOf, type Segment } from '../../../domain/values/segments.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 import { MACHINE, type InstanceRecord } from '../../../wire/messages/instances.ts';
@@ -16,6 +18,8 @@ export interface StoredInstanceRecord extends Omit<
 > {
   readonly state?: StoredValue;
   readonly result?: StoredValue | NoValue;
+  /** The base that `state` refers to. The task may have another by the time that the snapshot is read. */
+  readonly base?: Segment;
 }
 
 export type InstanceChange = EventOf<
@@ -35,23 +39,32 @@ export function isChange(event: LedgerEvent): event is InstanceChange {
   return changeTypes.has(event.type);
 }
 
-/** The snapshot with the state and result of a cold task. Call it in `cold.complete`. */
+/** The snapshot with its state and result as text, if they are in the value stream. Call it in `cold.complete`. */
 export function withMoved(
   snapshot: StoredInstanceRecord,
   { tasks }: FleetState,
   cold: ColdReader,
 ): StoredInstanceRecord {
-  const { state, result, ...rest } = snapshot;
-  if (!needsRead(state) && !needsRead(result)) return snapshot;
+  if (!needsRead(snapshot.state) && !needsRead(snapshot.result)) return snapshot;
+  const { state: stored, result, base, ...rest } = snapshot;
   const kept = tasks.get(snapshot.id as TaskId);
-  const task = kept === undefined ? undefined : cold.whole(kept);
+  const isBased = stored !== undefined && base !== undefined;
+  const state = isBased ? cold.based(snapshot.id, stored, currentPlaceOf(base, kept)) : stored;
+  const needsCore = needsRead(result) || (needsRead(state) && !isBased);
+  const task = kept !== undefined && needsCore ? cold.whole(kept) : undefined;
   return {
     ...rest,
     ...given({
-      state: needsRead(state) ? stateOf(task) : state,
+      state: needsRead(state) && !isBased ? stateOf(task) : state,
       result: needsRead(result) ? task?.result : result,
     }),
   };
+}
+
+/** Compaction may have moved the base. One that the task has given up stays where it was for `valueGraceMs`. */
+function currentPlaceOf(base: Segment, task: Task | undefined): Segment {
+  const digests = digestsOf(base);
+  return task?.segments?.find((each) => digestsOf(each) === digests) ?? base;
 }
 
 export function encodedSnapshot(format: Format, snapshot: StoredInstanceRecord): InstanceRecord {
@@ -75,7 +88,7 @@ export function snapshotOf(task: Task, { sequence }: FleetState): StoredInstance
     sequence,
     status,
     unread: durable?.mailbox.size ?? 0,
-    ...given({ state: stateOf(task) }),
+    ...given({ state: stateOf(task), base: baseOf(task, stateOf(task)) }),
     ...(status === 'completed' && { result }),
     ...(status === 'failed' && error !== null && { error }),
   };
@@ -93,7 +106,14 @@ export function snapshotAfter(
   // An edit comes only with a suspension, so it is the task's last save in its entry.
   const stored = logged?.copies === undefined ? logged?.value : stateOf(task);
   const state = stored ?? saved?.state ?? stateOf(task);
-  const common = { id: event.id, sequence, unread: task?.durable?.mailbox.size ?? 0, ...given({ state }) };
+  const base = state === saved?.state || task === undefined ? saved?.base : baseOf(task, state);
+  const unread = task?.durable?.mailbox.size ?? 0;
+  const common = {
+    id: event.id,
+    sequence,
+    unread,
+    ...given({ state, base: needsRead(state) ? base : undefined }),
+  };
   switch (event.type) {
     case 'task.saved':
       return stored === undefined && event.read === undefined ? null : { ...common, status: 'running' };

@@ -1,6 +1,8 @@
 /** Views and pages of tasks, with what a process knows beyond the ledger, and with what has moved to the value stream. */
 import { errorOf } from '../../../domain/base/errors.ts';
 import type { Task } from '../../../domain/base/state.ts';
+import { needsRead } from '../../../domain/base/stored-value.ts';
+import { basesOf } from '../../../domain/cold/bases.ts';
 import { withTimes } from '../../../domain/tasks/filters.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -19,7 +21,7 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
   const { task, problem } = cold.shown(stored);
   const progress = progressOf(task, source.roster, source.now());
   const view = preview === undefined ? taskView(task, progress) : taskPreview(task, progress, preview);
-  if (task.cold !== undefined)
+  if (task.cold !== undefined || needsRead(task.spec.payload))
     Object.assign(view, { incomplete: problem?.message ?? 'the value stream was not read' });
   const runningSteps = runningStepsOf(task, source.roster);
   return runningSteps === null ? view : { ...view, runningSteps };
@@ -77,5 +79,5 @@ function withinReach<T extends { readonly ordinal: number }>(
 }
 
 function coreBytesOf(task: Task): number {
-  return sumOf(segmentsOf(task, 'core'), segmentBytes);
+  return sumOf([...segmentsOf(task, 'core'), ...basesOf(task)], segmentBytes);
 }
