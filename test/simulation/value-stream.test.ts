@@ -107,7 +107,7 @@ describe('failures', () => {
     );
     const waiting = await fleet.submit({ type: 'make', payload: 280_000, maxRetries: 0 });
     await pass(2 * SECOND);
-    expect(await waiting.status()).toBe('running');
+    expect(await waiting.status()).toBe('scheduled');
     const cancelled = await fleet.submit({ type: 'make', payload: 270_000 });
     await pass(SECOND);
     await cancelled.cancel();

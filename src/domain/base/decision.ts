@@ -60,6 +60,8 @@ export interface RoomKeeper {
   admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean;
   /** What the task's running attempt was last refused for, if it was. */
   refusedFor(id: TaskId): Shortfall | undefined;
+  /** The task's agent holds a value of this size, which the value stream has not taken. */
+  awaitStream?(task: Task, bytes: number, at: number): void;
 }
 
 export interface Refusal {

@@ -91,6 +91,7 @@ export const formatTable = [
     adds: {
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
       attemptRuns: "a compact form of a cold task's old attempts",
+      heldUploads: 'outcomes that agents hold while the value stream is full',
     },
   },
 ] as const satisfies readonly FormatRow[];

@@ -1,11 +1,13 @@
 /**
  * The leader's index of the tasks that wait for room. When there is room, or a turn at the reserve, it calls the first of them: work
- * that has begun, the oldest workflow, children before their parents. It is rebuilt when a term starts.
+ * that has begun, the oldest workflow, children before their parents. Of those that wait for the value stream, it calls the one
+ * with the smallest value, so that a large value holds up no other. It is rebuilt when a term starts.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
+import { sumOf } from '../../lib/sum.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../base/workflow-bounds.ts';
 import type { DecisionContext, RoomKeeper, Shortfall } from '../base/decision.ts';
-import { taskOf, type LedgerEvent } from '../base/events.ts';
+import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../base/state.ts';
 import {
@@ -17,12 +19,16 @@ import {
   type LimitedState,
 } from './capacity.ts';
 import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
-import { roomWaitOf } from './room-wait.ts';
+import { roomWaitOf, waitsForStream } from './room-wait.ts';
 
 /** Tasks that have been called and have not used their room yet. More would only be refused again. */
 const CALLED_MAX = 16;
 /** After this time a call no longer counts, and an agent that has not offered its results is asked again. */
 const CALL_MS = 5_000;
+/** Tasks that wait for the value stream take at most this many of the calls, so that they cannot keep the others from being called. */
+const STREAM_CALLED_MAX = 8;
+/** No event announces room in the value stream, so a stream that was found full is looked at again after this time. */
+const STREAM_LOOK_MS = 1_000;
 
 interface Place {
   readonly key: TaskId;
@@ -37,7 +43,15 @@ export type OfferRequest = Pick<Attempt, 'agent' | 'incarnation' | 'attempt'> & 
 export class RoomQueue implements RoomKeeper {
   readonly #fleet: LimitedState;
   readonly #reserve: Reserve;
-  readonly #queues = { bytes: new KeyedHeap<Place>(goesFirst), tasks: new KeyedHeap<Place>(goesFirst) };
+  readonly #hasStreamRoom: (bytes: number) => boolean;
+  readonly #queues = {
+    bytes: new KeyedHeap<Place>(goesFirst),
+    tasks: new KeyedHeap<Place>(goesFirst),
+    stream: new KeyedHeap<Place>(goesFirst),
+  };
+  /** The tasks that wait for the value stream, with the size of their values. A new leader assumes 0 until their agents say it again. */
+  readonly #uploads = new Map<TaskId, number>();
+  #streamLookAt = 0;
   /** Until when each call counts, in the order of the calls. */
   readonly #called = new Map<TaskId, number>();
   /** What running attempts were refused for. */
@@ -45,15 +59,24 @@ export class RoomQueue implements RoomKeeper {
   readonly #waiting = new Set<TaskId>();
   #nextAt = Infinity;
 
-  constructor(fleet: LimitedState) {
+  constructor(fleet: LimitedState, hasStreamRoom: (bytes: number) => boolean = () => true) {
     this.#fleet = fleet;
+    this.#hasStreamRoom = hasStreamRoom;
     this.#reserve = new Reserve(fleet);
-    for (const task of fleet.state.tasks.uncompressed()) this.#enqueue(task);
+    for (const task of fleet.state.tasks.uncompressed()) {
+      if (waitsForStream(task) && this.#offerRequestOf(task) !== null) this.#uploads.set(task.spec.id, 0);
+      this.#enqueue(task);
+    }
   }
 
-  /** Number of tasks that wait for room. */
+  /** Number of tasks that wait for room in memory. */
   get size(): number {
-    return this.#waiting.size;
+    return this.#waiting.size - this.#uploads.size;
+  }
+
+  /** Number of tasks that wait for room in the value stream. */
+  get streamSize(): number {
+    return this.#uploads.size;
   }
 
   get hasQueueForBytes(): boolean {
@@ -84,13 +107,24 @@ export class RoomQueue implements RoomKeeper {
       (this.#first() === undefined || reserve.isInherited(task)) && reserve.nextTurnAt(task) <= at;
     if (isNext) reserve.give(task, at);
     else if (task.status !== 'scheduled') this.#refused.set(id, lack);
-    else if (lack === 'bytes' && this.#called.delete(id)) this.#enqueue(task);
+    else if (lack === 'bytes' && this.#called.delete(id)) this.#awaitMemory(task);
     return isNext;
+  }
+
+  awaitStream(task: Task, bytes: number, at: number): void {
+    const { id } = task.spec;
+    if (roomWaitOf(task) !== 'held') return;
+    if (this.#called.delete(id)) this.#streamLookAt = at + STREAM_LOOK_MS;
+    this.#dequeue(id);
+    this.#uploads.set(id, bytes);
+    this.#enqueue(task);
   }
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     if (this.isIdle && event.type !== 'task.attemptFailed') return;
+    if (this.#uploads.size > 0 && memberOf(event) !== null && taskOf(event) === null)
+      this.#releaseLostUploads();
     const id = taskOf(event);
     const task = id === null ? undefined : this.#fleet.state.tasks.get(id);
     if (id === null || task === undefined) return;
@@ -111,10 +145,12 @@ export class RoomQueue implements RoomKeeper {
     const requests: OfferRequest[] = [];
     const { at } = context;
     this.#expireCalls(at);
-    for (let task = this.#next(at); task !== undefined; task = this.#next(at)) {
+    const next = (): Task | undefined => this.#next(at) ?? this.#nextForStream(at);
+    for (let task = next(); task !== undefined; task = next()) {
       const { id } = task.spec;
       const request = this.#offerRequestOf(task);
       this.#queues.bytes.remove(id);
+      this.#queues.stream.remove(id);
       if (request === null) context.emit({ type: 'task.due', id });
       else requests.push(request);
       this.#called.set(id, at + CALL_MS);
@@ -123,8 +159,34 @@ export class RoomQueue implements RoomKeeper {
     const first = this.#first();
     const turnAt = first === undefined ? Infinity : this.#reserve.nextTurnAt(first);
     // A turn that is due and was not given is not needed: the first task waits only for the earlier calls.
-    this.#nextAt = Math.min(firstCall, turnAt > at ? turnAt : Infinity);
+    const lookAt = this.#uploads.size > 0 && this.#streamLookAt > at ? this.#streamLookAt : Infinity;
+    this.#nextAt = Math.min(firstCall, turnAt > at ? turnAt : Infinity, lookAt);
     return requests;
+  }
+
+  /** The task whose value the stream can take now, beside those of the tasks that have been called. */
+  #nextForStream(at: number): Task | undefined {
+    const first = this.#queues.stream.peek();
+    if (first === undefined || at < this.#streamLookAt) return undefined;
+    const called = [...this.#called.keys()].filter((id) => this.#uploads.has(id));
+    if (called.length >= STREAM_CALLED_MAX) return undefined;
+    if (this.#hasStreamRoom(sumOf([first.key, ...called], (id) => this.#uploads.get(id) ?? 0)))
+      return first.task;
+    this.#streamLookAt = at + STREAM_LOOK_MS;
+    return undefined;
+  }
+
+  /** A value that has gone with its agent needs no room, and its task must run again. */
+  #releaseLostUploads(): void {
+    for (const id of this.#uploads.keys()) {
+      const task = this.#fleet.state.tasks.get(id);
+      if (task !== undefined && this.#offerRequestOf(task) === null) this.#awaitMemory(task);
+    }
+  }
+
+  #awaitMemory(task: Task): void {
+    this.#dequeue(task.spec.id);
+    this.#enqueue(task);
   }
 
   /** The task to call now, which gets a turn if it needs one. */
@@ -182,14 +244,16 @@ export class RoomQueue implements RoomKeeper {
     const { id, parent } = task.spec;
     const { ordinal } = rootOf(this.#fleet.state, task);
     const rank = [hasBegun(task) ? 0 : 1, ordinal, -(parent?.level ?? 0), task.ordinal];
-    this.#queues[wait === 'tasks' ? wait : 'bytes'].set({ key: id, task, rank });
+    const bytes = this.#uploads.get(id);
+    if (bytes === undefined) this.#queues[wait === 'tasks' ? wait : 'bytes'].set({ key: id, task, rank });
+    else this.#queues.stream.set({ key: id, task, rank: [bytes, ...rank] });
     this.#waiting.add(id);
   }
 
   #dequeue(id: TaskId): void {
     if (!this.#waiting.delete(id)) return;
-    this.#queues.bytes.remove(id);
-    this.#queues.tasks.remove(id);
+    for (const queue of Object.values(this.#queues)) queue.remove(id);
+    this.#uploads.delete(id);
   }
 }
 

@@ -5,7 +5,7 @@
 import { currentAttempt, type Task } from '../base/state.ts';
 import type { Shortfall } from '../base/decision.ts';
 
-/** `held`: the attempt's agent holds results of steps, which are to be stored before the task continues. Format 4. */
+/** `held`: the attempt's agent holds commits or an outcome, which are to be stored before the task continues. Format 4. */
 export type RoomWait = Shortfall | 'held';
 
 /** The error code of an attempt that was deferred. */
@@ -17,9 +17,31 @@ export const roomWaitNames = {
   held: 'ResultHeld',
 } as const satisfies Record<RoomWait, string>;
 
-const waitsByName = new Map<string | undefined, RoomWait>(
-  Object.entries(roomWaitNames).map(([wait, name]) => [name, wait as RoomWait]),
-);
+/**
+ * Further names of the wait `held`, for an attempt whose large value the value stream could not take. `result`: its handler has
+ * returned, so nothing is left to run. Format 5.
+ */
+export const streamWaitNames = { changes: 'NoRoomInStream', result: 'NoRoomForResult' } as const;
+
+const waitsByName = new Map<string | undefined, RoomWait>([
+  ...Object.entries(roomWaitNames).map(([wait, name]) => [name, wait as RoomWait] as const),
+  ...Object.values(streamWaitNames).map((name) => [name, 'held'] as const),
+]);
+
+/** Whether an attempt that was deferred with an error of this name has left something with its agent. */
+export function isHeldName(name: string | undefined): boolean {
+  return waitsByName.get(name) === 'held';
+}
+
+/** Whether the task began to wait because the value stream had no room. */
+export function waitsForStream(task: Task): boolean {
+  return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name !== roomWaitNames.held;
+}
+
+/** Whether the task's handler has returned, and only its result waits for room. */
+export function isResultHeld(task: Task): boolean {
+  return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name === streamWaitNames.result;
+}
 
 export function roomWaitOf(task: Task): RoomWait | null {
   return task.status === 'scheduled' ? lastRoomWaitOf(task) : null;

@@ -33,6 +33,7 @@ import {
   type TaskStatus,
 } from '../base/state.ts';
 import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
+import { lastRoomWaitOf } from '../capacity/room-wait.ts';
 import { recordStart } from '../limits/apply-starts.ts';
 import { noteScheduledTask } from '../schedules/apply-schedule.ts';
 import { abandonChildren, endSuspension, suspend } from '../workflows/apply-workflow.ts';
@@ -310,7 +311,8 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
 /** Undoes the end of the attempt, except that it stays counted as an interruption. */
 function resume(state: FleetState, task: Task, attempt: Attempt): void {
   const { id } = task.spec;
-  if (attempt.end !== 'lost' && attempt.end !== 'returned')
+  const wasHeld = state.format >= formatFor.heldUploads && lastRoomWaitOf(task) === 'held';
+  if (attempt.end !== 'lost' && attempt.end !== 'returned' && !wasHeld)
     throw new InvariantBroken(`task ${id}: an attempt that ended as ${String(attempt.end)} is resumed`);
   const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
   if (countsAsFailure(attempt)) task.failures -= 1;

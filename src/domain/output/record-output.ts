@@ -41,8 +41,11 @@ export function recordOutput(context: DecisionContext, report: OutputReport): vo
   const reported = task?.attempts.find((each) => each.attempt === attempt);
   if (task === undefined || reported === undefined) return;
   const record = outputOf(task, attempt);
-  // A held result is saved after the end of its attempt.
-  if (record !== undefined && record.pieces !== null && kind !== 'saved') return;
+  // A handler that returns after its time limit also reports `completed`, but the next attempt repeats its work.
+  const isKept = (kind === 'completed' || kind === 'suspended') && kind === reported.end;
+  // What an agent has held is stored after the deferral that ended its attempt, and keeps more output than that did.
+  const mayKeepMore = kind === 'saved' || (isKept && output.pieces > (record?.kept ?? 0));
+  if (record !== undefined && record.pieces !== null && !mayKeepMore) return;
   const known = keptOf(record?.kept ?? 0, record?.unsaved);
   const now = keptOf(
     output.pieces,
@@ -55,8 +58,6 @@ export function recordOutput(context: DecisionContext, report: OutputReport): vo
     if (isNews) context.emit({ ...event, pieces: record?.pieces ?? null, ...now, log: record?.log ?? null });
     return;
   }
-  // A handler that returns after its time limit also reports `completed`, but the next attempt repeats its work.
-  const isKept = (kind === 'completed' || kind === 'suspended') && kind === reported.end;
   const log = kind === 'failed' && output.log !== undefined ? lastBytes(output.log, LOG_TAIL_BYTES) : null;
   context.emit({ ...event, pieces: output.pieces, ...(isKept ? now : known), log });
 }

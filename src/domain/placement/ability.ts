@@ -7,6 +7,7 @@ import {
   type VersionsOf,
   FIRST_VERSION,
 } from '../versions/versions.ts';
+import { holdingKeyOf, type Holding, type HoldingOf } from '../capacity/holding.ts';
 import type { Profile } from '../base/events.ts';
 import type { MaxPayloadOf } from './message-size.ts';
 import { isPresent, type FleetState, type Member } from '../base/state.ts';
@@ -24,6 +25,8 @@ export interface Ability {
   readonly features?: readonly string[] | undefined;
   /** The versions that it announced. Absent if they are unknown, and any is assumed. */
   readonly versions?: AnnouncedVersions | undefined;
+  /** Present while it holds too many results. That passes, so it is no part of `canTake`: see `isHeldBack`. */
+  readonly holding?: Holding | undefined;
   /** The agents that have this ability. If absent, the caller checks `Requirement.agent` itself. */
   readonly agents?: ReadonlySet<string>;
 }
@@ -42,24 +45,26 @@ export interface Announcements {
   readonly maxPayloadOf?: MaxPayloadOf | undefined;
   readonly featuresOf?: FeaturesOf | undefined;
   readonly versionsOf?: VersionsOf | undefined;
+  readonly holdingOf?: HoldingOf | undefined;
 }
 
-export type Announced = Pick<Ability, 'maxPayload' | 'features' | 'versions'>;
+export type Announced = Pick<Ability, 'maxPayload' | 'features' | 'versions' | 'holding'>;
 
 export function announcedBy(
   member: Member,
-  { maxPayloadOf, featuresOf, versionsOf }: Announcements,
+  { maxPayloadOf, featuresOf, versionsOf, holdingOf }: Announcements,
 ): Announced {
   return {
     maxPayload: maxPayloadOf?.(member) ?? Infinity,
     features: featuresOf?.(member) ?? undefined,
     versions: versionsOf?.(member) ?? undefined,
+    holding: holdingOf?.(member),
   };
 }
 
 /** Equal for agents that can take the same tasks. */
-export function classKeyOf(profile: Profile, { maxPayload, features, versions }: Announced): string {
-  return `${abilityKeyOf(profile)}|${maxPayload}|${features?.join(' ') ?? '*'}|${versionsKeyOf(versions)}`;
+export function classKeyOf(profile: Profile, { maxPayload, features, versions, holding }: Announced): string {
+  return `${abilityKeyOf(profile)}|${maxPayload}|${features?.join(' ') ?? '*'}|${versionsKeyOf(versions)}|${holdingKeyOf(holding)}`;
 }
 
 export interface PresentAbility extends Ability {
@@ -99,6 +104,16 @@ export function canTake(ability: Ability, requirement: Requirement): boolean {
     missingFeatures(ability, requirement).length === 0 &&
     hasVersion(ability, requirement)
   );
+}
+
+/** Whether the agent takes no such task for now, because of the results that it holds. */
+export function isHeldBack(
+  { holding }: Pick<Ability, 'holding'>,
+  { type, features, isCold }: Requirement,
+): boolean {
+  if (holding?.types.includes(type) !== true) return false;
+  const hasStreamData = isCold === true || features?.includes('largeValues') === true;
+  return holding.isFull || !hasStreamData;
 }
 
 /** False if the task is for an agent that does not have this ability. */

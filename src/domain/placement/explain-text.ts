@@ -13,7 +13,8 @@ import { currentAttempt, usedSlots, type FleetState, type Member, type Task } fr
 import { requirementOf, type Requirement } from './pending-task.ts';
 import { featuresRemedy, featuresText, type AgentFeature } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
-import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
+import { RETRY_LATER, roomWaitOf, waitsForStream } from '../capacity/room-wait.ts';
+import { holdingText, type Holding } from '../capacity/holding.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { counted } from '../../lib/counted.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
@@ -102,7 +103,8 @@ function scheduledText({ task, until, now }: Facts): string {
   const { attempt, error } = last;
   const wait = roomWaitOf(task);
   if (wait !== null) {
-    const held = wait === 'held' ? `; ${last.agent} holds the results of its steps` : '';
+    const what = waitsForStream(task) ? 'what it has to store' : 'the results of its steps';
+    const held = wait === 'held' ? `; ${last.agent} holds ${what}` : '';
     return `waits for room: ${error?.message ?? ''}${held}`;
   }
   if (error?.code === RETRY_LATER)
@@ -174,7 +176,7 @@ function aloneText({ task, state }: Facts): string {
 /** For a task that has capable agents, none of which is available now. */
 function busyText(chances: readonly Chance[]): string {
   const capable = chances.filter(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind)));
-  const full = capable.filter(({ obstacles }) => obstacles.every(({ kind }) => kind === 'slots'));
+  const full = capable.filter(({ obstacles }) => obstacles.every(isLackOfSlots));
   if (full.length === capable.length) {
     const [only] = capable;
     return capable.length === 1 && only !== undefined
@@ -191,9 +193,15 @@ function isPassing(kind: ObstacleKind): boolean {
   return kind === 'slots' || kind === 'apart' || kind === 'suspect' || kind === 'draining';
 }
 
-function shortText({ kind }: Obstacle): string {
+function isLackOfSlots({ kind, remedy }: Obstacle): boolean {
+  return kind === 'slots' && remedy !== HELD_RESULTS_REMEDY;
+}
+
+function shortText(obstacle: Obstacle): string {
+  const { kind, text } = obstacle;
   if (kind === 'apart') return 'is reserved for a task that must run alone';
-  return kind === 'slots' ? 'is full' : `is ${kind}`;
+  if (kind !== 'slots') return `is ${kind}`;
+  return isLackOfSlots(obstacle) ? 'is full' : text;
 }
 
 function aheadText({ ahead }: Facts): string {
@@ -272,6 +280,17 @@ export function versionText(requirement: Requirement, versions: AnnouncedVersion
     kind: 'handler',
     text: `${own === null ? 'announces no version' : `has version ${own}`} of \`${type}\`, and the task needs version ${version}`,
     remedy: versionRemedy(type, version, own),
+  };
+}
+
+const HELD_RESULTS_REMEDY = 'enlarge the value stream, or let tasks with large values end';
+
+/** Reported as a lack of slots, for the same reason. */
+export function heldResultsText(holding: Holding, type: string): Obstacle {
+  return {
+    kind: 'slots',
+    text: `${holdingText(holding)}, and takes no more tasks of \`${type}\``,
+    remedy: HELD_RESULTS_REMEDY,
   };
 }
 

@@ -14,6 +14,7 @@ import {
   missingFeatures,
   announcedBy,
   hasVersion,
+  isHeldBack,
   type Announced,
   type Announcements,
 } from './ability.ts';
@@ -23,6 +24,7 @@ import {
   capabilityText,
   explanationText,
   handlerText,
+  heldResultsText,
   obstacleText,
   sizeText,
   featureText,
@@ -118,7 +120,7 @@ export function obstaclesOf(
   member: Member,
   seen: MemberStatus,
   task: Task,
-  { maxPayload = Infinity, features, versions }: Announced = {},
+  { maxPayload = Infinity, features, versions, holding }: Announced = {},
 ): Obstacle[] {
   const { spec } = task;
   const ability = abilityOf(member.profile);
@@ -131,6 +133,8 @@ export function obstaclesOf(
   if (unannounced.length > 0) found.push(featureText(unannounced));
   if (canHandle(ability, spec.type) && !hasVersion({ versions }, requirementOf(task)))
     found.push(versionText(requirementOf(task), versions));
+  if (holding !== undefined && isHeldBack({ holding }, requirementOf(task)))
+    found.push(heldResultsText(holding, spec.type));
   const states = new Set<MemberStatus>([member.status, seen]);
   // Slots do not apply to a member that is dead or has left.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)

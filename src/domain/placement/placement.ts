@@ -20,10 +20,12 @@ import {
   abilityOf,
   canTake,
   classKeyOf,
+  isHeldBack,
   presentAbilities,
   type Ability,
   type PresentAbility,
 } from './ability.ts';
+import type { HoldingOf } from '../capacity/holding.ts';
 import { codesToAvoid } from './other-code.ts';
 import { neededVersion } from '../versions/task-versions.ts';
 import { codeIn, type VersionsOf } from '../versions/versions.ts';
@@ -58,6 +60,8 @@ export interface PlacementOptions {
   readonly featuresOf?: FeaturesOf;
   /** Default: every agent has every version. Call `touch` when it changes. */
   readonly versionsOf?: VersionsOf;
+  /** Default: no agent holds too many results. Call `touch` when it changes. */
+  readonly holdingOf?: HoldingOf;
   /** While it is false, cold tasks stay pending, and take no slots. Default: true. */
   readonly canRecall?: () => boolean;
 }
@@ -361,7 +365,7 @@ export class Placement {
     if (queue.requirement.decliners !== undefined) return this.#classesWithOtherCode(queue);
     let matching = this.#matching.get(queue.signature);
     if (matching === undefined) {
-      matching = [...this.#classes.values()].filter(({ ability }) => canTake(ability, queue.requirement));
+      matching = [...this.#classes.values()].filter(({ ability }) => takesNow(ability, queue.requirement));
       this.#matching.set(queue.signature, matching);
     }
     return matching;
@@ -372,7 +376,7 @@ export class Placement {
     const avoided = codesToAvoid(requirement, this.#present);
     return [...this.#classes.values()].filter(
       ({ ability }) =>
-        canTake(ability, requirement) && !avoided.has(codeIn(ability.versions, requirement.type)),
+        takesNow(ability, requirement) && !avoided.has(codeIn(ability.versions, requirement.type)),
     );
   }
 
@@ -439,11 +443,12 @@ export class Placement {
     const maxPayload = maxPayloadOf === undefined ? Infinity : (maxPayloadOf(member) ?? RECEIVABLE_BYTES);
     const features = featuresOf === undefined ? undefined : (featuresOf(member) ?? []);
     const versions = versionsOf === undefined ? undefined : (versionsOf(member) ?? []);
-    const key = classKeyOf(profile, { maxPayload, features, versions });
+    const holding = this.#options.holdingOf?.(member);
+    const key = classKeyOf(profile, { maxPayload, features, versions, holding });
     let found = this.#classes.get(key);
     if (found === undefined) {
       found = {
-        ability: { ...abilityOf(profile), maxPayload, features, versions },
+        ability: { ...abilityOf(profile), maxPayload, features, versions, holding },
         rooms: new KeyedHeap(isRoomier),
         quiet: new KeyedHeap(isQuieter),
         unsorted: new Map(),
@@ -453,6 +458,10 @@ export class Placement {
     }
     return found;
   }
+}
+
+function takesNow(ability: Ability, requirement: Wanted['requirement']): boolean {
+  return canTake(ability, requirement) && !isHeldBack(ability, requirement);
 }
 
 function isAhead(a: Head, b: Head): boolean {

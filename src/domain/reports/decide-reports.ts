@@ -59,11 +59,11 @@ export function decideReport(context: DecisionContext, from: Reporter, report: R
   if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';
   if (report.kind === 'saved') return save(context, task, attempt, report);
   if (report.kind === 'late') return noteLateBranch(context, task, report);
-  if (report.kind === 'returned' && holdsResults(task, attempt)) {
-    context.emit({ type: 'task.due', id: report.id });
-    return 'recorded';
-  }
+  if (holdsResults(task, attempt)) return recordHeld(context, task, report);
   if (attempt.end === null) return record(context, task, report) ?? 'recorded';
+  // The agent asks whether what it holds is still wanted. A handler that has timed out meanwhile must still release its slot.
+  const isHeldUpload = report.kind === 'failed' && report.retryLater?.upload !== undefined;
+  if (isHeldUpload && !lingers(context, attempt.agent, report)) return 'stale';
   return afterTheEnd(context, attempt, report);
 }
 
@@ -117,6 +117,31 @@ function holdsResults(task: Task, { attempt }: Attempt): boolean {
   return task.attempt === attempt && roomWaitOf(task) === 'held';
 }
 
+/**
+ * A report on an attempt that has ended with a deferral, and whose agent holds what the fleet had no room for. A held outcome resumes
+ * the attempt and ends it in the same entry, so it needs no slot.
+ */
+function recordHeld(
+  context: DecisionContext,
+  task: Task,
+  report: Exclude<Report, ReportOf<'saved' | 'late'>>,
+): ReportAnswer {
+  if (report.kind === 'started') return 'recorded';
+  if (report.kind === 'returned') {
+    context.emit({ type: 'task.due', id: report.id });
+    return 'recorded';
+  }
+  if (report.kind === 'failed' && report.retryLater?.isHeld === true) {
+    const { upload } = report.retryLater;
+    if (upload !== undefined) context.roomQueue?.awaitStream?.(task, upload.bytes, context.at);
+    return 'recorded';
+  }
+  if (requireFormat(context, formatFor.heldUploads, 'a held outcome') !== null) return 'stale';
+  // The other outcomes may be refused, and so resume the attempt only after their checks.
+  if (report.kind === 'failed') resumeIfEnded(context, task);
+  return record(context, task, report) ?? 'recorded';
+}
+
 /** An attempt that can be resumed may save too: `stale` would abort a handler whose result is still wanted. */
 function save(
   context: DecisionContext,
@@ -150,7 +175,7 @@ function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspend
   const { note, ...changes } = report.changes ?? noChanges;
   const refusal = refusalOfChanges(context, task, changes);
   if (refusal !== null) return refusal;
-  resumeIfLate(context, task);
+  resumeIfEnded(context, task);
   emitChanges(context, task, changes);
   const isUntold = task.durable?.cleanup?.attempt === attempt && changes.isCancelSeen !== true;
   context.emit({
@@ -171,7 +196,7 @@ function complete(context: DecisionContext, task: Task, report: ReportOf<'comple
     (report.mayUpload === true ? refusalOfInlineResult(context, task, report.result) : null) ??
     (changes === null ? null : refusalOfFinal(context, task, changes));
   if (refusal !== null) return refusal;
-  resumeIfLate(context, task);
+  resumeIfEnded(context, task);
   if (changes !== null) emitChanges(context, task, changes);
   const cleanup = task.durable?.cleanup;
   if (cleanup !== undefined) endCleanup(context, task, cleanup, { end: 'failed', lingers: false });
@@ -191,8 +216,11 @@ function refusalOfInlineResult(
   return endBytes + (result satisfies JsonText).length > INLINE_RESULTS_BYTES_MAX ? uploadWanted : null;
 }
 
-function resumeIfLate(context: DecisionContext, { spec, status, attempt }: Task): void {
-  if (status === 'pending') context.emit({ type: 'task.attemptResumed', id: spec.id, attempt });
+/** For the outcome of an attempt that the leader has given up, or that its agent has held. */
+function resumeIfEnded(context: DecisionContext, task: Task): void {
+  const { spec, attempt } = task;
+  if (task.status === 'scheduled') context.emit({ type: 'task.due', id: spec.id });
+  if (task.status === 'pending') context.emit({ type: 'task.attemptResumed', id: spec.id, attempt });
 }
 
 /** The agent has reported that it did not run the attempt to its end. */

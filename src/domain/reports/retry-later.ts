@@ -6,7 +6,7 @@ import { formatFor } from '../base/format-table.ts';
 import type { TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { ownPauseNames, pauseUntil } from '../pauses/timed-pauses.ts';
-import { RETRY_LATER, roomWaitNames, type RoomWait } from '../capacity/room-wait.ts';
+import { RETRY_LATER, roomWaitNames, streamWaitNames } from '../capacity/room-wait.ts';
 
 /** A task keeps 100 attempts and may be deferred in all of them, so their errors are short. */
 const MESSAGE_LENGTH_MAX = 255;
@@ -17,6 +17,8 @@ export interface Deferral {
   readonly pause?: string;
   /** The agent holds results of steps that the fleet had no room for. */
   readonly isHeld?: boolean;
+  /** What the agent holds waits for the value stream. `bytes` is the size of the value that was refused. */
+  readonly upload?: { readonly bytes: number; readonly isResult: boolean };
 }
 
 /** An attempt that could not be deferred counts as failed. `delayMs` replaces the backoff. */
@@ -29,9 +31,10 @@ interface NotDeferred {
 export function defer(
   context: DecisionContext,
   task: Task,
-  { afterMs, pause, isHeld }: Deferral,
+  deferral: Deferral,
   error: TaskError,
 ): NotDeferred | null {
+  const { afterMs, pause, upload } = deferral;
   const names = ownPauseNames(task.spec);
   if (pause !== undefined && !names.includes(pause)) {
     const allowed = truncated(names.join(', '), MESSAGE_LENGTH_MAX);
@@ -47,23 +50,32 @@ export function defer(
   const { id } = task.spec;
   const retryAt = context.at + delayMs;
   const message = truncated(error.message, MESSAGE_LENGTH_MAX);
-  const wait = error.code === 'LIMIT_REACHED' ? roomWaitFor(context, task, isHeld === true) : undefined;
+  const name = error.code === 'LIMIT_REACHED' ? roomWaitNameFor(context, task, deferral) : undefined;
   context.emit({
     type: 'task.attemptFailed',
     id,
     attempt: task.attempt,
     end: 'failed',
-    error: { message, code: RETRY_LATER, ...(wait !== undefined && { name: roomWaitNames[wait] }) },
+    error: { message, code: RETRY_LATER, ...(name !== undefined && { name }) },
     retryAt,
     lingers: false,
     isDeferred: true,
   });
+  if (upload !== undefined) context.roomQueue?.awaitStream?.(task, upload.bytes, context.at);
   if (pause !== undefined) pauseUntil(context, pause, retryAt, `task ${id}: ${message}`);
   return null;
 }
 
 /** What the task waits for instead of a time, if the fleet had no room for its changes. */
-function roomWaitFor(context: DecisionContext, task: Task, isHeld: boolean): RoomWait | undefined {
-  if (isHeld && requireFormat(context, formatFor.heldResults, 'a held result') === null) return 'held';
-  return context.roomQueue?.refusedFor(task.spec.id);
+function roomWaitNameFor(
+  context: DecisionContext,
+  task: Task,
+  { isHeld, upload }: Deferral,
+): string | undefined {
+  if (upload !== undefined && requireFormat(context, formatFor.heldUploads, 'a held upload') === null)
+    return streamWaitNames[upload.isResult ? 'result' : 'changes'];
+  if (isHeld === true && requireFormat(context, formatFor.heldResults, 'a held result') === null)
+    return roomWaitNames.held;
+  const lack = context.roomQueue?.refusedFor(task.spec.id);
+  return lack && roomWaitNames[lack];
 }

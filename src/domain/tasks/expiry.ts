@@ -7,6 +7,7 @@ import { fullDuration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
+import { isResultHeld } from '../capacity/room-wait.ts';
 import { latestStartOf } from './late-starts.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { beginCleanup, endCleanupIfDue } from './cleanup.ts';
@@ -22,9 +23,12 @@ export function expiryOf(state: FleetState, task: Task): number | null {
 }
 
 /** Like `expiryOf`, without the bound of a schedule. */
-export function ownExpiryOf({ spec, status, submittedAt, retriedAt, durable }: Task): number | null {
+export function ownExpiryOf(task: Task): number | null {
+  const { spec, submittedAt, retriedAt, durable } = task;
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
+  // The work is done if only its result waits for room, so the task is treated as one whose attempt still runs.
+  const status = isResultHeld(task) ? 'running' : task.status;
   const isWaiting =
     status === 'pending' ||
     status === 'scheduled' ||

@@ -5,6 +5,7 @@
 import { FORMAT_BASE, FORMAT_UNKNOWN } from '../../domain/base/format-table.ts';
 import { reportFor, unrecordedVersion } from './attempts/versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
+import type { Holding } from '../../domain/capacity/holding.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { attemptKey } from '../../domain/base/state.ts';
@@ -45,6 +46,8 @@ export interface AssignedWorkOptions extends WorkOptions {
   /** An attempt started or ended, or a report was answered. */
   readonly onChanged: () => void;
   readonly onProgress: () => void;
+  /** `holding` has changed. */
+  readonly onHolding: () => void;
 }
 
 export class AssignedWork {
@@ -68,7 +71,13 @@ export class AssignedWork {
     this.#held = new HeldResults({
       log: options.log,
       format: () => this.#reachableFormat,
-      report: (report) => this.#reportOutbox.add(report),
+      clock: options.clock,
+      report: (report) =>
+        this.#reportOutbox.add(
+          isOutcome(report) && report.kind !== 'returned' ? this.#output.reported(report) : report,
+        ),
+      onForgotten: onChanged,
+      onHolding: options.onHolding,
     });
     this.attempts = new Attempts({
       ...options,
@@ -83,10 +92,10 @@ export class AssignedWork {
       output: this.#output,
       resultBytesMax: settings.payloadBytesMax,
       largeBytesMax: Math.max(settings.valueBytesMax, settings.payloadBytesMax),
-      report: (report) => {
+      report: (report, type) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
         const sent = reportFor(this.#reachableFormat, report);
-        this.#reportOutbox.add(isOutcome(sent) ? this.#output.reported(sent) : sent);
+        this.#reportOutbox.add(isOutcome(sent) ? this.#output.reported(sent) : sent, type);
       },
       // On the leader, record the start first: if a handler crashes this process, only the ledger shows that it ran.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),
@@ -103,19 +112,25 @@ export class AssignedWork {
       ),
       reachableFormat: () => this.#reachableFormat,
       attempts: this.attempts,
+      held: this.#held,
       withOutput: (report) => this.#output.reported(report),
       onAnswered: onChanged,
     });
   }
 
-  /** Reports that the leader has not answered. */
+  /** Reports that the leader has not answered, and those that wait for the value stream. A leaving agent waits for both. */
   get unanswered(): number {
-    return this.#reportOutbox.pending;
+    return this.#reportOutbox.pending + this.#held.uploads;
+  }
+
+  /** What to announce while it holds too many results. */
+  get holding(): Holding | null {
+    return this.#held.holding;
   }
 
   /** Unanswered reports, plus assignments that have yet to be returned. */
   get reportsPending(): number {
-    return this.unanswered + this.#tooLate.length;
+    return this.#reportOutbox.pending + this.#tooLate.length;
   }
 
   take(message: WorkMessage): void {
@@ -154,6 +169,7 @@ export class AssignedWork {
   stop(): void {
     this.attempts.stop();
     this.#reportOutbox.stop();
+    this.#held.stop();
   }
 
   /** Like `stop`, and also stops serving output. */

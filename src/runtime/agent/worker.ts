@@ -91,6 +91,7 @@ export class Worker {
       onProgress: () => {
         this.heartbeatTimer.soon();
       },
+      onHolding: () => this.heartbeatTimer.now(),
     });
     this.attempts = this.#work.attempts;
     this.#occupancy = this.#createOccupancy();
@@ -336,6 +337,7 @@ export class Worker {
       running: this.attempts.list(),
       steps: this.attempts.listSteps(),
       reportsPending: this.#work.reportsPending,
+      holding: this.#work.holding,
     });
     this.lastHeartbeat = encode(heartbeat, 'json');
     bus.publish({ subject: subjects.agent('heartbeat', id), data: this.lastHeartbeat, headers: json });

@@ -2,7 +2,7 @@
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import { OUTPUT_RECORDS_MAX } from '../../domain/output/records.ts';
 import type { TaskView } from '../../wire/views/views.ts';
-import { roomWaitNames } from '../../domain/capacity/room-wait.ts';
+import { isHeldName } from '../../domain/capacity/room-wait.ts';
 import type { StoredAttempt } from './stored-pieces.ts';
 
 /** The part of a task that a reader needs. */
@@ -51,7 +51,7 @@ export function planOf(facts: OutputFacts, attempt: number, stored?: StoredAttem
   if (isLatest && (end === null || end === 'lost' || end === 'returned'))
     return { ...plan, isOver: false, last: null, restart: 'never' };
   // Held results may yet be stored, and keep the output of their steps.
-  if (isLatest && facts.status === 'scheduled' && known?.error?.name === roomWaitNames.held)
+  if (isLatest && facts.status === 'scheduled' && isHeldName(known?.error?.name))
     return { ...plan, isOver: false, restart: 'never' };
   if (end === 'failed' || end === 'timedOut') return { ...plan, restart: 'always' };
   // Do not wait for an agent that is probably dead, only to withdraw what it sends.

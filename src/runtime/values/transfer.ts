@@ -29,6 +29,8 @@ export interface Channel extends Pick<Dependencies, 'bus' | 'clock' | 'rejection
   readonly patienceMs: number;
   /** Why the transfer must stop, or null. Asked before each request. */
   readonly stoppedBy: () => Problem | null;
+  /** Whether to stop retrying a part that has met this temporary problem, after trying for `triedMs`. Default: no. */
+  readonly givesUp?: (why: Problem, triedMs: number) => boolean;
 }
 
 export type Transferred<T> =
@@ -134,7 +136,7 @@ function* ask<T>(
     [MAX_PAYLOAD_HEADER]: String(bus.payloadBytesMax),
   };
   const request = { subject, headers, data: encode(body, 'msgpack'), timeoutMs: TRY_MS };
-  const deadline = clock.now() + channel.patienceMs;
+  const since = clock.now();
   for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)) {
     const stop = channel.stoppedBy();
     if (stop !== null) return { kind: 'failed', problem: stop };
@@ -142,7 +144,12 @@ function* ask<T>(
     const heard = answered(outcome, { validator, subject, rejections });
     if (heard.kind === 'answer') return { kind: 'done', value: heard.value };
     const why = problemIn(heard);
-    if (!errorKinds[why.code].isRetryable || clock.now() + pauseMs >= deadline)
+    const triedMs = clock.now() - since;
+    if (
+      !errorKinds[why.code].isRetryable ||
+      triedMs + pauseMs >= channel.patienceMs ||
+      channel.givesUp?.(why, triedMs) === true
+    )
       return { kind: 'failed', problem: why };
     yield (done) => clock.setTimeout(() => done(null), pauseMs);
   }

@@ -2,6 +2,7 @@
 import { FREE_LISTENERS, FREE_PROMISES } from '../../domain/base/actor-tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { HELD_TYPES_MAX } from '../../domain/capacity/holding.ts';
 import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
 import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
@@ -92,6 +93,13 @@ export const HeartbeatSchema = Type.Object({
     Type.Array(Type.Object({ type: TypeName, version: Version, digest: Type.Optional(Text(32)) }), {
       maxItems: 256,
     }),
+  ),
+  /**
+   * It holds too many results that wait for the value stream, and takes only those tasks of their `types` that have data there. With
+   * `isFull`, it takes none of these types.
+   */
+  holding: Type.Optional(
+    Type.Object({ types: Type.Array(TypeName, { maxItems: HELD_TYPES_MAX }), isFull: Type.Boolean() }),
   ),
   /** `max_payload` of its NATS server: nothing larger is sent to it. Default: no lower than the leader's. */
   maxPayload: Type.Optional(Count),

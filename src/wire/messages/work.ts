@@ -34,6 +34,11 @@ const RetryLaterSchema = Closed({
   pause: Type.Optional(Text(PAUSE_NAME_LENGTH_MAX)),
   /** The agent holds commits that were refused for lack of room. The task waits until it has been asked for them. Format 4. */
   isHeld: Type.Optional(Type.Boolean()),
+  /**
+   * With `isHeld`: the value stream has not taken a value of `bytes`, and the agent may hold the attempt's outcome too. `isResult`:
+   * that outcome is `completed`. The agent repeats this report while it waits, and forgets all if the answer is `stale`. Format 5.
+   */
+  upload: Type.Optional(Closed({ bytes: Count, isResult: Type.Boolean() })),
 });
 
 const output = Type.Optional(ReportedOutputSchema);
@@ -151,7 +156,7 @@ export const InboxSchema = Type.Union([
     cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
     /** Listeners of statecharts that have new messages to fetch. */
     mail: Type.Optional(Type.Array(Type.Object(ofAttempt))),
-    /** Ended attempts whose held commits the leader has room for. Report them as `saved`, and then `returned`. */
+    /** Ended attempts whose held commits the leader has room for. Report them as `saved`, and then the held outcome or `returned`. */
     offer: Type.Optional(Type.Array(Type.Object(ofAttempt))),
     vote: Type.Array(
       Type.Object({

@@ -274,11 +274,12 @@ export class Attempts {
 
   #end(report: AgentReport): void {
     const key = keyOf(report.id, report.attempt);
-    storeOutput(this.#options, this.#running.get(key));
+    const running = this.#running.get(key);
+    storeOutput(this.#options, running);
     this.actors.ended(key);
     this.#running.delete(key);
     this.#ended.add(key);
-    this.#options.report(report);
+    this.#options.report(report, running?.assignment.type);
     this.#options.onChanged(this.count);
   }
 

@@ -11,6 +11,7 @@ import type { AppendFigures } from '../../ledger/append-times.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
 import { agentFeatures } from '../../../domain/formats/agent-features.ts';
 import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
+import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
 
 /** The health and load that an agent reports. */
@@ -58,7 +59,7 @@ type Present = Required<
     Heartbeat,
     'number' | 'load' | 'intervalMs' | 'lagMs' | 'state' | 'running' | 'steps' | 'reportsPending'
   >
->;
+> & { readonly holding?: Holding | null };
 
 /** Maximum number of unresponsive members listed in one heartbeat. */
 const UNRESPONSIVE_REPORTED_MAX = 256;
@@ -95,6 +96,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     reportsPending: now.reportsPending,
     maxPayload: source.bus.payloadBytesMax,
     ...(now.steps.length === 0 ? {} : { steps: now.steps }),
+    ...(now.holding && { holding: { ...now.holding, types: [...now.holding.types] } }),
     ...(serverId === null ? {} : { server: serverId }),
     ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),

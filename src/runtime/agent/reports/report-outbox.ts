@@ -14,6 +14,7 @@ import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { ReportMessage } from '../../../wire/messages/work.ts';
 import { answered, type Answered } from '../../messaging/answered.ts';
 import type { Attempts } from '../attempts/attempts.ts';
+import type { HeldResults } from '../workflows/held-results.ts';
 import { withoutEdits } from './edited-changes.ts';
 import { changesBytesOf } from './stored-changes.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
@@ -26,6 +27,7 @@ export interface ReportOutboxOptions extends ReportUploadsOptions, Pick<AgentDep
   readonly shortage: Shortage;
   /** Notified of attempts that are no longer ours, of starts that have been recorded, and of answers to commits. */
   readonly attempts: Pick<Attempts, 'stale' | 'recorded' | 'answered'>;
+  readonly held: Pick<HeldResults, 'keepOutcome' | 'answered'>;
   /** Adds the attempt's output to a report. */
   readonly withOutput: (report: AgentReport) => AgentReport;
   /** The leader does not know this incarnation. */
@@ -50,6 +52,8 @@ export class ReportOutbox {
   #forget: (() => void) | null = null;
   readonly #next: Timeout;
   readonly #uploads: ReportUploads;
+  /** The task's type for each result or suspension that has not been answered, in case it must be held. */
+  readonly #types = new Map<string, string>();
   #isStopped = false;
   /** Halved each time the leader refuses a batch permanently, to isolate the offending report. */
   #batchMax = BATCH_MAX;
@@ -74,8 +78,11 @@ export class ReportOutbox {
     );
   }
 
-  add(report: AgentReport): void {
+  /** `type` is that of the task, and comes with the report that ends an attempt. */
+  add(report: AgentReport, type?: string): void {
     const plan = this.#uploads.planFor(report);
+    const mayBeUploaded = plan !== null || 'changes' in report || 'mayUpload' in report;
+    if (type !== undefined && mayBeUploaded) this.#types.set(report.id, type);
     if (plan === null) this.#queue(report);
     else this.#upload(plan);
   }
@@ -158,12 +165,14 @@ export class ReportOutbox {
     onTerm(term);
     batch.forEach((report, i) => {
       const { kind, id, attempt } = report;
+      if (answers[i] !== 'refused' && isOutcome(report)) this.#types.delete(id);
       if (answers[i] === 'stale') attempts.stale(id, attempt);
       else if (answers[i] === 'refused') {
         const refusal = refusals.find(({ index }) => index === i) ?? noReason;
         for (const each of this.#afterRefusal(report, refusal)) this.#queue(each);
       } else if (kind === 'started') attempts.recorded(id, attempt);
       else if (kind === 'saved') attempts.answered(id, attempt, null);
+      else if (kind === 'completed' || kind === 'suspended') this.#options.held.answered(id, attempt, null);
     });
     onAnswered();
   }
@@ -178,15 +187,16 @@ export class ReportOutbox {
   }
 
   /**
-   * Replaces a refused report so that it does not block the others. A commit is rejected, and a result or a suspension becomes a
+   * Replaces a refused report so that it does not block the others. A commit is rejected, and a result or a suspension is held or becomes a
    * failure with the reason. Any other report is dropped: the leader treats an attempt missing from heartbeats as lost.
    */
   #instead(report: AgentReport, problem: Problem): AgentReport[] {
     const { kind, id, attempt } = report;
-    if (kind === 'completed' || kind === 'suspended')
-      return [
-        this.#options.withOutput(failureFor(report, explainOlderLeader(problem), this.#options.shortage)),
-      ];
+    if (kind === 'completed' || kind === 'suspended') {
+      const { held, withOutput, shortage } = this.#options;
+      if (held.keepOutcome(report, problem, this.#types.get(id))) return [];
+      return [withOutput(failureFor(report, explainOlderLeader(problem), shortage))];
+    }
     if (kind === 'saved') this.#options.attempts.answered(id, attempt, explainOlderLeader(problem));
     else
       this.#options.log.warn(

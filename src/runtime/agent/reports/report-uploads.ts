@@ -1,6 +1,7 @@
 /**
  * Uploads the large values of a report, which then names the uploads instead. The handler has done its work, so an upload is retried
- * for as long as the leader wants the report.
+ * for as long as the leader wants the report. If the value stream has no room or cannot be used, the upload ends with a `StreamRefusal`
+ * instead, and the report waits in `held-results.ts`, without a slot.
  */
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
@@ -19,7 +20,7 @@ import {
   type Transferred,
 } from '../../values/transfer.ts';
 import type { TransferOptions } from '../payloads/large-values.ts';
-import type { AgentReport } from './reports.ts';
+import { isStreamRefusal, type AgentReport, type StreamRefusal } from './reports.ts';
 import { changesBytesOf } from './stored-changes.ts';
 import { receivedValue } from '../../../wire/encoding/json-text.ts';
 
@@ -50,6 +51,8 @@ export interface UploadPlan {
   readonly refusal?: Problem;
 }
 
+/** A refusal that may pass in a moment, such as of a stream that does not answer, is retried in the attempt's slot for this long. */
+const REFUSED_MS_MAX = 5_000;
 const stopped = problem('CLOSED', 'the agent has stopped');
 
 export class ReportUploads {
@@ -108,6 +111,7 @@ export class ReportUploads {
     run(this.#upload(plan), (failure) => {
       this.reports.delete(sent);
       if (failure === null) done({ kind: 'done', value: sent });
+      else if (isStreamRefusal(failure)) done({ kind: 'failed', problem: failure });
       else if (plan.refusal !== undefined) done({ kind: 'failed', problem: plan.refusal });
       else if (original.kind === 'completed' && original.mayUpload === true && failure.code === 'TOO_LARGE') {
         // The fleet has no value stream, so the parent keeps the result in memory if it can.
@@ -145,9 +149,13 @@ export class ReportUploads {
     return { original, sent, texts };
   }
 
-  *#upload({ original: { id, attempt }, texts }: UploadPlan): Coroutine<Problem | null> {
+  *#upload({ original, texts }: UploadPlan): Coroutine<Problem | StreamRefusal | null> {
+    const { id, attempt } = original;
+    const mayHold = this.#options.reachableFormat() >= formatFor.heldUploads && !isOfRunningActor(original);
+    const givesUp = ({ code, isLasting }: Problem, triedMs: number): boolean =>
+      mayHold && code === 'LIMIT_REACHED' && (isLasting === true || triedMs >= REFUSED_MS_MAX);
     const stoppedBy = (): Problem | null => (this.#isStopped ? stopped : null);
-    const channel: Channel = { ...this.#options, patienceMs: Infinity, stoppedBy };
+    const channel: Channel = { ...this.#options, patienceMs: Infinity, stoppedBy, givesUp };
     const named = { incarnation: this.#options.incarnation, id, attempt };
     for (const [uploadId, text] of texts) {
       const bytes = typeof text === 'string' ? Buffer.from(text) : text;
@@ -156,10 +164,19 @@ export class ReportUploads {
         { upload: uploadId, attempt: named, hash: hashOfText(bytes) },
         bytes,
       );
-      if (outcome.kind === 'failed') return outcome.problem;
+      if (outcome.kind === 'done') continue;
+      const { code, message } = outcome.problem;
+      return code === 'LIMIT_REACHED' ? { code, message, uploadBytes: bytes.length } : outcome.problem;
     }
     return null;
   }
+}
+
+/** A statechart's actor that sends an event goes on running, so its attempt cannot end to wait. */
+function isOfRunningActor(report: AgentReport): boolean {
+  return (
+    report.kind === 'saved' && report.changes.sends?.some(({ isActorMessage }) => isActorMessage) === true
+  );
 }
 
 function isAbove(text: unknown, bytesMax: number): text is Text {

@@ -7,6 +7,15 @@ import type { Shortage } from './shortage.ts';
 
 export type AgentReport = ReportMessage['reports'][number] & { readonly id: TaskId };
 
+/** Why a report could not be sent: the value stream has not taken a value of `uploadBytes`, for the time being. */
+export interface StreamRefusal extends Problem {
+  readonly uploadBytes: number;
+}
+
+export function isStreamRefusal(refusal: Problem | null): refusal is StreamRefusal {
+  return refusal !== null && 'uploadBytes' in refusal;
+}
+
 /** Whether the report is the last one of its attempt. */
 export function isOutcome({ kind }: AgentReport): boolean {
   return kind !== 'started' && kind !== 'saved' && kind !== 'late' && kind !== 'wrote';

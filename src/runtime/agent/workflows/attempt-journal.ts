@@ -43,7 +43,8 @@ export interface JournalHost extends InputHost {
   readonly ledgerNow: () => number | null;
   /** Time since the leader acknowledged that this agent is leaving; negative if it is not. */
   readonly drainedMs: () => number;
-  readonly report: (report: AgentReport) => void;
+  /** `type` is that of the task, and comes with the attempt's last report. */
+  readonly report: (report: AgentReport, type?: string) => void;
   /** Sends the attempt's last report and frees its slot. */
   readonly end: (report: AgentReport) => void;
   /** The report for a handler that threw this. */
@@ -333,7 +334,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     if (report === null) return;
     this.#last = null;
     this.#commits.close(ended);
-    this.#host.end(this.#host.held.keep(this.#input.leave(report), this.#commits.unstored));
+    const { type } = this.#running.assignment;
+    this.#host.end(this.#host.held.keep(this.#input.leave(report), this.#commits.unstored, type));
     if (report.kind === 'completed' || (report.kind !== 'suspended' && this.supervisor === null)) return;
     const reason = report.kind === 'suspended' ? suspended : ended;
     this.#running.leftBecause = reason;

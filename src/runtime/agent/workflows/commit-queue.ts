@@ -1,7 +1,7 @@
 /**
  * Sends one attempt's commits in order. Only one is in flight, because the leader recognises a repeat by its number alone. Commits
  * that queue up meanwhile and only save values share the next report. Results of steps that are refused for the time being are kept
- * for `held-results.ts`.
+ * for `held-results.ts`, and so is any commit that the value stream had no room for.
  */
 import { ConclaveError, errorKinds, errorOf, type Problem } from '../../../domain/base/errors.ts';
 import type { ReportedOutput } from '../../../domain/output/record-output.ts';
@@ -9,7 +9,8 @@ import type { Changes } from '../../../wire/messages/workflows.ts';
 import { changesBytesOf } from '../reports/stored-changes.ts';
 import { RetryLater } from '../attempts/retry-later.ts';
 import type { Shortage } from '../reports/shortage.ts';
-import type { HeldCommit, Unstored } from './held-results.ts';
+import { isStreamRefusal, type StreamRefusal } from '../reports/reports.ts';
+import { REFUSED_RETRY_MS, type HeldCommit, type Unstored } from './held-results.ts';
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 
 interface Commit {
@@ -54,6 +55,8 @@ export class CommitQueue {
   readonly #unstored: HeldCommit[] = [];
   /** Set with the first of `#unstored`. Later commits must not overtake it, so they are refused too. */
   #postponedBy: Error | null = null;
+  /** Set if the first of `#unstored` waits for the value stream. */
+  #streamRefusal: StreamRefusal | undefined;
 
   constructor(options: CommitQueueOptions) {
     this.#options = options;
@@ -65,7 +68,9 @@ export class CommitQueue {
 
   get unstored(): Unstored {
     const last = this.#unstored.findLastIndex(({ changes }) => hasResult(changes));
-    return { commits: this.#unstored.slice(0, last + 1), number: this.#number };
+    const streamRefusal = this.#streamRefusal;
+    const commits = streamRefusal === undefined ? this.#unstored.slice(0, last + 1) : this.#unstored;
+    return { commits, number: this.#number, streamRefusal };
   }
 
   add(changes: Changes, output: ReportedOutput | undefined, isBarrier: boolean): Promise<void> {
@@ -89,12 +94,13 @@ export class CommitQueue {
     if (sent.length === 0) return;
     const { shortage } = this.#options;
     const isTemporary = refusal !== null && errorKinds[refusal.code].isRetryable;
-    if (isTemporary && !shortage.isOngoing && ++this.#refusals < REFUSALS_MAX) {
+    if (isTemporary && !isStreamRefusal(refusal) && !shortage.isOngoing && ++this.#refusals < REFUSALS_MAX) {
       this.#options.retry(() => this.#send());
       return;
     }
     if (refusal !== null) this.#options.onRefused();
     if (refusal === null) for (const commit of sent) this.#stored(commit);
+    else if (isStreamRefusal(refusal)) this.#awaitStream(sent, refusal);
     else if (isTemporary) this.#postpone(sent, retryLaterFor(refusal, shortage.postpone()));
     else if (sent.length === 1) sent[0]?.reject(errorOf(refusal));
     else this.#waiting.unshift(...sent.map((each) => ({ ...each, mayShare: false })));
@@ -125,6 +131,13 @@ export class CommitQueue {
         commit.reject(error);
       else this.#waiting.push(commit);
     }
+  }
+
+  /** Every such commit is held, whatever it stores: another attempt would only produce the same large value again. */
+  #awaitStream(commits: readonly Commit[], refusal: StreamRefusal): void {
+    this.#streamRefusal = refusal;
+    const barriers = commits.map((each) => ({ ...each, isBarrier: true }));
+    this.#postpone(barriers, retryLaterFor(refusal, REFUSED_RETRY_MS));
   }
 
   #postpone(commits: readonly Commit[], error: Error): void {

@@ -163,10 +163,14 @@ export class Uploads {
     return null;
   }
 
+  /** Whether agents could upload this many bytes now. If the stream's size is unknown, only an upload can tell. */
+  hasRoomForResult(bytes: number): boolean {
+    return this.#refusalOfFull('agent', bytes) === null;
+  }
+
   #refusalOfRoom({ role }: Uploader, bytes: number): Problem | null {
     const { facts } = this.#keeper;
-    const unfinished = this.#current().filter(({ value }) => value === null);
-    const peers = unfinished.filter((each) => each.role === role);
+    const peers = this.#current().filter((each) => each.value === null && each.role === role);
     if (facts === null || peers.length >= UNFINISHED_MAX) return busy;
     const bytesMax = Math.floor(streamShares.value * facts.bytesMax);
     if (bytes > bytesMax)
@@ -174,6 +178,15 @@ export class Uploads {
         'TOO_LARGE',
         `the value has ${bytes} bytes; the limit is ${bytesMax}, a fifth of the value stream; enlarge the stream`,
       );
+    const full = this.#refusalOfFull(role, bytes);
+    // An agent does not wait in its slot for a stream that is full.
+    return full !== null && role === 'agent' ? { ...full, isLasting: true } : full;
+  }
+
+  #refusalOfFull(role: Uploader['role'], bytes: number): Problem | null {
+    const { facts } = this.#keeper;
+    if (facts === null) return null;
+    const unfinished = this.#current().filter(({ value }) => value === null);
     const promised = unfinished.reduce(
       (sum, each) => sum + each.bytes - each.received + each.pending.length,
       0,

@@ -2,6 +2,7 @@
  * The leader's monitoring of its members: receives heartbeats, sends probes, reconciles running attempts with the ledger, and
  * records deaths. `liveness.ts` determines who is alive, suspect or dead.
  */
+import { holdingKeyOf } from '../../../domain/capacity/holding.ts';
 import { versionsKeyOf } from '../../../domain/versions/versions.ts';
 import { decideDeath } from '../../../domain/members/decide-members.ts';
 import type { HandoverReason } from '../../../domain/base/events.ts';
@@ -127,8 +128,14 @@ export class MemberWatch {
 
   /** The maximum payload can change when an agent reconnects to another server. Tasks that no longer fit are placed again. */
   #noteAnnounced(heartbeat: ReceivedHeartbeat): void {
-    const { id, incarnation, maxPayload = Infinity, features = [], versions } = heartbeat;
-    const announced = [incarnation, maxPayload, ...features, versionsKeyOf(versions)].join(' ');
+    const { id, incarnation, maxPayload = Infinity, features = [], versions, holding } = heartbeat;
+    const announced = [
+      incarnation,
+      maxPayload,
+      ...features,
+      versionsKeyOf(versions),
+      holdingKeyOf(holding),
+    ].join(' ');
     if (this.#announced.get(id) === announced) return;
     this.#announced.set(id, announced);
     this.#leader.placement.touch(id);

@@ -8,8 +8,12 @@ import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import type { WorkMessage } from '../../../wire/messages/work.ts';
 import type { LeaderOptions } from '../options.ts';
 import type { Reconciler } from '../dispatch/reconcile.ts';
+import type { Uploads } from '../values/uploads.ts';
 
-type CallingLeader = Reconciler & { readonly options: LeaderOptions };
+type CallingLeader = Reconciler & {
+  readonly options: LeaderOptions;
+  readonly values: { readonly uploads: Pick<Uploads, 'hasRoomForResult'> };
+};
 
 const headers = { 'Content-Type': contentTypes.json };
 
@@ -19,7 +23,9 @@ export class LeaderRoom {
 
   constructor(leader: CallingLeader) {
     this.#leader = leader;
-    this.queue = new RoomQueue({ state: leader.state, settings: leader.options.settings });
+    this.queue = new RoomQueue({ state: leader.state, settings: leader.options.settings }, (bytes) =>
+      leader.values.uploads.hasRoomForResult(bytes),
+    );
   }
 
   get capacity(): Capacity {

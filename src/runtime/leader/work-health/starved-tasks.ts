@@ -7,6 +7,7 @@ import {
   announcedBy,
   canTake,
   classKeyOf,
+  isHeldBack,
   type Ability,
   type Announcements,
 } from '../../../domain/placement/ability.ts';
@@ -168,7 +169,9 @@ export class StarvedTasks {
 /** Draining is deliberate, so a draining agent counts only if no other agent could ever run the task. */
 function freeAgentFor(task: Task, groups: readonly AgentGroup[]): Member | null {
   const requirement = requirementOf(task);
-  const capable = groups.filter(({ ability }) => canTake(ability, requirement));
+  const capable = groups.filter(
+    ({ ability }) => canTake(ability, requirement) && !isHeldBack(ability, requirement),
+  );
   const state = capable.some(({ hasAlive }) => hasAlive) ? 'alive' : 'draining';
   return capable.find((group) => group[state] !== null)?.[state] ?? null;
 }

@@ -17,7 +17,8 @@ import type { Log } from '../../messaging/log.ts';
 import { FailingTypes } from './failing-types.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
-import { announcementsIn } from '../../heartbeats/announcements.ts';
+import { withStreamWaits } from './stream-waits.ts';
+import { announcedHolding, announcementsIn } from '../../heartbeats/announcements.ts';
 import {
   clockProblem,
   overdueSchedules,
@@ -129,7 +130,7 @@ export class WorkHealth {
 interface CheckedLeader {
   readonly options: LeaderOptions;
   readonly state: WorkHealthOptions['state'];
-  readonly room: { readonly capacity: Capacity };
+  readonly room: { readonly capacity: Capacity; readonly queue: { readonly streamSize: number } };
   readonly values: { readonly keeper: { readonly problem: WorkFinding | null } };
   readonly streamFaults: readonly StreamFault[];
   readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
@@ -142,8 +143,15 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     fleet: leader.options.subjects.fleet,
     state: leader.state,
     capacity: () => leader.room.capacity,
-    valueProblem: () => leader.values.keeper.problem,
     streamFaults: () => leader.streamFaults,
+    valueProblem: () =>
+      withStreamWaits(leader.values.keeper.problem, {
+        fleet: leader.options.subjects.fleet,
+        stream: leader.options.subjects.valueStream,
+        state: leader.state,
+        waiting: leader.room.queue.streamSize,
+        holdingOf: announcedHolding(leader.options.roster),
+      }),
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),
   });

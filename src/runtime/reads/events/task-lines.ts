@@ -84,7 +84,10 @@ export function taskLine(
       return plain(text, event.reason ?? `attempt ${event.attempt} does not use up a retry`);
     }
     case 'task.attemptResumed':
-      return plain(`${what} resumed`, `the handler of attempt ${event.attempt} was still running`);
+      return plain(
+        `${what} resumed`,
+        `attempt ${event.attempt} was still running, or its agent held its outcome`,
+      );
     case 'task.lowered':
       return plain(`${what} was lowered to version ${event.version}`, askedDetail(event));
     case 'task.saved':
