@@ -78,6 +78,20 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     replace: '',
     tests: fleet('timers that are due together do not fill the fleet, nor delay those of another type'),
   },
+  {
+    breaks: 'a run counts as small below format 5',
+    file: 'src/domain/base/ended-tasks.ts',
+    find: 'format >= formatFor.smallRuns',
+    replace: 'format >= formatFor.coldTasks',
+    tests: of('simulation/small-runs', 'a larger run moves out, and so does a small one below format 5'),
+  },
+  {
+    breaks: 'small runs stay in memory until they are dropped for their size',
+    file: 'src/runtime/leader/values/candidates.ts',
+    find: 'const SMALL_RUNS_SHARE = 1 / 4;',
+    replace: 'const SMALL_RUNS_SHARE = 4;',
+    tests: of('simulation/small-runs', 'small runs move out before their size makes the fleet drop any'),
+  },
 ];
 
 export const cold: readonly Mutant[] = rows.map((row) => ({ rule: 'value stream', ...row }));

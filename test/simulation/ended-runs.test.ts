@@ -4,6 +4,8 @@ import { defineTask, type Handler } from '../../src/index.ts';
 import { smallSettings, textOf } from './support/value-fleet.ts';
 import { DAY, HOUR, MINUTE, stage } from './support/workflow-stage.ts';
 
+/** Too much for a run that stays in memory. */
+const filler = '.'.repeat(1_000);
 const notFound = { code: 'NOT_FOUND' };
 const handlers = {
   plain: () => 'done',
@@ -67,7 +69,7 @@ describe('keepMs', () => {
 
 test('after 29 days, a run has its steps and result, and is found by id, name, type and time', async () => {
   const { fleet, pass, outcome, world } = await stage(handlers, { settings: { warmBytes: 1 } });
-  const { id } = await outcome('order', { name: 'o-1', payload: 'tea' });
+  const { id } = await outcome('order', { name: 'o-1', payload: ['tea', filler] });
   await pass(29 * DAY);
   expect(world.ledger('default').values.bytes).toBeGreaterThan(0);
   expect(await fleet.handle(id).result()).toBe('done');
@@ -123,8 +125,8 @@ describe('delete', () => {
       // Too little is deleted for compaction to pay.
       const others = [1, 2, 3].map((salt) => textOf(20_000, salt));
       const waiting = await fleet.submitMany(others.map((payload) => ({ type: 'later', payload })));
-      const { id } = await outcome('order', { payload: 'secret-steps' });
-      const neighbour = await outcome('order', { payload: 'innocent' });
+      const { id } = await outcome('order', { payload: `secret-steps${filler}` });
+      const neighbour = await outcome('order', { payload: `innocent${filler}` });
       const large = await outcome('flow', { payload: textOf(20_000, 'secret') });
       for (let i = 0; i < 8; i += 1) await pass(1_000);
       expect([inStream('secret·'), inStream('secret-steps')]).toEqual([true, true]);

@@ -32,13 +32,32 @@ export function taskBytes(task: Task): number {
   if (task.logs !== undefined) bytes += logBytes(task);
   if (task.segments !== undefined)
     bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
-  if (isCompressible(task)) bytes -= savedByCompression(task);
+  if (isCompressible(task)) bytes -= task.cold === undefined ? savedInPlace(task) : savedByCompression(task);
   return bytes + valueBytes(error);
 }
 
-/** Whether the task is cold, and suspended, completed or cancelled. It does not ask for the status, which `applyTask` sets last. */
-export function isCompressible({ cold, error, endedAt, durable }: Task): boolean {
+/**
+ * Whether the task is a small ended run, or is cold and suspended, completed or cancelled. It does not ask for the status, which
+ * `applyTask` sets last.
+ */
+export function isCompressible({ cold, error, endedAt, durable, isSmallRun }: Task): boolean {
+  if (isSmallRun === true) return true;
   return cold !== undefined && error === null && (endedAt ?? durable?.wake ?? null) !== null;
+}
+
+/**
+ * A small run keeps all of its texts, and saves only the structure that it shares with similar runs. This may depend on nothing that
+ * changes after the run has ended, because such changes are counted by their own growth.
+ */
+function savedInPlace({ spec, attempts, durable }: Task): number {
+  const { task, attempt, workflow, savedValue, journal, enteredAt } = bytesInSnapshot;
+  let bytes = task - bytesInPage.task + spec.type.length;
+  if (attempts.length > 0) bytes += attempts.length * (attempt - bytesInPage.attempt) + bytesInPage.attempt;
+  if (durable === undefined || durable.saved.size === 0) return bytes;
+  for (const each of durable.saved.values())
+    bytes +=
+      savedValue - bytesInPage.savedValue + (each.journal === undefined ? 0 : journal - bytesInPage.journal);
+  return bytes + workflow + (durable.enteredAt === undefined ? 0 : enteredAt);
 }
 
 function savedByCompression({ spec, attempts, result, durable }: Task): number {

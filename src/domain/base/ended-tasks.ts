@@ -3,7 +3,7 @@
  * format 4 on so have runs.
  */
 import { present } from '../../lib/assert.ts';
-import { bytesWithGate } from './bytes.ts';
+import { bytesWithGate, taskBytes } from './bytes.ts';
 import { isEnded, savedCountOf, type FleetState, type Task } from './state.ts';
 import { formatFor } from './format-table.ts';
 
@@ -14,6 +14,21 @@ export type EndedQueue = (typeof endedQueues)[number];
 /** Whether the task has a name or the state of a workflow, unlike a plain task. */
 export function isRun({ spec, durable }: Task): boolean {
   return durable !== undefined || spec.options?.name !== undefined;
+}
+
+/** The size up to which an ended run is small: about fifteen steps with short results. Changing it needs a new ledger format. */
+export const SMALL_RUN_BYTES = 2_048;
+
+/**
+ * Call when the task may have ended, while it counts in no total. Only a failed task can be retried, so the mark is final.
+ * Moving a small run to the value stream would cost a write, an
+ * event and work on every replica, to save a few hundred bytes. So it is compressed where it is.
+ */
+export function markSmallRun({ format }: Pick<FleetState, 'format'>, task: Task): void {
+  const mayBeSmall =
+    task.endedAt !== null && task.error === null && task.segments === undefined && isRun(task);
+  if (mayBeSmall && format >= formatFor.smallRuns && taskBytes(task) <= SMALL_RUN_BYTES)
+    task.isSmallRun = true;
 }
 
 export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedQueue {

@@ -92,6 +92,7 @@ export const formatTable = [
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
       attemptRuns: "a compact form of a cold task's old attempts",
       heldUploads: 'outcomes that agents hold while the value stream is full',
+      smallRuns: 'a small ended run that counts as compressed while it stays in memory',
     },
   },
 ] as const satisfies readonly FormatRow[];

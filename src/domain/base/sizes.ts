@@ -39,6 +39,10 @@ export const bytesInPage = {
   task: 30,
   /** How much of its wake condition, note, and current and visited states it is taken to share with similar tasks. */
   shared: 200,
+  /** In a small run: an attempt before the last, and a saved value and its journal entry without their texts. */
+  attempt: 50,
+  savedValue: 15,
+  journal: 15,
   /** A part of a segment. */
   part: 20,
 } as const;

@@ -128,6 +128,8 @@ export interface Task {
   segments?: readonly Segment[];
   /** Set while its core is in the value stream: see `cold/core.ts`. */
   cold?: Cold;
+  /** Format 5. It has completed or was cancelled, and is a run so small that it is compressed whole, without moving to the value stream. */
+  isSmallRun?: true;
   /** The ends of its logs. */
   logs?: Readonly<Partial<Record<LogKind, Tail>>>;
 }

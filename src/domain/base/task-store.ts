@@ -1,5 +1,5 @@
 /**
- * How the state holds its tasks. A cold task may be compressed: held as its snapshot row as a difference, beside the few fields that scans need. The
+ * How the state holds its tasks. A cold task or a small ended run may be compressed: held as its snapshot row as a difference, beside the few fields that scans need. The
  * form is local to a process, and no decision depends on it.
  */
 import type { Sample } from '../../lib/json-difference.ts';
@@ -32,7 +32,7 @@ export interface Tasks<Task> extends Iterable<[TaskId, Task]> {
   uncompressed(): Task[];
   /** The tasks that are not compressed, and copies of the compressed ones that pass the test. */
   where(test: (compressed: CompressedTask) => boolean): IterableIterator<Task>;
-  /** For statistics: `where` a task was submitted or has ended since this time, but only so many of the compressed ones. */
+  /** For statistics: `where` a task was submitted or has ended since this time, but only the latest few thousand of the compressed ones. */
   recent(since: number): Iterable<Task>;
   /** Slow if many tasks are compressed. */
   values(): IterableIterator<Task>;
@@ -54,6 +54,8 @@ export interface TaskShape extends Traits {
   readonly isRun: boolean;
   /** It has a parent, or a schedule submitted it. */
   readonly hasOrigin: boolean;
+  /** Format 5: a small run of which nothing is in a segment. */
+  readonly isWhole?: true;
   /** It may need a version above the first. */
   readonly isVersioned: boolean;
   /** What happens at `timerAt`. */

@@ -13,7 +13,7 @@ import {
   workflowGrowth,
 } from '../base/bytes.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
-import { addEnded, removeEnded } from '../base/ended-tasks.ts';
+import { addEnded, markSmallRun, removeEnded } from '../base/ended-tasks.ts';
 import type { AttemptEnd, Blame, EventOf, Loss, StatusKeepingEvent, TaskError } from '../base/events.ts';
 import type { EventAbout } from './event-table.ts';
 import { restartMessageWindowsOf, restartWindowsOf } from '../keys/key-lifetimes.ts';
@@ -147,6 +147,7 @@ function measuredStep(state: FleetState, task: Task, event: Parameters<typeof st
   if (task.status === 'suspended') endSuspension(state, task);
   step(state, task, event);
   if (!isRoutine) {
+    markSmallRun(state, task);
     state.bytes.kept += taskBytes(task);
     return;
   }

@@ -1,4 +1,4 @@
-/** Compresses a cold task as the difference between its snapshot row and that of a similar task. */
+/** Compresses a task as the difference between its snapshot row and that of a similar task. */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { differenceOf, fromDifference, type Known, type Sample } from '../../lib/json-difference.ts';
 import { isCompressible } from '../base/bytes.ts';
@@ -56,12 +56,19 @@ export class TaskCompressor {
   #shapeOf(task: Task, timer: TaskShape['timer'], sample: Sample): TaskShape {
     if (this.#shapes.size >= SHAPES_MAX) for (const table of [this.#shapes, this.#models]) table.clear();
     const traits = traitsOf(task);
+    const isWhole = task.segments === undefined;
     const hasOrigin = (task.spec.parent ?? task.spec.tick) !== undefined;
-    const flags = { isRun: isRun(task), hasOrigin, isVersioned: neededVersion(task) > FIRST_VERSION, timer };
+    const flags = {
+      isRun: isRun(task),
+      hasOrigin,
+      isVersioned: neededVersion(task) > FIRST_VERSION,
+      timer,
+      ...(isWhole && { isWhole }),
+    };
     return getOrMake(this.#shapes, JSON.stringify([Object.values(traits), Object.values(flags)]), () => ({
       ...traits,
       ...flags,
-      model: getOrMake(this.#models, `${traits.type} ${traits.status}`, () => modelOf(sample)),
+      model: getOrMake(this.#models, `${traits.type} ${traits.status} ${isWhole}`, () => modelOf(sample)),
     }));
   }
 }

@@ -114,6 +114,7 @@ const shapeRow = rowOf<TaskShape>('the shape of a task', {
   isVersioned: column.flag,
   timer: column.oneOf(compressedTimers),
   model: { write: (model) => JSON.stringify(model), read: (fields) => JSON.parse(fields.text()) as Sample },
+  isWhole: column.added(),
 });
 
 function pageOfTasks(tasks: readonly CompressedTask[]): object {

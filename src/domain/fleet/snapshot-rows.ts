@@ -74,7 +74,7 @@ export function taskRow(task: Task, format: number): Row {
   ]);
 }
 
-/** Optional, immutable fields of format 4. Those that a task has share one object at the end of its row. */
+/** Optional, immutable fields of format 4 and later. Those that a task has share one object at the end of its row. */
 const addedFields = [
   'generation',
   'isRetriedWithParent',
@@ -83,6 +83,7 @@ const addedFields = [
   'segments',
   'cold',
   'logs',
+  'isSmallRun',
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {

@@ -9,6 +9,11 @@ export type StoredTask = Task | CompressedTask;
 
 /** Compressed tasks that `recent` decompresses at most. */
 const RECENT_MAX = 5_000;
+/**
+ * The latest small runs stay objects, because their events are about to be published and their results to be read. Once there are
+ * `max` of them, all but `kept` are compressed.
+ */
+const YOUNG_RUNS = { kept: 1_000, max: 1_200 };
 
 export function idOf(stored: StoredTask): TaskId {
   return stored instanceof CompressedTask ? stored.id : stored.spec.id;
@@ -27,6 +32,8 @@ export class TaskTable implements Tasks<Task> {
   readonly #tasks = new IdMap<TaskId, StoredTask>();
   /** Cold tasks that may be ready for compression. */
   readonly #loose = new Set<TaskId>();
+  /** Small runs that are not compressed, oldest first. */
+  readonly #young: TaskId[] = [];
   readonly #compressor = new TaskCompressor();
   #compressed = 0;
   /** A new leader asks for these many times in a row. Null after any change. */
@@ -80,9 +87,12 @@ export class TaskTable implements Tasks<Task> {
 
   mayCompress(task: Task): void {
     if (task.cold !== undefined) this.#loose.add(task.spec.id);
+    else if (task.isSmallRun === true) this.#young.push(task.spec.id);
   }
 
   compress(): void {
+    if (this.#young.length >= YOUNG_RUNS.max)
+      for (const id of this.#young.splice(0, this.#young.length - YOUNG_RUNS.kept)) this.#loose.add(id);
     if (this.#loose.size === 0) return;
     for (const id of this.#loose) {
       const stored = this.#tasks.get(id);
@@ -112,10 +122,9 @@ export class TaskTable implements Tasks<Task> {
   }
 
   recent(since: number): Iterable<Task> {
-    let count = 0;
-    return this.where(
-      ({ endedAt, submittedAt }) => (endedAt ?? submittedAt) >= since && ++count <= RECENT_MAX,
-    );
+    const isRecent = ({ endedAt, submittedAt }: StoredTask): boolean => (endedAt ?? submittedAt) >= since;
+    let excess = this.heads((each) => each instanceof CompressedTask && isRecent(each)).length - RECENT_MAX;
+    return this.where((each) => isRecent(each) && --excess < 0);
   }
 
   values(): IterableIterator<Task> {

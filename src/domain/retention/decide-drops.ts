@@ -10,6 +10,7 @@ import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesIn, endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
+import { CompressedTask } from '../base/task-store.ts';
 import { largeValuesOf } from '../values/holders.ts';
 import { streamBytesOf } from '../values/segments.ts';
 
@@ -95,7 +96,9 @@ export function decideDropForValues(context: DecisionContext, bytesMax: number):
 function oldestWithSegments(state: FleetState, queue: EndedQueue): TaskId[] {
   const ids: TaskId[] = [];
   for (const id of state[queue]) {
-    if (state.tasks.isCompressed(id) || state.tasks.get(id)?.segments !== undefined) ids.push(id);
+    const stored = state.tasks.head(id);
+    if (stored instanceof CompressedTask ? stored.shape.isWhole !== true : stored?.segments !== undefined)
+      ids.push(id);
     if (ids.length === DROP_BATCH_MAX) break;
   }
   return ids;

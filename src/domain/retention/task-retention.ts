@@ -85,7 +85,7 @@ function countMaxOf(state: FleetState, settings: TaskRetentionSettings, queue: E
 }
 
 /** Without a value stream, runs stay in memory, and so share `endedTasksBytesMax` with plain tasks. */
-function bytesMaxOf(state: FleetState, settings: TaskRetentionSettings, queue: EndedQueue): number {
+export function bytesMaxOf(state: FleetState, settings: TaskRetentionSettings, queue: EndedQueue): number {
   const { endedTasksBytesMax, endedRunsBytesMax } = settings;
   const { failed, runs, failedRuns } = state.bytes;
   const isShared = state.valueStream === null || endedRunsBytesMax === endedTasksBytesMax;

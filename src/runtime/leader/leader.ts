@@ -27,6 +27,7 @@ import { MemberWatch } from './watches/member-watch.ts';
 import { Directives } from '../heartbeats/directives.ts';
 import type { ReplyPosition } from '../messaging/respond.ts';
 import type { Queries } from '../reads/queries.ts';
+import { ListIndex } from './list-index.ts';
 import { leaderQueries } from './leader-queries.ts';
 import { RequestQueue, type Phase } from './requests/request-queue.ts';
 import { LeaderRetention } from './watches/retention.ts';
@@ -59,6 +60,7 @@ export class Leader {
   readonly queries: Queries;
   readonly #members: MemberWatch;
   readonly #alarm: Alarm;
+  readonly listIndex = new ListIndex(this);
   readonly #ledgerWatch: LedgerWatch;
   readonly #serverClock = new ServerClockWatch(this);
   readonly #feed: Feed;
@@ -257,6 +259,7 @@ export class Leader {
     this.#ledgerWatch.close();
     this.#formatWatch.close();
     this.#alarm.close();
+    this.listIndex.close();
     this.values.close();
   }
 

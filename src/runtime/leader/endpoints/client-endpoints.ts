@@ -209,7 +209,7 @@ function serve(leader: Leader, operation: OperationName, body: unknown, message:
     return;
   }
   const handle = (): void => handlers[operation](leader, body as never, message);
-  if (listings.has(operation)) leader.values.whenIndexed(message, handle);
+  if (listings.has(operation)) leader.listIndex.whenBuilt(message, handle);
   else handle();
 }
 

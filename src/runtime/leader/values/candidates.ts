@@ -1,10 +1,12 @@
 /** Which tasks should move to the value stream, and when. It follows from the state, so a new leader starts with one scan. */
 import { logBytes } from '../../../domain/base/bytes.ts';
+import { SMALL_RUN_BYTES } from '../../../domain/base/ended-tasks.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { textIn } from '../../../domain/base/stored-value.ts';
 import { isHeavy } from '../../../domain/cold/departures.ts';
+import { bytesMaxOf } from '../../../domain/retention/task-retention.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 
@@ -29,13 +31,15 @@ const BACKLOG_SHARE = 1 / 4;
 const TIGHT_SHARE = 0.6;
 /** While memory is tight, all thresholds are this much lower. */
 const TIGHT_DIVISOR = 8;
+/** The share of the byte limit of ended runs up to which small ones stay in memory. */
+const SMALL_RUNS_SHARE = 1 / 4;
 const ACTIVE_BYTES = 2_097_152;
 /** A smaller payload in a backlog is not worth a second way through the ledger. */
 const PAYLOAD_BYTES_MIN = 512;
 
 export class Candidates {
   readonly #state: FleetState;
-  readonly #settings: Pick<Settings, 'coldAfterMs' | 'warmBytes' | 'keptBytesMax'>;
+  readonly #settings: Settings;
   /** Suspended tasks and ended runs, longest idle first. */
   readonly #idle = new Map<TaskId, Idle>();
   #idleBytes = 0;
@@ -92,7 +96,7 @@ export class Candidates {
     if (isHeavy(task, this.activeBytes) && !this.#urgent.has(spec.id)) this.#urgent.set(spec.id, false);
     const isIdle = (status === 'suspended' || isEnded(task)) && (cold === undefined || logBytes(task) > 0);
     if (!isIdle) this.#wake(spec.id);
-    else if (!this.#idle.has(spec.id)) {
+    else if (!this.#idle.has(spec.id) && !this.#mayStay(task)) {
       const saved = durable === undefined ? 0 : durable.savedBytes - durable.movedBytes;
       const bytes = IDLE_TASK_BYTES + task.valueBytes + saved + logBytes(task);
       this.#idle.set(spec.id, { since, bytes });
@@ -117,6 +121,12 @@ export class Candidates {
   /** Call if a task that was taken has more to move. */
   giveBack({ id, isCooling }: Leaver): void {
     this.#urgent.set(id, isCooling || this.#urgent.get(id) === true);
+  }
+
+  /** A small ended run is compressed in memory, as long as ended runs are far from the size at which the oldest would be dropped. */
+  #mayStay(task: Task): boolean {
+    if (task.isSmallRun !== true || logBytes(task) > SMALL_RUN_BYTES) return false;
+    return this.#state.bytes.runs <= SMALL_RUNS_SHARE * bytesMaxOf(this.#state, this.#settings, 'runs');
   }
 
   get #divisor(): number {

@@ -28,8 +28,6 @@ import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type Va
 import { Uploads, type Uploader } from './uploads.ts';
 import { Mover } from './mover.ts';
 import { Recaller } from './recaller.ts';
-import { Timeout } from '../../messaging/timeout.ts';
-import { INDEXED_AT_ONCE } from '../../reads/queries.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 
 /** Records that are being read at once. */
@@ -38,9 +36,6 @@ const READS_MAX = 64;
 const STATES_KEPT = 1_000;
 /** A client's transfers go to the subject of the request that names the value or shows it, and so need the same permission. */
 const uploadOperations: ReadonlySet<string> = new Set(['submit', 'send', 'schedule']);
-/** Requests that wait for the index. */
-const LISTINGS_MAX = 1_000;
-const indexing = problem('LIMIT_REACHED', 'the leader is indexing its tasks; retry later');
 const busy = problem('LIMIT_REACHED', 'too many large values are being read; retry later');
 const notAssigned = problem('CONFLICT', 'the attempt is not assigned to this agent any more');
 const uploadValidator = validatorFor(UploadSchema);
@@ -64,8 +59,6 @@ export class LeaderValues {
     isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
     baseTextsOf: (id: TaskId): BaseTexts => this.bases.of(id),
   };
-  #indexing: Timeout | null = null;
-  readonly #listings: (() => void)[] = [];
   #reads = 0;
 
   constructor(leader: ValuesLeader) {
@@ -94,24 +87,6 @@ export class LeaderValues {
   /** Call after each commit. */
   committed(): void {
     this.#mover?.schedule();
-    if (this.#indexing === null && this.#leader.state.tasks.compressedSize >= INDEXED_AT_ONCE) this.#index();
-  }
-
-  /** Handles a request that uses the index of tasks, once that is built. */
-  whenIndexed(message: Incoming, handle: () => void): void {
-    if (this.#indexing?.isSet !== true) handle();
-    else if (this.#listings.length < LISTINGS_MAX) this.#listings.push(handle);
-    else this.#leader.requestQueue.refuse(message, indexing);
-  }
-
-  /** The first list would otherwise block the leader for as long as it takes to index all cold tasks. */
-  #index(): void {
-    const { options, queries } = this.#leader;
-    this.#indexing ??= new Timeout(options.clock);
-    this.#indexing.set(1, () => {
-      if (queries.prepareSome()) for (const run of this.#listings.splice(0)) run();
-      else this.#index();
-    });
   }
 
   /** Call after the event has been applied. */
@@ -130,7 +105,6 @@ export class LeaderValues {
   }
 
   close(): void {
-    this.#indexing?.clear();
     this.#mover?.close();
     this.recaller?.close();
     this.#collector.close();

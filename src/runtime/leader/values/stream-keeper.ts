@@ -41,7 +41,7 @@ export interface ValuesLeader {
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
   readonly dispatch: Pick<Dispatch, 'release' | 'flush'>;
-  readonly queries: Pick<Queries, 'cold' | 'prepareSome'>;
+  readonly queries: Pick<Queries, 'cold'>;
   readonly phase: Phase;
   context(): DecisionContext;
   whileLeading(what: string, run: () => void): void;
