@@ -55,7 +55,7 @@ export const limits: readonly Mutant[] = [
     breaksAlso: [14],
     breaks: "a stream's configuration is not checked again at runtime",
     file: 'src/nats/ledger/ledger-connection.ts',
-    find: "if (outcome.kind === 'answer') this.#onConfig(objectAt(outcome.body, 'config'));",
+    find: "this.#onConfig(objectAt(outcome.body, 'config'));",
     replace: '',
     tests: of(
       'integration/durability',

@@ -162,10 +162,7 @@ export const permissions: readonly Mutant[] = [
     file: 'infra/nats/permissions/http-server.conf',
     find: '    "$JS.API.CONSUMER.CREATE.CONCLAVE_<fleet>.*"\n',
     replace: '',
-    tests: of(
-      'unit/permission-files',
-      'an HTTP server and an operator may read the ledger and its snapshots',
-    ),
+    tests: of('unit/permission-files', 'whoever may read the streams may follow the ledger'),
   },
   {
     ...permission,

@@ -7,7 +7,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/nats/streams/stream-check.ts',
     find: 'stream.replicas < ledger.replicas',
     replace: 'stream.replicas < 1',
-    tests: of('unit/stream-check', 'must be as safe as the ledger'),
+    tests: of('unit/stream-check', 'the stream of %s must be as safe as the ledger'),
   },
   {
     breaks: 'a stream that is not described counts as sound',
