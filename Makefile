@@ -26,7 +26,7 @@ MINUTES ?= 5
 # For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
 # limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-all test-times test-integration e2e scenarios-update simulate replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
+.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -108,6 +108,9 @@ scenarios-update: setup ## rewrite the transcripts in test/scenarios; review the
 
 simulate: build ## simulate SEEDS fleets under faults and check invariants (KIND: restless, long, large or lone)
 	SEEDS=$(SEEDS) KIND=$(KIND) node dist/test/simulation/simulate.js
+
+soak: build ## run steady loads for DAYS simulated days, and report the peaks of memory and stream (twenty minutes; LOADS)
+	DAYS='$(DAYS)' LOADS='$(LOADS)' node dist/test/simulation/soak.js
 
 replay: build ## print the trace of one SEED, a line per transition (TRACE=1: per step; STACKS=1: with stack traces)
 	@SEED=$(SEED) TRACE=$(TRACE) node dist/test/simulation/replay.js

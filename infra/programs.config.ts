@@ -18,6 +18,7 @@ export default defineConfig([
       'test/chaos/proxy-process.ts',
       'test/simulation/simulate.ts',
       'test/simulation/replay.ts',
+      'test/simulation/soak.ts',
     ],
     // As in a user's program: packages are loaded, this one too.
     external: /^[^./]/,

@@ -11,6 +11,8 @@ export interface TextEdit {
 export const COPIES_MAX = 64;
 /** A shorter common stretch is not worth its triple, and may well be chance. */
 const PROBE_LENGTH = 32;
+/** A common end cannot be chance, and need only be longer than its triple. */
+const SUFFIX_LENGTH_MIN = 12;
 /** Each miss scans the rest of the earlier text. */
 const MISSES_MAX = 24;
 
@@ -47,7 +49,11 @@ export function editOf(before: string, after: string): TextEdit | null {
     text += after.slice(done, start);
     [from, done, skip] = [source + end - start, end, 0];
   }
-  text += after.slice(done);
+  // A change near the end leaves too little after it for a probe.
+  const suffix = copies.length < 3 * COPIES_MAX ? commonSuffixLength(before, after.slice(done)) : 0;
+  const end = suffix < SUFFIX_LENGTH_MIN ? after.length : after.length - suffix;
+  if (end < after.length) copies.push(end - done, before.length - suffix, suffix);
+  text += after.slice(done, end);
   return 2 * text.length > after.length ? null : { text, copies };
 }
 
@@ -139,6 +145,15 @@ function commonLength(a: string, aFrom: number, b: string, bFrom: number): numbe
     if (length + step <= most && a.slice(i, i + step) === b.slice(j, j + step)) length += step;
   }
   return length;
+}
+
+/** It does not begin inside a surrogate pair. */
+function commonSuffixLength(a: string, b: string): number {
+  const most = Math.min(a.length, b.length);
+  let length = 0;
+  while (length < most && a.charCodeAt(a.length - length - 1) === b.charCodeAt(b.length - length - 1))
+    length += 1;
+  return length > 0 && isInsidePair(b, b.length - length) ? length - 1 : length;
 }
 
 function isInsidePair(text: string, position: number): boolean {

@@ -155,10 +155,10 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'one interrupted round of compaction uses up the room for all others',
-    file: 'src/domain/values/stream-room.ts',
+    file: 'src/domain/values/compaction.ts',
     find: 'room / 4',
     replace: 'room',
-    tests: unit('rounds of compaction whose leaders die leave room for another'),
+    tests: of('unit/compaction', 'rounds of compaction whose leaders die leave room for another'),
   },
   {
     breaks: 'a damaged record is served',

@@ -14,7 +14,7 @@ import {
 } from '../../src/domain/values/decide-values.ts';
 import type { UploadedValue } from '../../src/domain/base/stored-value.ts';
 import { uploadedBytes } from '../../src/domain/values/references.ts';
-import { liveRecords, planCompaction, roundBytesOf } from '../../src/domain/values/stream-room.ts';
+import { liveRecords } from '../../src/domain/values/stream-room.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 
 function uploadAt(sequences: readonly number[], hash = `value-${sequences[0]}`): UploadedValue {
@@ -63,22 +63,6 @@ test('a release stops below the first live message and at the seal', () => {
   }
 });
 
-test.each([
-  ['everything is garbage', [], {}, { upTo: 10, copies: [] }],
-  ['everything is live', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], { isUrgent: true }, null],
-  ['garbage comes first', [4, 5, 6, 7, 8, 9, 10], {}, { upTo: 3, copies: [] }],
-  ['half is garbage', [1, 2, 3, 4, 5], {}, { upTo: 10, copies: [1, 2, 3, 4, 5] }],
-  ['too little is garbage', [1, 2, 3, 4, 5, 6], {}, null],
-  ['any garbage is needed', [1, 2, 3, 5, 6, 7, 8, 9, 10], { isUrgent: true }, { upTo: 4, copies: [1, 2, 3] }],
-  ['there is room for two copies', [1, 2, 5], { bytesMax: 25 }, { upTo: 4, copies: [1, 2] }],
-  ['there is no room', [1], { bytesMax: 0 }, null],
-  ['an upload is in progress', [1, 8], { last: 3 }, { upTo: 3, copies: [1] }],
-])('compaction of ten messages when %s', (_, live, limits, expected) => {
-  const { state } = streamWith(...live);
-  const plan = planCompaction(state, { last: 10, bytesMax: 1_000, isUrgent: false, ...limits });
-  expect(plan && { upTo: plan.upTo, copies: plan.copies.map(({ sequence }) => sequence) }).toEqual(expected);
-});
-
 test.each([1, 1_024])('the room that is reserved for an upload of %i records is enough', (length) => {
   const upload = {
     ...uploadAt(
@@ -89,10 +73,4 @@ test.each([1, 1_024])('the room that is reserved for an upload of %i records is 
   };
   const records = upload.records.map((record) => ({ ...record, length: 262_144 }));
   expect(encode({ ...upload, records }, 'msgpack').length).toBeLessThan(uploadedBytes(upload));
-});
-
-test('rounds of compaction whose leaders die leave room for another', () => {
-  const stream = { bytes: 1_600_000, bytesMax: 2_000_000 };
-  for (let round = 0; round < 6; round += 1) stream.bytes += roundBytesOf(stream, 32_768);
-  expect(roundBytesOf(stream, 32_768)).toBe(32_768);
 });

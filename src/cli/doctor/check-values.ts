@@ -1,7 +1,7 @@
 /** Checks the value stream against the ledger. A fleet that has never needed one gets a finding only if it could not have one. */
 import type { FleetState } from '../../domain/base/state.ts';
 import { mebibytes } from '../../domain/capacity/ledger-size.ts';
-import { streamShares } from '../../domain/values/stream-room.ts';
+import { lackOfRoom } from '../../domain/values/stream-room.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
 import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
@@ -40,7 +40,8 @@ export async function checkValues(
         error(check, problems.join('; '), `restore ${name} from a backup, or run \`conclave accept-loss\``),
       ];
     const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;
-    if (stream.bytes < streamShares.payload * stream.bytesMax) return [ok(check, found)];
+    if (lackOfRoom('payload', { ...stream, liveBytes: state.liveValueBytes, recordBytes: 0 }, 1) === null)
+      return [ok(check, found)];
     return [
       warning(
         check,

@@ -29,6 +29,7 @@ export interface DecisionContext {
   readonly excessBytes?: number;
   /** Reason for rejecting new requests, or null. Retries are still answered. Default: null. */
   refusalOfNew?(): string | null;
+  idleBacklog?(): IdleBacklog;
   /** Whether the assigned agent is known to have accepted the task. Default: only the ledger's record counts. */
   isAccepted?(agent: AgentId, task: TaskId): boolean;
   /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
@@ -89,4 +90,11 @@ export function bytesLimitOf({ state, settings }: DecisionContext): string | nul
   const { keptBytesMax } = settings;
   if (state.bytes.kept < keptBytesMax) return null;
   return `the fleet has reached its limit of ${keptBytesMax} bytes of tasks, proposals and keys (keptBytesMax)`;
+}
+
+/** What the leader knows of the idle tasks that are still in memory. */
+export interface IdleBacklog {
+  readonly bytes: number;
+  /** Only the end of tasks, or a larger stream, can make room for them. Otherwise the stream takes them sooner or later. */
+  readonly isStreamFull: boolean;
 }

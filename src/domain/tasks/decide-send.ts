@@ -24,6 +24,7 @@ import { noTask } from './missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
 import { ledgerForm, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
 import { requireFormatOfOptions } from './decide-tasks.ts';
+import { wakingLimitOf } from '../capacity/waking-limits.ts';
 import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
 import { wakesFor } from '../workflows/workflow-state.ts';
 import {
@@ -176,7 +177,9 @@ function mayDrainSoon({ state, at }: DecisionContext, { task, count, bytes }: De
 function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]): string | null {
   for (const { task, type, bytes } of deliveries) {
     const { sent = 0, wake = null } = task?.durable ?? {};
-    const limit = messageLimitOf(context, bytes, sent === 0 || (wake !== null && wakesFor(wake, type)));
+    const limit =
+      messageLimitOf(context, bytes, sent === 0 || (wake !== null && wakesFor(wake, type))) ??
+      (task?.cold === undefined ? null : wakingLimitOf(context, task, context.idleBacklog?.()));
     if (limit !== null) return limit;
   }
   return null;

@@ -1,26 +1,70 @@
-/** How the value stream's bytes are shared, whether it matches the ledger, and what compaction does next. */
+/** How the value stream's bytes are shared, and whether it matches the ledger. */
 import { lowestLive } from './apply-values.ts';
-import type { Pack, SequenceRange, ValueState } from './values-model.ts';
+import type { SequenceRange, ValueState } from './values-model.ts';
 import type { Reference } from '../base/stored-value.ts';
 
 /**
- * Shares of the stream's size limit. Payloads stop early, so that running tasks can still store their results, and the last fifth is
- * for compaction. Each step is as large as the largest value.
+ * Shares of the stream's size limit that live bytes may have. Garbage does not count, since compaction removes it in time. Payloads stop
+ * first, so that running tasks can still store their results.
  */
 export const streamShares = {
   /** The largest value. */
   value: 0.2,
   /** Above this many live bytes, ended tasks are dropped. */
-  ended: 0.4,
+  ended: 0.55,
   /** Above this many, open tasks lose their oldest history and output. */
-  logs: 0.5,
-  payload: 0.6,
+  logs: 0.58,
+  payload: 0.65,
   /** Above this, no parts of tasks move to the stream. */
-  segments: 0.7,
+  segments: 0.72,
   result: 0.8,
+} as const;
+
+/** Who writes to the stream: a client, the leader with parts of tasks, or an attempt. */
+export type Writer = 'payload' | 'segments' | 'result';
+
+/** Shares up to which each may fill the stream, garbage included. Only writing faster than compaction can follow reaches them. */
+export const streamFill: Readonly<Record<Writer | 'compaction', number>> = {
+  payload: 0.9,
+  segments: 0.92,
+  result: 0.95,
   /** Leaves room for the broker's own bytes in each message. */
   compaction: 0.98,
-} as const;
+};
+
+/** Each byte that becomes garbage within a grace takes the room of this many live ones. `make soak` checks the sizing rule that follows. */
+const CHURN_WEIGHT = 3;
+
+export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
+  readonly liveBytes: number;
+  /** The size of the largest record. */
+  readonly recordBytes: number;
+}
+
+/** The bytes that a writer may add: before the live bytes have their share, and before the stream is full. */
+export function roomOf(writer: Writer, load: StreamLoad): { readonly live: number; readonly fill: number } {
+  const { bytes, bytesMax, liveBytes, recordBytes } = load;
+  const share = streamShares[writer] * bytesMax;
+  // Even in a tiny stream, compaction must be able to copy a record, or nothing behind that could ever be removed.
+  const fillMax = Math.min(streamFill[writer] * bytesMax, streamFill.compaction * bytesMax - 2 * recordBytes);
+  return { live: share - liveBytes, fill: Math.max(share, fillMax) - bytes };
+}
+
+/** Why the writer cannot add this many bytes, as a phrase that follows "the value stream", or null. */
+export function lackOfRoom(writer: Writer, load: StreamLoad, bytes: number): string | null {
+  const { live, fill } = roomOf(writer, load);
+  if (bytes > live) return `is full: tasks need ${load.liveBytes} of its ${load.bytesMax} bytes`;
+  if (bytes <= fill) return null;
+  return `is full: it holds ${load.bytes} of ${load.bytesMax} bytes, of which tasks need ${load.liveBytes}, because it is written faster than garbage is removed after valueGraceMs`;
+}
+
+/**
+ * The live bytes above which ended tasks, or long logs, give way. They would otherwise grow into the room that compaction needs to follow
+ * a steady churn of this many bytes a grace.
+ */
+export function sustainedLiveBytes(what: 'ended' | 'logs', bytesMax: number, churn: number): number {
+  return streamShares[what] * bytesMax - CHURN_WEIGHT * churn;
+}
 
 /** The value stream as the broker describes it. An empty one has first = last + 1, or both 0. */
 export interface StreamFacts extends SequenceRange {
@@ -47,72 +91,6 @@ export interface LiveRecord extends Reference {
   /** Hash of its value, and its place there. */
   readonly value: string;
   readonly index: number;
-}
-
-/** Seal up to `upTo`, and copy these records and the live parts of these packs. They are in the order of the stream. */
-export interface Compaction {
-  readonly upTo: number;
-  readonly copies: readonly (LiveRecord | Pack)[];
-}
-
-export interface CompactionLimits {
-  /** The highest sequence that may be sealed. */
-  readonly last: number;
-  /** Room for copies. */
-  readonly bytesMax: number;
-  /** Values are being refused, so any garbage is worth the copying. */
-  readonly isUrgent: boolean;
-  /** The goal is at least this sequence, whatever it costs. */
-  readonly erase?: number;
-}
-
-/** The room for one round's copies: a quarter of what is left. They are garbage if the leader dies, and a stream without room is stuck. */
-export function roundBytesOf(
-  { bytes, bytesMax }: Pick<StreamFacts, 'bytes' | 'bytesMax'>,
-  recordBytes: number,
-): number {
-  const room = streamShares.compaction * bytesMax - bytes;
-  return Math.min(room, Math.max(recordBytes, room / 4));
-}
-
-/** Records that one round copies at most, so that its event fits into any entry. */
-const COPIES_MAX = 64;
-
-/**
- * The next round, or null if none pays. The goal is the longest run of oldest messages of which at least half are garbage, so
- * compaction copies at most one message for each that it frees. A pack counts by its live share. A round goes as far towards it as there is room.
- */
-export function planCompaction(state: ValueState, limits: CompactionLimits): Compaction | null {
-  const released = state.valueStream?.released ?? Infinity;
-  const live = [...liveRecords(state), ...state.packs.values()]
-    .filter(({ sequence }) => sequence <= limits.last)
-    .sort((a, b) => a.sequence - b.sequence);
-  let goal = released;
-  let garbage = 0;
-  let copied = 0;
-  for (let count = 0; count <= live.length; count += 1) {
-    const next = live[count];
-    const end = (next?.sequence ?? limits.last + 1) - 1;
-    const found = end - released - copied;
-    if (found > garbage && (limits.isUrgent || found >= copied)) goal = end;
-    garbage = Math.max(garbage, found);
-    // Sixteenths add up exactly, and a pack that is almost whole is not worth a copy.
-    copied += next !== undefined && isPack(next) ? Math.ceil((16 * next.liveBytes) / next.bytes) / 16 : 1;
-  }
-  goal = Math.max(goal, Math.min(limits.erase ?? 0, limits.last));
-  const copies: (LiveRecord | Pack)[] = [];
-  let room = limits.bytesMax;
-  for (const record of live) {
-    if (record.sequence > goal) break;
-    room -= isPack(record) ? record.liveBytes : record.length;
-    if (room < 0 || copies.length === COPIES_MAX) goal = record.sequence - 1;
-    else copies.push(record);
-  }
-  return goal > released ? { upTo: goal, copies } : null;
-}
-
-export function isPack(live: LiveRecord | Pack): live is Pack {
-  return 'liveBytes' in live;
 }
 
 /** In the order of the stream. */

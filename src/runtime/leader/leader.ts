@@ -186,6 +186,7 @@ export class Leader {
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
       isAwaited: this.retention.awaited.has,
       roomQueue: this.room.queue,
+      idleBacklog: () => this.values.idleBacklog,
       refusalOfNew: () => {
         const { fullness } = this.#ledgerWatch;
         return fullness === null ? null : `the ledger ${fullness}`;

@@ -64,6 +64,10 @@ export class Candidates {
     return Math.min(ACTIVE_BYTES, IDLE_SHARE * this.#settings.keptBytesMax) / this.#divisor;
   }
 
+  get idleBytes(): number {
+    return this.#idleBytes;
+  }
+
   /** Whether something must move to save memory, and not only because it has been idle. */
   get isUrgent(): boolean {
     return this.#urgent.size > 0 || this.#idleBytes > this.#idleBytesMax;

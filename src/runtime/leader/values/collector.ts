@@ -7,18 +7,14 @@ import {
   decideSeal,
   purgeableUpTo,
 } from '../../../domain/values/decide-values.ts';
-import {
-  isPack,
-  planCompaction,
-  streamShares,
-  roundBytesOf,
-  type Compaction,
-} from '../../../domain/values/stream-room.ts';
+import { copiedBytesOf, isPack, planCompaction, type Compaction } from '../../../domain/values/compaction.ts';
+import { streamShares, sustainedLiveBytes } from '../../../domain/values/stream-room.ts';
 import type { Move } from '../../../domain/values/values-model.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 import { PackWriter, tasksInPack } from './packs.ts';
+import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
@@ -30,8 +26,8 @@ import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 8;
-/** Erasure copies every live record. Between two purges, it fills the stream up to the first share, or at least by the second. */
-const ERASING = { share: 0.55, stepShare: 0.05 };
+/** Under a steady churn, the logs of a task give way only while they are longer than this. */
+const LOG_BYTES_KEPT = 4_096;
 
 /** The copies of one round that the stream has acknowledged. */
 interface Moves {
@@ -47,7 +43,6 @@ export class Collector {
   readonly #lowestUnrecorded: () => number;
   /** Null until the fleet has a value stream. */
   #timer: Timeout | null = null;
-  #erasingBytesMax = 0;
 
   constructor(
     leader: ValuesLeader,
@@ -86,16 +81,29 @@ export class Collector {
     if (this.#leader.state.valueStream === null) return;
     yield* keeper.inspect();
     if (keeper.facts === null) return;
-    const { bytesMax } = keeper.facts;
+    const { bytesMax, first } = keeper.facts;
+    const { state, options } = this.#leader;
+    const graceMs = options.settings.valueGraceMs;
+    keeper.usage.update(options.clock.now(), { first, liveBytes: state.liveValueBytes, graceMs });
     yield* keeper.commit((context) => {
       const before = context.state.tasks.size;
-      decideDropForValues(context, streamShares.ended * bytesMax);
+      decideDropForValues(context, sustainedLiveBytes('ended', bytesMax, keeper.usage.steadyChurn));
       // After a full batch, more ended tasks may be left to go first.
-      if (before - context.state.tasks.size < DROP_BATCH_MAX)
-        this.#trimmer.trimSegments(context, streamShares.logs * bytesMax);
+      if (before - context.state.tasks.size < DROP_BATCH_MAX) this.#trimLogs(context, bytesMax);
     });
     yield* this.#purge();
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
+  }
+
+  #trimLogs(context: DecisionContext, bytesMax: number): void {
+    const share = streamShares.logs * bytesMax;
+    if (context.state.liveValueBytes > share) this.#trimmer.trimSegments(context, share, 0);
+    else
+      this.#trimmer.trimSegments(
+        context,
+        sustainedLiveBytes('logs', bytesMax, this.#keeper.usage.steadyChurn),
+        LOG_BYTES_KEPT,
+      );
   }
 
   /** A deposed leader has applied releases that were never stored, but it never gets past the `commit` of such a release. */
@@ -114,21 +122,23 @@ export class Collector {
     const [keeper, { state }] = [this.#keeper, this.#leader];
     const { facts } = keeper;
     if (facts === null) return false;
-    // Copies take room, so wait for what has been released already.
-    const isIdle = state.valueStream?.releases.length === 0;
-    if (isIdle) this.#erasingBytesMax = facts.bytes + ERASING.stepShare * facts.bytesMax;
-    const hasRoom = facts.bytes < Math.max(this.#erasingBytesMax, ERASING.share * facts.bytesMax);
+    const { sizes, churn } = keeper.usage;
+    const last = Math.min(facts.last, this.#lowestUnrecorded() - 1);
+    const { recordBytes } = keeper;
     const plan = planCompaction(state, {
-      erase: hasRoom ? valuesToErase(state) : 0,
-      last: Math.min(facts.last, this.#lowestUnrecorded() - 1),
-      bytesMax: roundBytesOf(facts, keeper.recordBytes),
-      isUrgent: keeper.isFull && isIdle,
+      facts,
+      last,
+      sizes,
+      churn,
+      recordBytes,
+      erase: valuesToErase(state),
     });
     if (plan === null) return false;
     yield* keeper.commit((context) => decideSeal(context, plan.upTo));
     const moves: Moves = { records: [], parts: [] };
     try {
       yield* this.#copy(plan.copies, moves);
+      keeper.usage.copied(sumOf(plan.copies, copiedBytesOf));
     } finally {
       yield* keeper.commit((context) => {
         decideMoves(context, moves.records);

@@ -1,9 +1,17 @@
 /** The leader's endpoints for large values. */
-import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import {
+  accepted,
+  refused,
+  type DecisionContext,
+  type IdleBacklog,
+  type Verdict,
+} from '../../../domain/base/decision.ts';
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { largeValueNeededBy, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
+import { hasRoomToRecall } from '../../../domain/capacity/waking-limits.ts';
+import { roomOf } from '../../../domain/values/stream-room.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
 import { decideLoss } from '../../../domain/values/decide-values.ts';
@@ -55,7 +63,7 @@ export class LeaderValues {
   recaller: Recaller | null = null;
   /** What placement and dispatch ask about cold tasks. */
   readonly recalls = {
-    canRecall: (): boolean => this.recaller?.canRecall !== false,
+    canRecall: (): boolean => this.recaller?.canRecall !== false && this.#hasRoomToRecall,
     isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
     baseTextsOf: (id: TaskId): BaseTexts => this.bases.of(id),
   };
@@ -69,6 +77,19 @@ export class LeaderValues {
     this.#collector = new Collector(leader, this.keeper, this.#trimmer, () =>
       Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
     );
+  }
+
+  get idleBacklog(): IdleBacklog {
+    const { load } = this.keeper;
+    return {
+      bytes: this.#mover?.idleBytes ?? 0,
+      isStreamFull: load !== null && roomOf('segments', load).live <= 0,
+    };
+  }
+
+  get #hasRoomToRecall(): boolean {
+    const { state, options } = this.#leader;
+    return hasRoomToRecall({ state, settings: options.settings }, this.idleBacklog);
   }
 
   start(): void {

@@ -47,8 +47,8 @@ export class LogTrimmer {
     }
   }
 
-  /** Shortens the largest logs among the next tasks, until at most `bytesMax` of the stream are live. */
-  trimSegments(context: DecisionContext, bytesMax: number): void {
+  /** Shortens the largest logs among the next tasks, until at most `bytesMax` of the stream are live. A task keeps logs of `keptBytes`. */
+  trimSegments(context: DecisionContext, bytesMax: number, keptBytes: number): void {
     const { state } = context;
     if (state.liveValueBytes <= bytesMax || state.packs.size === 0) return;
     const all = [...state.tasks.keys()];
@@ -57,7 +57,7 @@ export class LogTrimmer {
     const sized = all
       .slice(from, this.#searched)
       .map((id) => ({ id, bytes: logSegmentBytes(state.tasks.get(id)) }))
-      .filter(({ bytes }) => bytes > 0)
+      .filter(({ bytes }) => bytes > keptBytes)
       .sort((a, b) => b.bytes - a.bytes);
     while (state.liveValueBytes > bytesMax && sized.length > 0) {
       let excess = state.liveValueBytes - bytesMax;

@@ -8,7 +8,7 @@ import {
   type Plan,
   type WrittenPlan,
 } from '../../../domain/cold/departures.ts';
-import { streamShares } from '../../../domain/values/stream-room.ts';
+import { roomOf } from '../../../domain/values/stream-room.ts';
 import { Abandoned, answerTo, inLanes, type Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { Candidates, type Leaver } from './candidates.ts';
@@ -48,6 +48,11 @@ export class Mover {
   /** Whether its last batch could not be written. */
   get isStuck(): boolean {
     return this.#failures > 0;
+  }
+
+  /** Bytes of idle tasks that are still in memory, including what their objects weigh. */
+  get idleBytes(): number {
+    return this.#candidates.idleBytes;
   }
 
   /** Call after the event has been applied. */
@@ -96,13 +101,11 @@ export class Mover {
     if (!candidates.isUrgent && (candidates.nextAt ?? Infinity) > options.ledgerNow()) return;
     if (this.#leader.phase !== 'leading') throw new Abandoned();
     yield* answerTo(keeper.open.bind(keeper));
-    const { facts } = keeper;
-    if (facts === null) throw new Abandoned();
-    const room = streamShares.segments * facts.bytesMax - facts.bytes;
-    if (room <= 0) {
-      keeper.foundFull();
-      throw new Abandoned();
-    }
+    const { facts, load } = keeper;
+    if (facts === null || load === null) throw new Abandoned();
+    const { live, fill } = roomOf('segments', load);
+    const room = Math.min(live, fill);
+    if (room <= 0) throw new Abandoned();
     this.lowestSequence = (state.valueStream?.last ?? 0) + 1;
     const [losses, writer] = [this.#losses, new PackWriter(keeper)];
     const taken: Leaver[] = [];

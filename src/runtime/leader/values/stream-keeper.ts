@@ -11,7 +11,12 @@ import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
 import { streamOf } from '../../../domain/values/apply-values.ts';
-import { mismatchOf, streamShares, type StreamFacts } from '../../../domain/values/stream-room.ts';
+import {
+  lackOfRoom,
+  mismatchOf,
+  type StreamFacts,
+  type StreamLoad,
+} from '../../../domain/values/stream-room.ts';
 import type {
   LedgerConnection,
   OpenOutcome,
@@ -30,6 +35,7 @@ import type { LeaderOptions } from '../options.ts';
 import { entryBytesMaxOf, type Phase, type RequestQueue } from '../requests/request-queue.ts';
 import type { LeaderRetention } from '../watches/retention.ts';
 import { SegmentReader } from '../../values/segment-reader.ts';
+import { StreamUsage } from './stream-usage.ts';
 import type { Queries } from '../../reads/queries.ts';
 import type { Dispatch } from '../dispatch/dispatch.ts';
 
@@ -65,6 +71,7 @@ const FAULT_MS = 5_000;
 
 export class StreamKeeper {
   readonly segments = new SegmentReader((_, sequence) => this.message(sequence));
+  readonly usage = new StreamUsage();
   readonly #leader: ValuesLeader;
   #connection: LedgerConnection | null = null;
   readonly #connecting: ((outcome: OpenOutcome) => void)[] = [];
@@ -75,7 +82,7 @@ export class StreamKeeper {
   #mismatch: string | null = null;
   readonly #faults = new Map<RequestKind, Fault>();
   #refusal: { readonly problem: Problem; readonly until: number } | null = null;
-  #fullUntil = -Infinity;
+  #full: { readonly why: string; readonly until: number } | null = null;
   #isClosed = false;
 
   constructor(leader: ValuesLeader) {
@@ -87,8 +94,10 @@ export class StreamKeeper {
     return this.#facts;
   }
 
-  get isFull(): boolean {
-    return this.#now < this.#fullUntil;
+  /** Null like `facts`. */
+  get load(): StreamLoad | null {
+    const { recordBytes } = this;
+    return this.#facts && { ...this.#facts, liveBytes: this.#leader.state.liveValueBytes, recordBytes };
   }
 
   /** The size of a record that this broker can store and return. */
@@ -121,17 +130,21 @@ export class StreamKeeper {
     );
     if (fault !== undefined)
       return about(`cannot be used: ${fault.reason}`, `run ${commandText(fleet, 'doctor')}`);
-    const { bytes = 0, bytesMax = Infinity } = this.#facts ?? {};
-    if (!this.isFull && bytes < streamShares.payload * bytesMax) return null;
+    const { load } = this;
+    if (load === null) return null;
+    const refused = this.#full !== null && this.#now < this.#full.until ? this.#full.why : null;
+    const why = lackOfRoom('payload', load, 1) ?? refused;
+    if (why === null) return null;
+    const takesTasks = lackOfRoom('segments', load, 1) === null;
     return about(
-      `holds ${bytes} of ${bytesMax} bytes, and ${bytes < streamShares.segments * bytesMax ? 'refuses large values' : 'takes neither large values nor idle tasks'}`,
+      `${why}, so it ${takesTasks ? 'refuses large values' : 'takes neither large values nor idle tasks'}`,
       `enlarge it with \`nats stream edit ${name} --max-bytes\`, or wait until ended tasks have been collected`,
     );
   }
 
-  /** Call when a value is refused for lack of room. */
-  foundFull(): void {
-    this.#fullUntil = this.#now + REMEMBERED_MS;
+  /** Call with the result of `lackOfRoom` when a value is refused for it. */
+  foundFull(why: string): void {
+    this.#full = { why, until: this.#now + REMEMBERED_MS };
   }
 
   /** Runs steps that use the stream. They end as `unavailable` if it cannot be used, or the term is over. */
@@ -190,6 +203,7 @@ export class StreamKeeper {
   /** Forgets what was found, after the ledger's idea of the stream has changed. */
   reset(): void {
     this.#facts = this.#mismatch = null;
+    this.usage.forgetSizes();
     this.#faults.clear();
   }
 
@@ -201,6 +215,7 @@ export class StreamKeeper {
       this.#ask<ValueWriteOutcome>((stream, done) => stream.write({ id, data }, done)),
     );
     this.#written += data.length;
+    this.usage.wrote(sequence, data.length);
     // The stream has lost its end since it was inspected.
     if (sequence <= last) this.#facts = null;
     if (this.#facts === null) throw new Abandoned('it does not match the ledger');

@@ -6,8 +6,9 @@ import { createHash, type Hash } from 'node:crypto';
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
-import { streamShares } from '../../../domain/values/stream-room.ts';
+import { lackOfRoom, streamShares } from '../../../domain/values/stream-room.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
@@ -38,6 +39,8 @@ interface Upload {
   /** Set once all of it is stored. */
   value: UploadedValue | null;
   isUsed: boolean;
+  /** The state counts its bytes, or is about to. */
+  isRecorded: boolean;
   expiresAt: number;
 }
 
@@ -74,7 +77,7 @@ export class Uploads {
   take(from: Uploader, id: string): UploadedValue | null {
     const upload = this.#find(keyOf(from, id));
     if (upload === undefined || upload.value === null) return null;
-    upload.isUsed = true;
+    upload.isUsed = upload.isRecorded = true;
     upload.expiresAt = this.#now + IDLE_MS;
     return upload.value;
   }
@@ -158,6 +161,7 @@ export class Uploads {
       waiting: [],
       value: held,
       isUsed: false,
+      isRecorded: held !== null,
       expiresAt: this.#now + (held === null ? IDLE_MS : UNUSED_MS),
     });
     return null;
@@ -184,24 +188,22 @@ export class Uploads {
   }
 
   #refusalOfFull(role: Uploader['role'], bytes: number): Problem | null {
-    const { facts } = this.#keeper;
-    if (facts === null) return null;
-    const unfinished = this.#current().filter(({ value }) => value === null);
-    const promised = unfinished.reduce(
-      (sum, each) => sum + each.bytes - each.received + each.pending.length,
-      0,
-    );
-    if (
-      facts.bytes + promised + bytes >
-      streamShares[role === 'client' ? 'payload' : 'result'] * facts.bytesMax
-    ) {
-      this.#keeper.foundFull();
-      return problem(
-        'LIMIT_REACHED',
-        `the value stream is full: it holds ${facts.bytes} of ${facts.bytesMax} bytes`,
-      );
-    }
-    return null;
+    const why = this.#lackOfRoom(role, bytes);
+    if (why === null) return null;
+    this.#keeper.foundFull(why);
+    return problem('LIMIT_REACHED', `the value stream ${why}`);
+  }
+
+  /** The uploads that the ledger does not know yet count as if it did. */
+  #lackOfRoom(role: Uploader['role'], bytes: number): string | null {
+    const { load } = this.#keeper;
+    if (load === null) return null;
+    const unrecorded = this.#current().filter(({ isRecorded }) => !isRecorded);
+    const promised = {
+      bytes: load.bytes + sumOf(unrecorded, (each) => each.bytes - each.received + each.pending.length),
+      liveBytes: load.liveBytes + sumOf(unrecorded, (each) => each.bytes),
+    };
+    return lackOfRoom(role === 'client' ? 'payload' : 'result', { ...load, ...promised }, bytes);
   }
 
   #add(upload: Upload, { bytes, offset = 0, data = '' }: UploadMessage, message: Incoming): void {

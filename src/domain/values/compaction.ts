@@ -1,0 +1,171 @@
+/**
+ * What compaction does next. Only the oldest messages of the stream can be removed, so garbage behind a live record is freed by copying
+ * that record to the end. The original then stays for `valueGraceMs`, so every copy takes room for that long before it frees any.
+ */
+import { sumOf } from '../../lib/sum.ts';
+import { liveRecords, streamFill, type LiveRecord, type StreamFacts } from './stream-room.ts';
+import type { Pack, ValueState } from './values-model.ts';
+
+/** Seal up to `upTo`, and copy these records and the live parts of these packs. They are in the order of the stream. */
+export interface Compaction {
+  readonly upTo: number;
+  readonly copies: readonly (LiveRecord | Pack)[];
+}
+
+/** What the leader knows of the stream beyond the state. */
+export interface CompactionInput {
+  readonly facts: StreamFacts;
+  /** The highest sequence that may be sealed. */
+  readonly last: number;
+  /** The sizes of messages, by sequence. The state has only those of live ones, and any others are taken to be equal. */
+  readonly sizes: ReadonlyMap<number, number>;
+  /** The bytes that writers turn into garbage within one grace. */
+  readonly churn: number;
+  /** The size of the largest record. */
+  readonly recordBytes: number;
+  /** The goal is at least this sequence, whatever it costs. */
+  readonly erase?: number;
+}
+
+/** Consecutive messages up to `end`: garbage, or one message of which `source` is live. */
+interface Stretch {
+  readonly end: number;
+  readonly garbage: number;
+  readonly source?: LiveRecord | Pack;
+}
+
+interface Layout {
+  /** The messages that may be sealed and are not released, in order. */
+  readonly stretches: readonly Stretch[];
+  /** The bytes that have been released, and only await the grace. */
+  readonly releasedBytes: number;
+}
+
+/** Records that one round copies at most, so that its event fits into any entry. */
+const COPIES_MAX = 64;
+/** Of the stream's size. Less garbage is never worth copying more than it frees. */
+const GARBAGE_SHARE_MIN = 0.02;
+/** Of the stream's size. Copies leave writers at least this much room, unless compaction would then stand still. */
+const WRITERS_SHARE_MIN = 0.1;
+/** Copies may always take this share of the room that will be free after the grace. */
+const PROGRESS_SHARE = 0.4;
+/** Covers that a rate varies, and that the purge follows the grace only at the next inspection. */
+const MARGIN = 1.25;
+
+/** The next round, or null if there is nothing to do or no room for it. A round goes as far towards its goal as there is room. */
+export function planCompaction(state: ValueState, input: CompactionInput): Compaction | null {
+  const { stretches, releasedBytes } = layoutOf(state, input);
+  const unreleased = input.facts.bytes - releasedBytes;
+  const garbage = sumOf(stretches, (each) => each.garbage);
+  const wanted = isPressed(input, unreleased, garbage)
+    ? stretches.findLast((each) => each.garbage > 0)?.end
+    : cheapestGoal(stretches);
+  let goal = Math.max(wanted ?? 0, Math.min(input.erase ?? 0, input.last));
+  let room = roomForCopies(input, unreleased);
+  const copies: (LiveRecord | Pack)[] = [];
+  for (const { end, source } of stretches) {
+    if (end > goal) break;
+    if (source === undefined) continue;
+    room -= copiedBytesOf(source);
+    if (room < 0 || copies.length === COPIES_MAX) goal = end - 1;
+    else copies.push(source);
+  }
+  return goal > (state.valueStream?.released ?? Infinity) ? { upTo: goal, copies } : null;
+}
+
+export function isPack(live: LiveRecord | Pack): live is Pack {
+  return 'liveBytes' in live;
+}
+
+export function copiedBytesOf(live: LiveRecord | Pack): number {
+  return isPack(live) ? live.liveBytes : live.length;
+}
+
+/** The end of the oldest messages whose garbage exceeds their live bytes by most. No part of that work copies more than it frees. */
+function cheapestGoal(stretches: readonly Stretch[]): number | undefined {
+  let [gain, best] = [0, 0];
+  let goal: number | undefined;
+  for (const { end, garbage, source } of stretches) {
+    gain += garbage - (source === undefined ? 0 : copiedBytesOf(source));
+    if (garbage > 0 && gain >= best) [best, goal] = [gain, end];
+  }
+  return goal;
+}
+
+/**
+ * Whether compaction must begin now, at any cost, to prevent a refusal. At worst all the live bytes lie before all the garbage. Copying
+ * them then takes several graces, in which nothing is freed and writers go on. With `churn` bytes a grace, that needs
+ * `sqrt(2 * churn * needed)` bytes of room, besides the churn that awaits its grace and the room that copies leave for writers.
+ * Beginning earlier than that would only copy more often. It begins at half of the spare room at the latest, so that a burst fits too.
+ */
+function isPressed(
+  { facts: { bytesMax }, churn }: CompactionInput,
+  unreleased: number,
+  garbage: number,
+): boolean {
+  const needed = unreleased - garbage;
+  const spare = streamFill.payload * bytesMax - needed;
+  const latest = spare - MARGIN * (Math.sqrt(2 * churn * needed) + 2 * churn);
+  // Below this, the further copies that await their grace would take more room than the garbage does.
+  const earliest = Math.sqrt(churn * needed);
+  return garbage > Math.max(GARBAGE_SHARE_MIN * bytesMax, Math.min(spare / 2, Math.max(latest, earliest)));
+}
+
+function roomForCopies({ facts, churn, recordBytes }: CompactionInput, unreleased: number): number {
+  const { bytes, bytesMax } = facts;
+  const forWriters = Math.max(WRITERS_SHARE_MIN * bytesMax, MARGIN * churn);
+  const progress = Math.max(recordBytes, PROGRESS_SHARE * (streamFill.compaction * bytesMax - unreleased));
+  const fillMax = Math.max(streamFill.payload * bytesMax - forWriters, unreleased + progress);
+  return Math.min(fillMax - bytes, roundBytesOf(facts, recordBytes));
+}
+
+/** The room for one round's copies: a quarter of what is left. They are garbage if the leader dies, and a stream without room is stuck. */
+export function roundBytesOf(
+  { bytes, bytesMax }: Pick<StreamFacts, 'bytes' | 'bytesMax'>,
+  recordBytes: number,
+): number {
+  const room = streamFill.compaction * bytesMax - bytes;
+  return Math.min(room, Math.max(recordBytes, room / 4));
+}
+
+function layoutOf(state: ValueState, { facts, sizes, last }: CompactionInput): Layout {
+  const released = state.valueStream?.released ?? Infinity;
+  const live = new Map<number, LiveRecord | Pack>(state.packs);
+  for (const record of liveRecords(state)) live.set(record.sequence, record);
+  const sizeOf = (sequence: number): number => {
+    const source = live.get(sequence);
+    if (source === undefined) return sizes.get(sequence) ?? 0;
+    return sizes.get(sequence) ?? (isPack(source) ? source.bytes : source.length);
+  };
+  const first = Math.max(1, facts.first);
+  const dead = [...sizes.keys()].filter((sequence) => sequence >= first && !live.has(sequence));
+  const known = Float64Array.from([...live.keys(), ...dead]).sort();
+  const unknownCount = Math.max(facts.last, known.at(-1) ?? 0) - first + 1 - known.length;
+  const unknownBytes = facts.bytes - known.reduce((sum, sequence) => sum + sizeOf(sequence), 0);
+  const unknownSize = Math.max(1, unknownBytes / Math.max(1, unknownCount));
+
+  const stretches: Stretch[] = [];
+  let [releasedBytes, done] = [0, first - 1];
+  const addGarbage = (end: number, bytesEach: number): void => {
+    releasedBytes += Math.max(0, Math.min(end, released) - done) * bytesEach;
+    const count = end - Math.max(done, released);
+    if (count > 0) stretches.push({ end, garbage: count * bytesEach });
+    done = Math.max(done, end);
+  };
+  const end = Math.max(last, Math.min(released, facts.last));
+  for (const sequence of known) {
+    if (sequence > end) break;
+    addGarbage(sequence - 1, unknownSize);
+    const source = live.get(sequence);
+    if (source === undefined) addGarbage(sequence, sizeOf(sequence));
+    else
+      stretches.push({
+        end: sequence,
+        garbage: isPack(source) ? source.bytes - source.liveBytes : 0,
+        source,
+      });
+    done = sequence;
+  }
+  addGarbage(end, unknownSize);
+  return { stretches, releasedBytes };
+}
