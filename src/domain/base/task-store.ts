@@ -18,6 +18,8 @@ export interface Tasks<Task> extends Iterable<[TaskId, Task]> {
   has(id: TaskId): boolean;
   isCompressed(id: TaskId): boolean;
   get(id: TaskId): Task | undefined;
+  /** For reading only: a compressed task is returned as a copy, and stays compressed. */
+  peek(id: TaskId): Task | undefined;
   /** The task as it is stored. */
   head(id: TaskId): Task | CompressedTask | undefined;
   set(id: TaskId, task: Task | CompressedTask): void;

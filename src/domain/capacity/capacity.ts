@@ -9,6 +9,8 @@ import { KEPT_BYTES_MAX } from './ledger-size.ts';
 
 /** The size of the reserve, as a share of `keptBytesMax`. */
 const RESERVE_SHARE = 0.75;
+/** Of `keptBytesMax`. */
+const NEARLY_FULL_SHARE = 0.75;
 /** So that the state fits into a snapshot, open work stays below the first size, and with the latest results below the second. */
 const USED_BYTES_MAX = 1.22 * KEPT_BYTES_MAX;
 export const STATE_BYTES_MAX = 1.3 * KEPT_BYTES_MAX;
@@ -38,6 +40,11 @@ export function openTasksOf({ tasks, counts }: FleetState): number {
 /** Negative in a full fleet. */
 export function freeBytesOf({ state, settings }: LimitedState): number {
   return settings.keptBytesMax - usedBytesOf(state);
+}
+
+/** From here on, due timers of cold tasks may be held back (`held-timers.ts`). */
+export function isNearlyFull({ state, settings }: LimitedState): boolean {
+  return usedBytesOf(state) >= NEARLY_FULL_SHARE * settings.keptBytesMax;
 }
 
 /** The share of the reserve that is in use: below 0 if the fleet is not full, and 1 or more if nothing can grow. */

@@ -67,6 +67,11 @@ export class TaskTable implements Tasks<Task> {
     return task;
   }
 
+  peek(id: TaskId): Task | undefined {
+    const stored = this.#tasks.get(id);
+    return stored && readable(stored);
+  }
+
   head(id: TaskId): StoredTask | undefined {
     return this.#tasks.get(id);
   }

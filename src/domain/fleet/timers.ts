@@ -86,7 +86,8 @@ export class Timers {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const id = taskOf(event);
-    if (id !== null) {
+    if (id === null) this.#held.observeFleet(event);
+    else {
       this.#held.observe(id, event.type === 'task.woken');
       for (const source of taskFollowers)
         this.#watchRecord(source, source.changedByTask?.(this.#state, id, event) ?? null);

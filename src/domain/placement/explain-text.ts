@@ -353,6 +353,9 @@ function span(ms: number): string {
 
 // Explains what a suspended task waits for.
 
+/** A timer that is not held back fires well within this time. */
+const OVERDUE_MS = 1_000;
+
 function suspensionText(facts: Facts): string {
   const { state, until, now, proposal } = facts;
   const { spec, durable } = facts.task;
@@ -361,12 +364,14 @@ function suspensionText(facts: Facts): string {
   if (record?.next === spec.id) return `waits for the end of task ${record.latest}, which has its name`;
   if ((durable?.wake ?? null) === null || durable === undefined)
     return `is delayed; it is due in ${dueIn ?? '0 ms'}`;
+  const note = durable.note === null ? '' : ` (${durable.note})`;
+  if (until !== null && now - until >= OVERDUE_MS && facts.task.cold !== undefined)
+    return `is suspended${note}: its timer has been due for ${span(now - until)}${heldTimerText(facts)}`;
   const reasons = [
     childrenText(durable),
     messagesText(durable),
     dueIn === null ? null : `in ${dueIn}`,
   ].filter((each) => each !== null);
-  const note = durable.note === null ? '' : ` (${durable.note})`;
   const wakes =
     reasons.length === 0
       ? 'nothing will wake it, so it can only be cancelled'
@@ -374,6 +379,20 @@ function suspensionText(facts: Facts): string {
   const unread = durable.sent === 0 ? '' : `; it has ${counted(durable.sent, 'unread message')}`;
   const vote = proposal === null ? '' : `; it ${approvalText(facts)}`;
   return `is suspended${note}: ${wakes}${unread}${vote}`;
+}
+
+/** Only the leader knows which timers it holds back, but it has no other reason to leave one overdue. */
+function heldTimerText({ state, task }: Facts): string {
+  const { type } = task.spec;
+  const pause = pauseOfTask(state, task.spec);
+  const isUnmet = lackOf(requirementOf(task), presentAbilities(state)) !== null;
+  const until =
+    pause !== undefined
+      ? `${pause.name} is resumed`
+      : isUnmet
+        ? 'an agent can take it'
+        : `the tasks of \`${type}\` that woke before it have run`;
+  return `; a nearly full fleet (keptBytesMax) holds it back until ${until}`;
 }
 
 function childrenText({ wake, open, children }: WorkflowState): string | null {
