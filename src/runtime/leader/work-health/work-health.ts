@@ -15,6 +15,7 @@ import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
 import { FailingTypes } from './failing-types.ts';
+import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
 import { withStreamWaits } from './stream-waits.ts';
@@ -57,6 +58,7 @@ export class WorkHealth {
   readonly #hung = new HungHandlers();
   readonly #starved: StarvedTasks;
   readonly #failing: FailingTypes;
+  readonly #mailboxes: FullMailboxes;
   /** The latest warning for each cause. */
   readonly #warnings = new Map<string, Warning>();
 
@@ -67,6 +69,7 @@ export class WorkHealth {
       ...announcementsIn(options.roster),
     });
     this.#failing = new FailingTypes(options.fleet, options.state);
+    this.#mailboxes = new FullMailboxes(options.fleet, options.state);
     for (const name of options.state.schedules.keys()) this.#warnOfZone(name);
   }
 
@@ -85,7 +88,7 @@ export class WorkHealth {
       hung_handlers: this.#hung.check(state, now),
       starved_tasks: this.#starved.check(now, at),
       failing_tasks: this.#failing.check(at),
-      fleet_full: fullFleet(fleet, this.#options.capacity()),
+      fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity()), now),
       snapshots_failing: failingSnapshots(fleet, state, roster),
       overdue_schedules: overdueSchedules(state, at),
       failing_schedules: schedules.failing,
