@@ -135,7 +135,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/runtime/agent/reports/report-uploads.ts',
     find: "mayHold && code === 'LIMIT_REACHED'",
     replace: "!mayHold && code === 'LIMIT_REACHED'",
-    tests: of('simulation/stream-waits', 'result waits, and the step does not run again'),
+    tests: of('simulation/stream-waits', "a step's result waits, and the step does not run again"),
   },
   {
     rule: 'waiting, capacity',
@@ -151,7 +151,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/placement/ability.ts',
     find: 'holding.isFull || !hasStreamData',
     replace: 'true',
-    tests: of('simulation/stream-waits', 'an agent at its bound takes only those tasks'),
+    tests: of(
+      'simulation/stream-waits',
+      'an agent at its bound takes only those tasks of the waiting types that can free the stream',
+    ),
   },
   {
     rule: 'waiting, capacity',
@@ -159,7 +162,37 @@ export const waiting: readonly Mutant[] = [
     file: 'src/runtime/agent/workflows/held-results.ts',
     find: 'if (streamRefusal !== undefined) continue;',
     replace: '',
-    tests: of('unit/held-results', 'forgets nothing that waits for the value stream'),
+    tests: of(
+      'unit/held-results',
+      'forgets nothing that waits for the value stream, and announces the types at 64 and 128 MiB',
+    ),
+  },
+  {
+    rule: 'waiting, capacity',
+    breaks: 'small ended runs give way to unrelated values',
+    file: 'src/domain/retention/stream-drops.ts',
+    find: 'if (isSmall && smallExcess <= 0) continue;',
+    replace: '',
+    tests: of('simulation/room-for-others', 'give way as small runs only until these hold a tenth'),
+  },
+  {
+    rule: 'waiting, capacity',
+    breaks: 'ended tasks are dropped for a value that is refused anyway',
+    file: 'src/domain/retention/stream-drops.ts',
+    find: 'bytes >= lowest',
+    replace: 'bytes >= 0 * lowest',
+    tests: of(
+      'simulation/room-for-others',
+      'give way below 55 % to a value that is refused, but not to one that would be refused anyway',
+    ),
+  },
+  {
+    rule: 'waiting, capacity',
+    breaks: 'a paused group holds back the timers of another',
+    file: 'src/domain/fleet/held-timers.ts',
+    find: 'lane.canRun && !this.#lanesOf(timers).has(lane.name)',
+    replace: 'false',
+    tests: of('simulation/room-for-others', "a group that is paused does not hold back another's timers"),
   },
   {
     rule: 'waiting, names',

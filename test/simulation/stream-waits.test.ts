@@ -18,7 +18,11 @@ async function fullFleet({ tasks, ...options }: Options = {}) {
     await step('render', () => (ran(id), payload === 'same' ? large : textOf(LARGE, id)));
     await receive('approval');
   };
-  const plain: Handler = ({ id }, { write }) => (ran(id), write('line'), large);
+  const plain: Handler = ({ id }, { write }) => {
+    ran(id);
+    write('line');
+    return large;
+  };
   const all = await valueFleet({ slots: 1, ...options, tasks: { report, plain, ...tasks } });
   const { fleet, pass, shelf } = all;
   const reports = await fleet.submitMany(Array.from({ length: 5 }, () => ({ type: 'report' })));
@@ -107,7 +111,7 @@ describe('in a full stream', () => {
     enlarge();
     await pass(MINUTE);
     expect(taken).toEqual(['grow', 'ping']);
-    expect((await instance.snapshot())?.context).toEqual({ text: large });
+    expect((await instance.snapshot()).context).toEqual({ text: large });
   });
 
   test('a smaller value does not wait behind a larger one', async () => {

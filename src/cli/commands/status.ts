@@ -67,6 +67,14 @@ function factsAbout(view: StatusView): Fact[] {
     ['elections', `${election.elections}, ${counted(election.leaderChanges, 'leader change')}`],
     ['agents', agentsText(view.agents)],
     ['tasks', `${countsOf(tasks.byStatus)}; ${tasks.retries} retries`],
+    ...(tasks.droppedEarly === undefined
+      ? []
+      : [
+          [
+            'dropped early',
+            `${counted(tasks.droppedEarly, 'ended task')}, for room in the value stream`,
+          ] as const,
+        ]),
     ['types', countsOf(tasks.byType)],
     ...(paused.length === 0 ? [] : [['paused', paused] as const]),
     ['throughput', paceText(tasks)],

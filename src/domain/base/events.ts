@@ -276,8 +276,8 @@ interface EventFields extends FeatureEventFields {
       /** Nobody named it: an ancestor was retried. Format 4. */
       readonly isWithParent?: true;
     };
-  /** Retention removed these ended tasks. */
-  'tasks.dropped': { readonly ids: readonly TaskId[] };
+  /** Retention removed these ended tasks. `isEarly`: it did so for room in the value stream (format 5). */
+  'tasks.dropped': { readonly ids: readonly TaskId[]; readonly isEarly?: true };
 }
 
 export type EventType = keyof EventFields;

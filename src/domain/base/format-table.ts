@@ -91,6 +91,7 @@ export const formatTable = [
     adds: {
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
       attemptRuns: "a compact form of a cold task's old attempts",
+      earlyDrops: 'a count of the ended tasks that the value stream had no room for',
       heldUploads: 'outcomes that agents hold while the value stream is full',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
     },

@@ -126,6 +126,8 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       break;
     case 'tasks.dropped':
       for (const id of event.ids) dropTask(state, id);
+      if (event.isEarly === true)
+        state.counts.tasksDroppedEarly = (state.counts.tasksDroppedEarly ?? 0) + event.ids.length;
       break;
     case 'attempt.wrote':
       applyOutput(state, event);

@@ -202,6 +202,8 @@ function countsIn(value: unknown, format: number): Counts {
       format < formatFor.workflows && each === 'suspended' ? 0 : part(each).count();
     return [name, Object.fromEntries(Object.keys(like as object).map((each) => [each, countOf(each)]))];
   });
+  if (format >= formatFor.earlyDrops && Object.hasOwn(value as object, 'tasksDroppedEarly'))
+    read.push(['tasksDroppedEarly', field('tasksDroppedEarly').count()]);
   return Object.fromEntries(read) as Counts;
 }
 

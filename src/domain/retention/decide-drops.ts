@@ -8,11 +8,8 @@ import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
-import { bytesIn, endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
+import { bytesIn, type EndedQueue } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
-import { CompressedTask } from '../base/task-store.ts';
-import { largeValuesOf } from '../values/holders.ts';
-import { streamBytesOf } from '../values/segments.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
@@ -67,48 +64,12 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
   dropTasks(context, ids);
 }
 
-/** Drops the oldest ended tasks that have bytes in the value stream, failed ones last, until at most `bytesMax` are live. At most one batch. */
-export function decideDropForValues(context: DecisionContext, bytesMax: number): void {
-  const { state, at, isAwaited } = context;
-  if (state.liveValueBytes <= bytesMax) return;
-  const holders = new Set([...state.values.values()].flatMap((value) => [...value.holders] as TaskId[]));
-  for (const queue of state.packs.size === 0 ? [] : endedQueues)
-    for (const id of oldestWithSegments(state, queue)) holders.add(id);
-  const ended = [...holders]
-    .flatMap((id) => state.tasks.get(id) ?? [])
-    .filter(({ spec, endedAt }) => (endedAt ?? at) + JUST_ENDED_MS <= at && isAwaited?.(spec.id) !== true)
-    .sort(
-      (a, b) =>
-        Number(a.status === 'failed') - Number(b.status === 'failed') || (a.endedAt ?? 0) - (b.endedAt ?? 0),
-    );
-  let excessBytes = state.liveValueBytes - bytesMax;
-  const ids: TaskId[] = [];
-  for (const task of ended) {
-    if (excessBytes <= 0 || ids.length === DROP_BATCH_MAX) break;
-    for (const { hash, bytes } of largeValuesOf(task))
-      excessBytes -= bytes / (state.values.get(hash)?.holders.size ?? 1);
-    excessBytes -= streamBytesOf(task);
-    ids.push(task.spec.id);
-  }
-  dropTasks(context, ids);
-}
-
-function oldestWithSegments(state: FleetState, queue: EndedQueue): TaskId[] {
-  const ids: TaskId[] = [];
-  for (const id of state[queue]) {
-    const stored = state.tasks.head(id);
-    if (stored instanceof CompressedTask ? stored.shape.isWhole !== true : stored?.segments !== undefined)
-      ids.push(id);
-    if (ids.length === DROP_BATCH_MAX) break;
-  }
-  return ids;
-}
-
-export function dropTasks(context: DecisionContext, ids: readonly TaskId[]): void {
+/** `isEarly`: they go to make room in the value stream. */
+export function dropTasks(context: DecisionContext, ids: readonly TaskId[], isEarly = false): void {
   if (ids.length === 0) return;
   const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
   context.mayBreak?.((ids.length + gates.length) * bytesInEntry.id);
-  context.emit({ type: 'tasks.dropped', ids });
+  context.emit({ type: 'tasks.dropped', ids, ...(isEarly && { isEarly }) });
   if (gates.length > 0) context.emit({ type: 'proposals.dropped', ids: gates });
 }
 

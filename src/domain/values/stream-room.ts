@@ -12,6 +12,8 @@ export const streamShares = {
   value: 0.2,
   /** Above this many live bytes, ended tasks are dropped. */
   ended: 0.55,
+  /** Small ended tasks stay while together they hold no more than this. */
+  smallEnded: 0.1,
   /** Above this many, open tasks lose their oldest history and output. */
   logs: 0.58,
   payload: 0.65,

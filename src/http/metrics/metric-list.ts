@@ -153,6 +153,7 @@ export const metricList = {
     'fleet',
     'Messages from instances that wait for room in a mailbox, or for a task to hold a name',
   ),
+  conclave_tasks_dropped_early_total: counter('fleet', 'Ended tasks dropped for room in the value stream'),
   conclave_tasks_reassigned_total: counter('fleet', 'Lost attempts whose task was queued again'),
   conclave_task_waiting_seconds: histogram('fleet', 'Ledger time from submission to first assignment', waits),
   conclave_task_run_seconds: histogram(

@@ -156,6 +156,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setTotal('conclave_re_elections_total', counts.reElections);
   fleet.setTotal('conclave_agent_deaths_total', counts.deaths);
   fleet.setTotal('conclave_task_retries_total', counts.retries);
+  fleet.setTotal('conclave_tasks_dropped_early_total', counts.tasksDroppedEarly ?? 0);
   fleet.setTotal('conclave_tasks_reassigned_total', counts.reassigned);
 }
 

@@ -425,6 +425,7 @@ export const StatusViewSchema = Described('fleet status', {
     byStatus: CountsOf(taskStatuses, 'by status'),
     byType: Counts('by type'),
     retries: Count('attempts after the first'),
+    droppedEarly: Type.Optional(Count('ended tasks dropped for room in the value stream; absent if none')),
     completedPerMinute: Type.Number(described('completed in the last minute of ledger time')),
     failedPerMinute: Type.Optional(
       Type.Number(described('failed in the last minute and not retried since; a 0.2.0 leader omits it')),

@@ -49,7 +49,7 @@ export function throughPages(state: FleetState): FleetState {
   return (readSnapshot(step.value, { name: '', sequence: state.sequence }, silentLog) as Restored).state;
 }
 
-interface Options extends Pick<JoinOptions, 'settings' | 'slots'> {
+interface Options extends Pick<JoinOptions, 'settings' | 'slots' | 'log'> {
   readonly tasks?: Record<string, Handler>;
   readonly machines?: readonly TaskHandler[];
   readonly ids?: readonly string[];
@@ -84,7 +84,7 @@ export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...option
     .map(([type, handler]) => defineTask(type).handle(handler))
     .concat(options.machines ?? []);
   const join = (id: string, more: Partial<JoinOptions> = {}) =>
-    simulation.joinFleet({ id, slots, tasks, settings, ...more });
+    simulation.joinFleet({ id, slots, tasks, settings, ...(options.log && { log: options.log }), ...more });
   for (const id of ids) await join(id);
   const fleet = await simulation.connectFleet();
   onTestFinished(() => {

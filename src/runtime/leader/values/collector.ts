@@ -1,5 +1,4 @@
 /** Keeps the value stream small: drops ended tasks and old logs under pressure, compacts, and purges what was released before the grace. */
-import { decideDropForValues } from '../../../domain/retention/decide-drops.ts';
 import { valuesToErase } from '../../../domain/retention/erasure-feature.ts';
 import {
   decideMoves,
@@ -22,7 +21,7 @@ import type { PartMove } from '../../../domain/cold/cold-model.ts';
 import { decidePartMoves } from '../../../domain/cold/departures.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
-import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
+import type { EarlyDrops } from './early-drops.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 8;
@@ -39,6 +38,7 @@ export class Collector {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #trimmer: LogTrimmer;
+  readonly #drops: EarlyDrops;
   /** The lowest message that is written and may yet be referred to. */
   readonly #lowestUnrecorded: () => number;
   /** Null until the fleet has a value stream. */
@@ -48,11 +48,13 @@ export class Collector {
     leader: ValuesLeader,
     keeper: StreamKeeper,
     trimmer: LogTrimmer,
+    drops: EarlyDrops,
     lowestUnrecorded: () => number,
   ) {
     this.#leader = leader;
     this.#keeper = keeper;
     this.#trimmer = trimmer;
+    this.#drops = drops;
     this.#lowestUnrecorded = lowestUnrecorded;
   }
 
@@ -85,11 +87,11 @@ export class Collector {
     const { state, options } = this.#leader;
     const graceMs = options.settings.valueGraceMs;
     keeper.usage.update(options.clock.now(), { first, liveBytes: state.liveValueBytes, graceMs });
+    // Ended tasks give way before open ones lose their logs.
+    const liveBytesMax = sustainedLiveBytes('ended', bytesMax, keeper.usage.steadyChurn);
+    const hasDroppedAll = yield* this.#drops.pass(bytesMax, liveBytesMax);
     yield* keeper.commit((context) => {
-      const before = context.state.tasks.size;
-      decideDropForValues(context, sustainedLiveBytes('ended', bytesMax, keeper.usage.steadyChurn));
-      // After a full batch, more ended tasks may be left to go first.
-      if (before - context.state.tasks.size < DROP_BATCH_MAX) this.#trimLogs(context, bytesMax);
+      if (hasDroppedAll) this.#trimLogs(context, bytesMax);
     });
     yield* this.#purge();
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;

@@ -31,6 +31,7 @@ import { partBytesWithin } from '../../values/transfer.ts';
 import type { BaseTexts } from '../../../domain/cold/bases.ts';
 import { AttemptBases } from './attempt-bases.ts';
 import { Collector } from './collector.ts';
+import { EarlyDrops } from './early-drops.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
 import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
 import { Uploads, type Uploader } from './uploads.ts';
@@ -55,6 +56,7 @@ export class LeaderValues {
   readonly bases: AttemptBases;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
+  readonly #drops: EarlyDrops;
   readonly #trimmer = new LogTrimmer();
   /** By task and hash, oldest first. */
   readonly #states = new Map<string, readonly Reference[]>();
@@ -74,7 +76,8 @@ export class LeaderValues {
     this.keeper = new StreamKeeper(leader);
     this.bases = new AttemptBases(leader, this.keeper.segments.bases);
     this.uploads = new Uploads(leader, this.keeper);
-    this.#collector = new Collector(leader, this.keeper, this.#trimmer, () =>
+    this.#drops = new EarlyDrops(leader, this.keeper, () => this.uploads.takeWanted());
+    this.#collector = new Collector(leader, this.keeper, this.#trimmer, this.#drops, () =>
       Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
     );
   }
@@ -116,6 +119,7 @@ export class LeaderValues {
     if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
     this.#mover?.observe(event);
     this.#trimmer.observe(event);
+    this.#drops.observe(event);
     this.bases.observe(event);
     this.recaller?.observe(event);
     if (type === 'values.opened') this.#collector.start();

@@ -91,7 +91,9 @@ function shorten(context: DecisionContext, fields: Omit<EventOf<'logs.shortened'
   context.emit({ type: 'logs.shortened', ...fields });
 }
 
+/** An ended task gives way whole, or not at all. */
 function logSegmentBytes(task: Task | undefined): number {
+  if (task !== undefined && isEnded(task)) return 0;
   return sumOf(
     logKinds.flatMap((kind) => segmentsOf(task ?? {}, kind)),
     segmentBytes,

@@ -6,7 +6,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
-import { lackOfRoom, streamShares } from '../../../domain/values/stream-room.ts';
+import { lackOfRoom, roomOf, streamShares } from '../../../domain/values/stream-room.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -59,6 +59,7 @@ export class Uploads {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #uploads = new Map<string, Upload>();
+  readonly #wanted = new Set<number>();
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper) {
     this.#leader = leader;
@@ -80,6 +81,13 @@ export class Uploads {
     upload.isUsed = upload.isRecorded = true;
     upload.expiresAt = this.#now + IDLE_MS;
     return upload.value;
+  }
+
+  /** For the values that were refused since the last call, the live bytes at which each would fit. Ended tasks give way to them. */
+  takeWanted(): number[] {
+    const wanted = [...this.#wanted];
+    this.#wanted.clear();
+    return wanted;
   }
 
   clear(): void {
@@ -203,7 +211,10 @@ export class Uploads {
       bytes: load.bytes + sumOf(unrecorded, (each) => each.bytes - each.received + each.pending.length),
       liveBytes: load.liveBytes + sumOf(unrecorded, (each) => each.bytes),
     };
-    return lackOfRoom(role === 'client' ? 'payload' : 'result', { ...load, ...promised }, bytes);
+    const writer = role === 'client' ? 'payload' : 'result';
+    const excess = bytes - roomOf(writer, { ...load, ...promised }).live;
+    if (excess > 0 && this.#wanted.size < UNFINISHED_MAX) this.#wanted.add(load.liveBytes - excess);
+    return lackOfRoom(writer, { ...load, ...promised }, bytes);
   }
 
   #add(upload: Upload, { bytes, offset = 0, data = '' }: UploadMessage, message: Incoming): void {

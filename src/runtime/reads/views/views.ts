@@ -305,6 +305,7 @@ export function statusView(state: FleetState, of: StatusFacts): StatusView {
     tasks: {
       total: state.tasks.size,
       byStatus: { ...counts.tasks },
+      ...(counts.tasksDroppedEarly !== undefined && { droppedEarly: counts.tasksDroppedEarly }),
       byType: Object.fromEntries(counts.tasksByType),
       retries: counts.retries,
       ...of.pace,
