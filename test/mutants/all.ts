@@ -31,6 +31,7 @@ import { taskOptions } from './task-options.ts';
 import { versions } from './versions.ts';
 import { waiting } from './waiting.ts';
 import { cold } from './cold.ts';
+import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -57,6 +58,7 @@ export const mutants: readonly Mutant[] = [
   ...lifetime,
   ...values,
   ...cold,
+  ...steadyLoad,
   ...machines,
   ...instanceMessages,
   ...versions,

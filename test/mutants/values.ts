@@ -94,8 +94,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'payloads take the room of results',
     file: uploads,
-    find: "streamShares[role === 'client' ? 'payload' : 'result']",
-    replace: 'streamShares.result',
+    find: "role === 'client' ? 'payload' : 'result'",
+    replace: "'result'",
     tests: stream(
       'a full stream refuses payloads and degrades the fleet, while tasks still end or are cancelled',
     ),

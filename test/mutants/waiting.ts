@@ -100,8 +100,8 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, retention',
     breaks: 'the bytes of a deleted task stay in the value stream',
     file: 'src/runtime/leader/values/collector.ts',
-    find: 'hasRoom ? valuesToErase(state) : 0',
-    replace: '0',
+    find: 'erase: valuesToErase(state)',
+    replace: 'erase: 0',
     tests: of(
       'simulation/ended-runs',
       'erases its bytes from the ledger, snapshots and values within two days, in a fleet that stays idle',

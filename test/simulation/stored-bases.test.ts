@@ -122,6 +122,21 @@ describe('a cold instance with a long state', () => {
     expect((await instance.snapshot()).context).toEqual({ text: textOf(4_000, 'other'), views: 1, items });
   });
 
+  test('that gets an event while its new base is being written keeps that event', async () => {
+    const { instance, shelf, pass, cool } = await coldCart();
+    const text = textOf(4_000, 'other');
+    await instance.request({ type: 'SET', text });
+    const write = shelf.write.bind(shelf);
+    const held: Parameters<typeof write>[] = [];
+    shelf.write = (...request) => void held.push(request);
+    while (held.length === 0) await pass(50);
+    await instance.request({ type: 'VIEW' });
+    shelf.write = write;
+    for (const request of held) write(...request);
+    await cool();
+    expect((await instance.snapshot()).context).toEqual({ text, views: 2, items: [] });
+  });
+
   test('goes on under a leader that has not read its bases', async () => {
     const { instance, join, ada, pass, stored } = await coldCart();
     await instance.request({ type: 'VIEW' });

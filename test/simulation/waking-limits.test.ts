@@ -68,7 +68,7 @@ test('while the stream awaits the grace, senders wait and the rest of the fleet 
   for (const id of refused.ids) await fleet.send(id, 'hello');
 });
 
-test.each([5, 75])(
+test.each([5, 150])(
   'a stream that is full of live data keeps memory within its reserve: %i messages at once',
   async (atOnce) => {
     const { shelf, pass, peak, sendToAll, state } = await coldListeners(150);

@@ -1,0 +1,76 @@
+/** The rules that keep a steady load steady: bases, the pace of compaction, and the limits on waking. */
+import { of, type Mutant, type Tests } from './mutant.ts';
+
+const bases = (title: string): Tests => of('simulation/stored-bases', title);
+const plans = (title: string): Tests => of('unit/compaction', title);
+const waking = (title: string): Tests => of('simulation/waking-limits', title);
+const compaction = 'src/domain/values/compaction.ts';
+const limits = 'src/domain/capacity/waking-limits.ts';
+
+const rows: readonly Omit<Mutant, 'rule'>[] = [
+  {
+    breaks: 'a base is written below format 5',
+    file: 'src/domain/cold/bases.ts',
+    find: 'format < formatFor.storedBases ||',
+    replace: 'format < 0 ||',
+    tests: bases('comes back whole in format 4'),
+  },
+  {
+    breaks: 'an edit of a base forgets the earlier ones',
+    file: 'src/domain/values/base-edits.ts',
+    find: 'earlier === undefined ? next : composed(earlier, next)',
+    replace: 'next',
+    tests: bases('looks the same to every reader, awake or cold'),
+  },
+  {
+    breaks: 'a new base lacks the edit of the old one',
+    file: 'src/runtime/leader/values/plan-segments.ts',
+    find: 'resolved(value, new Map([[id, base]]))',
+    replace: 'base',
+    tests: bases('gets a new base once its edit has cost as much, or most of it is replaced'),
+  },
+  {
+    breaks: 'a base is recorded for a task that has woken meanwhile',
+    file: 'src/domain/cold/departures.ts',
+    find: "each.kind === 'core' || isBase(each)",
+    replace: "each.kind === 'core'",
+    tests: bases('that gets an event while its new base is being written keeps that event'),
+  },
+  {
+    breaks: 'compaction counts messages instead of bytes',
+    file: compaction,
+    find: 'gain += garbage - (source === undefined ? 0 : copiedBytesOf(source));',
+    replace: 'gain += garbage - (source === undefined ? 0 : 1);',
+    tests: plans('compaction when'),
+  },
+  {
+    breaks: 'copies take the room of writers',
+    file: compaction,
+    find: 'Math.min(fillMax - bytes, roundBytesOf(facts, recordBytes))',
+    replace: 'roundBytesOf(facts, recordBytes)',
+    tests: plans('is never refused at the bound'),
+  },
+  {
+    breaks: 'compaction waits until garbage equals the live data',
+    file: compaction,
+    find: 'isPressed(input, unreleased, garbage)\n',
+    replace: 'garbage < 0\n',
+    tests: plans('is never refused at the bound'),
+  },
+  {
+    breaks: 'messages wake cold tasks until the fleet is full',
+    file: limits,
+    find: 'if (!isHeld && !isReserveLow(fleet))',
+    replace: 'if (!isReserveLow(fleet))',
+    tests: waking('while the stream awaits the grace, senders wait and the rest of the fleet works'),
+  },
+  {
+    breaks: 'recalls have no bound',
+    file: limits,
+    find: 'backlog.isStreamFull && reserveUseOf(fleet) < LAST_RECALLS_SHARE',
+    replace: 'backlog.isStreamFull',
+    tests: waking('a stream that is full of live data keeps memory within its reserve'),
+  },
+];
+
+export const steadyLoad: readonly Mutant[] = rows.map((row) => ({ rule: 'steady load', ...row }));
