@@ -32,6 +32,12 @@ const releases = {
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
+  '0.4.0': {
+    commit: 'b85c1ef0',
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
+    index: 'dist/lib/index.cjs',
+    command: 'dist/lib/command.cjs',
+  },
 } as const;
 
 export interface OldRelease {

@@ -153,9 +153,13 @@ async function run(options: RunOptions): Promise<Verdict> {
   };
 }
 
-/** A fifth of the fleets start in the base format and a fifth in the previous one. Both are raised with work in flight. */
+/**
+ * A fifth of the fleets start in the previous format, and a fifth in the formats before that one, in turn. All of these are raised
+ * with work in flight.
+ */
 function firstFormatOf(seed: number): number {
-  if (seed % 5 === 2) return FORMAT_BASE;
+  const olderFormats = FORMAT_LATEST - 1 - FORMAT_BASE;
+  if (seed % 5 === 2) return FORMAT_BASE + (Math.floor(seed / 5) % olderFormats);
   return seed % 5 === 4 ? FORMAT_LATEST - 1 : FORMAT_LATEST;
 }
 
