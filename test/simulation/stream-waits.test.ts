@@ -16,7 +16,7 @@ async function fullFleet({ tasks, ...options }: Options = {}) {
   const ran = (id: string): void => void runs.set(id, (runs.get(id) ?? 0) + 1);
   const report: Handler = async ({ id, payload }, { step, receive }) => {
     await step('render', () => (ran(id), payload === 'same' ? large : textOf(LARGE, id)));
-    await receive('approval');
+    return (await receive('approval')) === 'print' ? textOf(LARGE, `${id} printed`) : null;
   };
   const plain: Handler = ({ id }, { write }) => {
     ran(id);
@@ -41,7 +41,7 @@ async function fullFleet({ tasks, ...options }: Options = {}) {
     expect(await (await fleet.submit({ type: 'length', payload: 'abc' })).result()).toBe(3);
     return handle;
   };
-  return { ...all, runs, approve, enlarge, waiting };
+  return { ...all, reports, runs, approve, enlarge, waiting };
 }
 
 describe('in a full stream', () => {
@@ -112,6 +112,15 @@ describe('in a full stream', () => {
     await pass(MINUTE);
     expect(taken).toEqual(['grow', 'ping']);
     expect((await instance.snapshot()).context).toEqual({ text: large });
+  });
+
+  test('the workflows that fill it can end with large results of their own', async () => {
+    const { reports } = await fullFleet();
+    for (const each of reports) await each.send('print');
+    const results = await Promise.all(reports.map((each) => each.result()));
+    expect(results.map((text, i) => text === textOf(LARGE, `${reports[i]?.id} printed`))).not.toContain(
+      false,
+    );
   });
 
   test('a smaller value does not wait behind a larger one', async () => {

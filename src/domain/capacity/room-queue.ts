@@ -19,7 +19,7 @@ import {
   type LimitedState,
 } from './capacity.ts';
 import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
-import { roomWaitOf, waitsForStream } from './room-wait.ts';
+import { freesStream, roomWaitOf, waitsForStream } from './room-wait.ts';
 
 /** Tasks that have been called and have not used their room yet. More would only be refused again. */
 const CALLED_MAX = 16;
@@ -40,14 +40,18 @@ interface Place {
 /** Asks the attempt's agent to offer the results that it holds. */
 export type OfferRequest = Pick<Attempt, 'agent' | 'incarnation' | 'attempt'> & { readonly id: TaskId };
 
+/** Whether the value stream has room for this many bytes. `isEnding`: they are results for which `freesStream` holds. */
+type StreamRoom = (bytes: number, isEnding: boolean) => boolean;
+
 export class RoomQueue implements RoomKeeper {
   readonly #fleet: LimitedState;
   readonly #reserve: Reserve;
-  readonly #hasStreamRoom: (bytes: number) => boolean;
+  readonly #hasStreamRoom: StreamRoom;
   readonly #queues = {
     bytes: new KeyedHeap<Place>(goesFirst),
     tasks: new KeyedHeap<Place>(goesFirst),
     stream: new KeyedHeap<Place>(goesFirst),
+    ending: new KeyedHeap<Place>(goesFirst),
   };
   /** The tasks that wait for the value stream, with the size of their values. A new leader assumes 0 until their agents say it again. */
   readonly #uploads = new Map<TaskId, number>();
@@ -59,7 +63,7 @@ export class RoomQueue implements RoomKeeper {
   readonly #waiting = new Set<TaskId>();
   #nextAt = Infinity;
 
-  constructor(fleet: LimitedState, hasStreamRoom: (bytes: number) => boolean = () => true) {
+  constructor(fleet: LimitedState, hasStreamRoom: StreamRoom = () => true) {
     this.#fleet = fleet;
     this.#hasStreamRoom = hasStreamRoom;
     this.#reserve = new Reserve(fleet);
@@ -149,8 +153,7 @@ export class RoomQueue implements RoomKeeper {
     for (let task = next(); task !== undefined; task = next()) {
       const { id } = task.spec;
       const request = this.#offerRequestOf(task);
-      this.#queues.bytes.remove(id);
-      this.#queues.stream.remove(id);
+      for (const queue of ['bytes', 'stream', 'ending'] as const) this.#queues[queue].remove(id);
       if (request === null) context.emit({ type: 'task.due', id });
       else requests.push(request);
       this.#called.set(id, at + CALL_MS);
@@ -166,12 +169,16 @@ export class RoomQueue implements RoomKeeper {
 
   /** The task whose value the stream can take now, beside those of the tasks that have been called. */
   #nextForStream(at: number): Task | undefined {
-    const first = this.#queues.stream.peek();
-    if (first === undefined || at < this.#streamLookAt) return undefined;
+    const { ending, stream } = this.#queues;
+    if (ending.size + stream.size === 0 || at < this.#streamLookAt) return undefined;
     const called = [...this.#called.keys()].filter((id) => this.#uploads.has(id));
     if (called.length >= STREAM_CALLED_MAX) return undefined;
-    if (this.#hasStreamRoom(sumOf([first.key, ...called], (id) => this.#uploads.get(id) ?? 0)))
-      return first.task;
+    for (const queue of [ending, stream]) {
+      const first = queue.peek();
+      if (first === undefined) continue;
+      const bytes = sumOf([first.key, ...called], (id) => this.#uploads.get(id) ?? 0);
+      if (this.#hasStreamRoom(bytes, queue === ending)) return first.task;
+    }
     this.#streamLookAt = at + STREAM_LOOK_MS;
     return undefined;
   }
@@ -246,7 +253,7 @@ export class RoomQueue implements RoomKeeper {
     const rank = [hasBegun(task) ? 0 : 1, ordinal, -(parent?.level ?? 0), task.ordinal];
     const bytes = this.#uploads.get(id);
     if (bytes === undefined) this.#queues[wait === 'tasks' ? wait : 'bytes'].set({ key: id, task, rank });
-    else this.#queues.stream.set({ key: id, task, rank: [bytes, ...rank] });
+    else this.#queues[freesStream(task) ? 'ending' : 'stream'].set({ key: id, task, rank: [bytes, ...rank] });
     this.#waiting.add(id);
   }
 

@@ -4,6 +4,7 @@
  */
 import { currentAttempt, type Task } from '../base/state.ts';
 import type { Shortfall } from '../base/decision.ts';
+import { largeValuesOf } from '../values/holders.ts';
 
 /** `held`: the attempt's agent holds commits or an outcome, which are to be stored before the task continues. Format 4. */
 export type RoomWait = Shortfall | 'held';
@@ -41,6 +42,11 @@ export function waitsForStream(task: Task): boolean {
 /** Whether the task's handler has returned, and only its result waits for room. */
 export function isResultHeld(task: Task): boolean {
   return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name === streamWaitNames.result;
+}
+
+/** Whether storing the task's held result would end a task that has large values in the stream. It may use the share `ending`. */
+export function freesStream(task: Task): boolean {
+  return isResultHeld(task) && largeValuesOf(task).length > 0;
 }
 
 export function roomWaitOf(task: Task): RoomWait | null {

@@ -20,16 +20,19 @@ export const streamShares = {
   /** Above this, no parts of tasks move to the stream. */
   segments: 0.72,
   result: 0.8,
+  /** For a result that ends a task with large values. Those can then give way, so open tasks that fill the stream can still end. */
+  ending: 0.9,
 } as const;
 
 /** Who writes to the stream: a client, the leader with parts of tasks, or an attempt. */
-export type Writer = 'payload' | 'segments' | 'result';
+export type Writer = 'payload' | 'segments' | 'result' | 'ending';
 
 /** Shares up to which each may fill the stream, garbage included. Only writing faster than compaction can follow reaches them. */
 export const streamFill: Readonly<Record<Writer | 'compaction', number>> = {
   payload: 0.9,
   segments: 0.92,
   result: 0.95,
+  ending: 0.95,
   /** Leaves room for the broker's own bytes in each message. */
   compaction: 0.98,
 };

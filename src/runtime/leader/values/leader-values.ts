@@ -12,6 +12,7 @@ import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { largeValueNeededBy, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { hasRoomToRecall } from '../../../domain/capacity/waking-limits.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
+import { freesStream } from '../../../domain/capacity/room-wait.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
 import { decideLoss } from '../../../domain/values/decide-values.ts';
@@ -209,9 +210,11 @@ export class LeaderValues {
     const { requestQueue, state, phase } = this.#leader;
     if (phase !== 'leading') return;
     if (agent === null) this.uploads.receive(this.#clientOf(message), body, message);
-    else if (isCurrent(state, agent, body))
-      this.uploads.receive({ role: 'agent', name: agent }, body, message, heldAlready(state, body));
-    else requestQueue.refuseLater(message, notAssigned);
+    else if (isCurrent(state, agent, body)) {
+      const task = state.tasks.get(body.attempt?.id as TaskId);
+      const from = { role: 'agent', name: agent, isEnding: task !== undefined && freesStream(task) } as const;
+      this.uploads.receive(from, body, message, heldAlready(state, body));
+    } else requestQueue.refuseLater(message, notAssigned);
   }
 
   #read(agent: AgentId | null, body: ReadValueMessage, message: Incoming): void {

@@ -6,7 +6,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
-import { lackOfRoom, roomOf, streamShares } from '../../../domain/values/stream-room.ts';
+import { lackOfRoom, roomOf, streamShares, type Writer } from '../../../domain/values/stream-room.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -22,6 +22,8 @@ export interface Uploader {
   readonly role: 'client' | 'agent';
   /** The agent's id, or the client's name. Empty for a client without one, whose uploads only their random ids protect. */
   readonly name: string;
+  /** It uploads a result that frees the stream: see `freesStream`. */
+  readonly isEnding?: boolean;
 }
 
 interface Upload {
@@ -176,11 +178,12 @@ export class Uploads {
   }
 
   /** Whether agents could upload this many bytes now. If the stream's size is unknown, only an upload can tell. */
-  hasRoomForResult(bytes: number): boolean {
-    return this.#refusalOfFull('agent', bytes) === null;
+  hasRoomForResult(bytes: number, isEnding: boolean): boolean {
+    return this.#refusalOfFull(writerOf({ role: 'agent', isEnding }), bytes) === null;
   }
 
-  #refusalOfRoom({ role }: Uploader, bytes: number): Problem | null {
+  #refusalOfRoom(from: Uploader, bytes: number): Problem | null {
+    const { role } = from;
     const { facts } = this.#keeper;
     const peers = this.#current().filter((each) => each.value === null && each.role === role);
     if (facts === null || peers.length >= UNFINISHED_MAX) return busy;
@@ -190,20 +193,20 @@ export class Uploads {
         'TOO_LARGE',
         `the value has ${bytes} bytes; the limit is ${bytesMax}, a fifth of the value stream; enlarge the stream`,
       );
-    const full = this.#refusalOfFull(role, bytes);
+    const full = this.#refusalOfFull(writerOf(from), bytes);
     // An agent does not wait in its slot for a stream that is full.
     return full !== null && role === 'agent' ? { ...full, isLasting: true } : full;
   }
 
-  #refusalOfFull(role: Uploader['role'], bytes: number): Problem | null {
-    const why = this.#lackOfRoom(role, bytes);
+  #refusalOfFull(writer: Writer, bytes: number): Problem | null {
+    const why = this.#lackOfRoom(writer, bytes);
     if (why === null) return null;
     this.#keeper.foundFull(why);
     return problem('LIMIT_REACHED', `the value stream ${why}`);
   }
 
   /** The uploads that the ledger does not know yet count as if it did. */
-  #lackOfRoom(role: Uploader['role'], bytes: number): string | null {
+  #lackOfRoom(writer: Writer, bytes: number): string | null {
     const { load } = this.#keeper;
     if (load === null) return null;
     const unrecorded = this.#current().filter(({ isRecorded }) => !isRecorded);
@@ -211,7 +214,6 @@ export class Uploads {
       bytes: load.bytes + sumOf(unrecorded, (each) => each.bytes - each.received + each.pending.length),
       liveBytes: load.liveBytes + sumOf(unrecorded, (each) => each.bytes),
     };
-    const writer = role === 'client' ? 'payload' : 'result';
     const excess = bytes - roomOf(writer, { ...load, ...promised }).live;
     if (excess > 0 && this.#wanted.size < UNFINISHED_MAX) this.#wanted.add(load.liveBytes - excess);
     return lackOfRoom(writer, { ...load, ...promised }, bytes);
@@ -278,6 +280,11 @@ export class Uploads {
     });
     upload.expiresAt = this.#now + UNUSED_MS;
   }
+}
+
+function writerOf({ role, isEnding }: Omit<Uploader, 'name'>): Writer {
+  if (role === 'client') return 'payload';
+  return isEnding === true ? 'ending' : 'result';
 }
 
 function keyOf({ role, name }: Uploader, id: string): string {

@@ -23,8 +23,9 @@ export class LeaderRoom {
 
   constructor(leader: CallingLeader) {
     this.#leader = leader;
-    this.queue = new RoomQueue({ state: leader.state, settings: leader.options.settings }, (bytes) =>
-      leader.values.uploads.hasRoomForResult(bytes),
+    this.queue = new RoomQueue(
+      { state: leader.state, settings: leader.options.settings },
+      (bytes, isEnding) => leader.values.uploads.hasRoomForResult(bytes, isEnding),
     );
   }
 
