@@ -41,21 +41,21 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: compaction,
     find: 'gain += garbage - (source === undefined ? 0 : copiedBytesOf(source));',
     replace: 'gain += garbage - (source === undefined ? 0 : 1);',
-    tests: plans('compaction when'),
+    tests: plans('compaction when many tiny messages lie behind a large one'),
   },
   {
     breaks: 'copies take the room of writers',
     file: compaction,
     find: 'Math.min(fillMax - bytes, roundBytesOf(facts, recordBytes))',
     replace: 'roundBytesOf(facts, recordBytes)',
-    tests: plans('is never refused at the bound'),
+    tests: plans('is never refused at the bound for a churn of 0.06'),
   },
   {
     breaks: 'compaction waits until garbage equals the live data',
     file: compaction,
     find: 'isPressed(input, unreleased, garbage)\n',
     replace: 'garbage < 0\n',
-    tests: plans('is never refused at the bound'),
+    tests: plans('is never refused at the bound for a churn of 0.06'),
   },
   {
     breaks: 'messages wake cold tasks until the fleet is full',
@@ -69,7 +69,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: limits,
     find: 'backlog.isStreamFull && reserveUseOf(fleet) < LAST_RECALLS_SHARE',
     replace: 'backlog.isStreamFull',
-    tests: waking('a stream that is full of live data keeps memory within its reserve'),
+    tests: waking('a stream that is full of live data keeps memory within its reserve: 150 messages at once'),
   },
 ];
 
