@@ -9,6 +9,10 @@ const keeper = 'src/runtime/leader/values/stream-keeper.ts';
 const endpoints = 'src/runtime/leader/values/leader-values.ts';
 const places = 'src/runtime/leader/values/places.ts';
 const workflows = (title: string): Tests => of('simulation/large-workflows', title);
+const unreadable = of(
+  'simulation/unreadable-records',
+  'that %s holds only its own task, until it can be read',
+);
 const uploads = 'src/runtime/leader/values/uploads.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
@@ -161,18 +165,32 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('unit/compaction', 'rounds of compaction whose leaders die leave room for another'),
   },
   {
-    breaks: 'a damaged record is served',
-    file: endpoints,
-    find: 'isIntact(data, record)',
-    replace: 'data.length > 0',
-    tests: stream('a damaged record fails its task alone, and compaction never moves it'),
-  },
-  {
-    breaks: 'compaction copies bytes that do not match their digest',
-    file: keeper,
-    find: 'isIntact(data, each.part)',
+    breaks: 'bytes that do not match their digest are served and copied',
+    file: 'src/runtime/values/records.ts',
+    find: 'digestOf(data) === hash',
     replace: 'data.length > 0',
     tests: of('simulation/compaction-reads', 'keeps its original while reads give a flipped bit'),
+  },
+  {
+    breaks: 'an unreadable segment fails its task',
+    file: 'src/runtime/values/segment-reader.ts',
+    find: "problem('LIMIT_REACHED', ",
+    replace: "problem('LEDGER_BROKEN', ",
+    tests: unreadable,
+  },
+  {
+    breaks: 'a task with an unreadable record is assigned again and again',
+    file: 'src/domain/placement/placement.ts',
+    find: 'this.#options.isUnreadable?.(task) !== true',
+    replace: 'task.ordinal >= 0',
+    tests: unreadable,
+  },
+  {
+    breaks: 'an attempt with an unreadable record keeps its slot',
+    file: endpoints,
+    find: ' || !this.recalls.isUnreadable(task)',
+    replace: ' || attempt > 0',
+    tests: unreadable,
   },
   {
     breaks: 'an agent that cannot fetch a large payload gets null',

@@ -306,7 +306,7 @@ describe('without a usable stream', () => {
     expect(await task.outcome()).toMatchObject({ status: 'failed', error });
   });
 
-  test('a damaged part fails its task alone, and `verify` names it', async () => {
+  test('a damaged part holds its task alone, and `verify` names it', async () => {
     const { talked, cool, shelf, stored, state, world, settled } = await coldFleet();
     const [damaged, intact] = [await talked(1, 'a'), await talked(1, 'b')];
     await cool();
@@ -324,10 +324,8 @@ describe('without a usable stream', () => {
     const problems = [`message ${sequence} of the value stream, which task ${damaged.id} needs, is damaged`];
     expect(await settled(report)).toMatchObject({ problems });
     for (const task of [damaged, intact]) await task.send('end');
-    expect(await damaged.outcome()).toMatchObject({
-      error: { message: expect.stringContaining('is damaged') },
-    });
     expect(await intact.result()).toMatchObject({ isWhole: true });
+    expect(await damaged.status()).toBe('pending');
   });
 
   test('a full one takes no more, and the fleet works in memory', async () => {

@@ -35,7 +35,7 @@ describe.each([
     await pass(MINUTE);
     const [kept, written] = [[...shelf.contents!.messages.keys()], shelf.contents!.last];
     expect(kept).toEqual(expect.arrayContaining(originals));
-    expect(await reasons()).toContain(`compaction waits for message ${originals[0]}`);
+    expect(await reasons()).toContain(`message ${originals[0]} of the value stream`);
     await pass(MINUTE);
     expect(shelf.contents!.last).toBe(written);
 

@@ -92,7 +92,7 @@ describe('a workflow', () => {
     });
   });
 
-  test('fails if a saved value is damaged', async () => {
+  test('waits while a saved value is damaged', async () => {
     const flow: Handler = async (_, { step, receive }) =>
       [await step('page', () => huge), await receive('go')].length;
     const { fleet, pass, shelf, world, checks } = await valueFleet({
@@ -106,7 +106,8 @@ describe('a workflow', () => {
     shelf.contents?.messages.get(2)?.fill(32, 0, 8);
     world.host((await fleet.task(task.id)).attempts[0]?.agent ?? '').crash();
     await task.send('go');
-    expect((await task.outcome()).error).toMatchObject({ code: 'LEDGER_BROKEN' });
+    await pass(30 * SECOND);
+    expect((await fleet.explain(task.id)).text).toContain('does not match its digest');
   });
 });
 

@@ -2,7 +2,8 @@
  * A reference implementation of placement, slow and obvious: for every single choice look at all waiting tasks and all agents.
  * Knows nothing of classes, queues or heaps.
  */
-import type { PlacementOptions, Placed } from '../../src/domain/placement/placement.ts';
+import type { Placed } from '../../src/domain/placement/placement.ts';
+import type { PlacementOptions } from '../../src/domain/placement/placement-options.ts';
 import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import { mustRunAlone, patienceOf } from '../../src/domain/tasks/running-alone.ts';
 import type { FleetState, Member, Task } from '../../src/domain/base/state.ts';

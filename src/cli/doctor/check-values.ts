@@ -1,6 +1,7 @@
 /** Checks the value stream against the ledger. A fleet that has never needed one gets a finding only if it could not have one. */
 import type { FleetState } from '../../domain/base/state.ts';
 import { mebibytes } from '../../domain/capacity/ledger-size.ts';
+import { damageRemedy } from '../../domain/values/damage-text.ts';
 import { lackOfRoom } from '../../domain/values/stream-room.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
@@ -9,7 +10,7 @@ import type { LedgerSource } from '../../runtime/reads/index.ts';
 import { misconfigurationOf } from './check-jetstream.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
-import { ProbeReplySchema, VALUE_HEADER } from '../../wire/messages/values.ts';
+import { ProbeReplySchema, VALUE_HEADER, type ProbeReply } from '../../wire/messages/values.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 
 const check = 'value stream';
@@ -21,8 +22,8 @@ export async function checkValues(
   diagnostics: Diagnostics,
 ): Promise<Finding[]> {
   const name = diagnostics.subjects.valueStream;
-  const obstacle = await leadersObstacle(diagnostics);
-  if (obstacle !== null && /permission|forbid|may not/i.test(obstacle))
+  const { obstacle, damage } = await probeLeader(diagnostics);
+  if (obstacle !== undefined && /permission|forbid|may not/i.test(obstacle))
     return [
       (state.valueStream === null ? warning : error)(
         check,
@@ -33,12 +34,11 @@ export async function checkValues(
   // A stream that cannot be used as it is configured has its own finding.
   if (misconfigurationOf('values', diagnostics)?.verdict === 'error') return [];
   if (state.valueStream === null) return checkRoom(diagnostics);
+  if (damage !== undefined) return [error(check, damage.text, damage.remedy)];
   try {
     const { stream, problems } = await archive.inspectValues(state, false);
     if (stream === null || problems.length > 0)
-      return [
-        error(check, problems.join('; '), `restore ${name} from a backup, or run \`conclave accept-loss\``),
-      ];
+      return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
     const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;
     if (lackOfRoom('payload', { ...stream, liveBytes: state.liveValueBytes, recordBytes: 0 }, 1) === null)
       return [ok(check, found)];
@@ -69,8 +69,8 @@ function checkRoom({ account, streams, settings }: Diagnostics): Finding[] {
   return [ok(check, found)];
 }
 
-/** Only the leader knows what its own credentials allow. Null also if it does not answer, which another check reports. */
-function leadersObstacle({ ports, subjects }: Diagnostics): Promise<string | null> {
+/** Only the leader knows what its own credentials allow, and what it has failed to read. Empty if it does not answer, which another check reports. */
+function probeLeader({ ports, subjects }: Diagnostics): Promise<ProbeReply> {
   const probe = {
     subject: subjects.api('barrier'),
     data: new Uint8Array(0),
@@ -81,7 +81,7 @@ function leadersObstacle({ ports, subjects }: Diagnostics): Promise<string | nul
     ports.bus.request(probe, (outcome) => {
       const reply =
         outcome.kind === 'reply' ? validatorFor(ProbeReplySchema).admit(outcome.data, outcome.headers) : null;
-      resolve(reply?.kind === 'ok' ? (reply.value.obstacle ?? null) : null);
+      resolve(reply?.kind === 'ok' ? reply.value : {});
     });
   });
 }

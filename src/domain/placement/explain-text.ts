@@ -22,6 +22,12 @@ import { runningStepsText } from '../workflows/running-steps-text.ts';
 import { triesOf } from '../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 
+/** Why a pending task waits, or may be waiting, for its data in the value stream. */
+export interface StreamWait {
+  readonly why: string;
+  readonly isCertain: boolean;
+}
+
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> &
   Announcements & {
@@ -29,6 +35,7 @@ export type Facts = Omit<Explanation, 'text'> &
     readonly chances: readonly Chance[];
     readonly state: FleetState;
     readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
+    readonly streamWait?: StreamWait | null;
     /** Ledger time. */
     readonly now: number;
   };
@@ -50,8 +57,13 @@ function statusText(facts: Facts): string {
       return approvalText(facts);
     case 'scheduled':
       return scheduledText(facts);
-    case 'pending':
-      return `${pendingText(facts)}${aloneText(facts)}${aheadText(facts)}`;
+    case 'pending': {
+      const { why, isCertain } = facts.streamWait ?? {};
+      if (isCertain === true)
+        return `waits for its data, which is read again every second: ${why}; that uses no retry, and conclave doctor has the remedies`;
+      const doubt = why === undefined ? '' : `; it may be waiting for its data, since ${why}`;
+      return `${pendingText(facts)}${aloneText(facts)}${aheadText(facts)}${doubt}`;
+    }
     case 'assigned': {
       const emptied = emptiedFor(facts.state, task);
       if (emptied !== null)

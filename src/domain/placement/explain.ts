@@ -30,6 +30,7 @@ import {
   featureText,
   otherCodeText,
   versionText,
+  type StreamWait,
 } from './explain-text.ts';
 import type { People } from '../base/events.ts';
 import type {
@@ -74,6 +75,7 @@ export interface LiveFacts extends Announcements {
   /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
   readonly pendingTotal: number;
+  readonly streamWait?: StreamWait | null;
 }
 
 /** Maximum number of agents, and of voters, that are listed. */

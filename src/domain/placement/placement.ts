@@ -15,7 +15,6 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
-import { isXStateType } from '../base/actor-tasks.ts';
 import {
   abilityOf,
   canTake,
@@ -25,13 +24,11 @@ import {
   type Ability,
   type PresentAbility,
 } from './ability.ts';
-import type { HoldingOf } from '../capacity/holding.ts';
 import { codesToAvoid } from './other-code.ts';
-import { neededVersion } from '../versions/task-versions.ts';
-import { codeIn, type VersionsOf } from '../versions/versions.ts';
+import { codeIn } from '../versions/versions.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
-import { keepsStatus, memberOf, taskOf, type EventOf, type LedgerEvent } from '../base/events.ts';
-import { RECEIVABLE_BYTES, type MaxPayloadOf } from './message-size.ts';
+import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
+import { RECEIVABLE_BYTES } from './message-size.ts';
 import { pauseOf, requirementOf, signatureOf } from './pending-task.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import { busySince, isQuieter, isRoomier, quietRoomOf, type QuietRoom, type Room } from './rooms.ts';
@@ -47,24 +44,8 @@ import {
 import { Limiter } from './limiter.ts';
 import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
 import { isCachedAfter } from '../workflows/cached-values.ts';
-import { type FeaturesOf } from '../formats/agent-features.ts';
-
-export interface PlacementOptions {
-  /** The load that the agent reported, 0–1, or 0 if unknown. */
-  readonly loadOf: (id: AgentId) => number;
-  /** False if soft state, such as suspicion, rules out new assignments. */
-  readonly isEligible: (id: AgentId) => boolean;
-  /** Default: every agent can receive every task. Call `touch` when it changes. */
-  readonly maxPayloadOf?: MaxPayloadOf;
-  /** Default: every agent has every feature. Call `touch` when it changes. */
-  readonly featuresOf?: FeaturesOf;
-  /** Default: every agent has every version. Call `touch` when it changes. */
-  readonly versionsOf?: VersionsOf;
-  /** Default: no agent holds too many results. Call `touch` when it changes. */
-  readonly holdingOf?: HoldingOf;
-  /** While it is false, cold tasks stay pending, and take no slots. Default: true. */
-  readonly canRecall?: () => boolean;
-}
+import type { PlacementOptions } from './placement-options.ts';
+import { changesRequirement, endsWait } from './queue-changes.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -98,6 +79,8 @@ export class Placement {
   readonly #state: FleetState;
   readonly #options: PlacementOptions;
   readonly #waiting = new Queues();
+  /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
+  readonly #unreadable = new Set<TaskId>();
   readonly #limiter: Limiter;
   readonly #classes = new Map<string, AgentClass>();
   readonly #classOf = new Map<AgentId, AgentClass>();
@@ -180,6 +163,18 @@ export class Placement {
     this.#touched.add(id);
   }
 
+  /** Returns the tasks that are no longer unreadable to their queues, and tells whether there were any. */
+  releaseUnreadable(): boolean {
+    const before = this.#unreadable.size;
+    for (const id of this.#unreadable) {
+      const task = this.#state.tasks.peek(id);
+      if (task?.status === 'pending' && this.#options.isUnreadable?.(task) === true) continue;
+      this.#unreadable.delete(id);
+      if (task?.status === 'pending') this.#add(task);
+    }
+    return this.#unreadable.size < before;
+  }
+
   /** Places up to `limit` tasks in order. `assign` must emit the assignment or end the task, at ledger time `now` or later, before it returns. */
   place(limit: number, assign: (placed: Placed) => void, now = this.#state.at): number {
     this.#refresh();
@@ -231,7 +226,7 @@ export class Placement {
       if (room === undefined || !this.#limiter.hasPlace(queue)) continue;
       // Its group may have ended its turn in another queue since it was sorted.
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
-      if (isCurrent && this.#limiter.admitGroup(bucket)) {
+      if (isCurrent && !this.#setAsideIfUnreadable(bucket) && this.#limiter.admitGroup(bucket)) {
         if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
         this.#assign(bucket, this.#cachingAgent(queue, firstTask(bucket) as Task, room) ?? room.key, assign);
         placed += 1;
@@ -239,6 +234,14 @@ export class Placement {
       enter(queue);
     }
     return placed;
+  }
+
+  #setAsideIfUnreadable(bucket: Bucket): boolean {
+    const task = firstTask(bucket) as Task;
+    if (this.#options.isUnreadable?.(task) !== true) return false;
+    this.#limiter.release(task);
+    this.#waiting.take(bucket, () => this.#unreadable.add(task.spec.id));
+    return true;
   }
 
   /** The agent that has kept the task's saved values, if it can take the task and is not much busier than the best one. */
@@ -467,22 +470,6 @@ function takesNow(ability: Ability, requirement: Wanted['requirement']): boolean
 function isAhead(a: Head, b: Head): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   return a.turn === b.turn ? a.ordinal < b.ordinal : a.turn < b.turn;
-}
-
-/** A task needs the feature `durable` from its first message on, and any message may need more, or raise its version. */
-function changesRequirement(task: Task, { number, version, messageType }: EventOf<'task.messaged'>): boolean {
-  return (
-    number === 1 ||
-    task.durable?.large !== undefined ||
-    isXStateType(messageType) ||
-    (version !== undefined && version > neededVersion(task, number))
-  );
-}
-
-/** Whether the event can take a task out of `pending` without placement having chosen it. */
-function endsWait(event: LedgerEvent): boolean {
-  if (event.type === 'task.failed') return event.end === null;
-  return event.type === 'task.cancelled' || event.type === 'task.attemptResumed';
 }
 
 /** The class's best agent or, for a task that names its agent, that one if it is in the class and has a free slot. */

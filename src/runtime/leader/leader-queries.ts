@@ -1,6 +1,6 @@
 /** The queries that a leader answers, over its speculative state and what it knows of its members. */
 import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
-import type { FleetState } from '../../domain/base/state.ts';
+import type { FleetState, Task } from '../../domain/base/state.ts';
 import { Queries } from '../reads/queries.ts';
 import type { Liveness } from './watches/liveness.ts';
 import type { LeaderOptions } from './options.ts';
@@ -15,7 +15,10 @@ interface QueriedLeader {
   readonly room: { readonly capacity: Capacity };
   readonly liveness: Liveness;
   readonly workHealth: WorkHealth;
-  readonly values: { readonly keeper: { readonly segments: SegmentReader } };
+  readonly values: {
+    readonly keeper: { readonly segments: SegmentReader };
+    obstacleTo(task: Task): string | null;
+  };
 }
 
 export function leaderQueries(leader: QueriedLeader): Queries {
@@ -25,6 +28,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     fleet: subjects.fleet,
     state: () => leader.state,
     segments: leader.values.keeper.segments,
+    streamObstacleTo: (task) => leader.values.obstacleTo(task),
     memberState: (id) => leader.liveness.stateOf(id),
     suspicionOf: (id) => leader.liveness.suspicionOf(id),
     roster,

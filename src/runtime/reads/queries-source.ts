@@ -2,7 +2,7 @@
 import type { Broker } from '../../domain/health/durability.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
-import type { FleetState } from '../../domain/base/state.ts';
+import type { FleetState, Task } from '../../domain/base/state.ts';
 import type { TaskRetentionSettings } from '../../domain/retention/task-retention.ts';
 import type { Suspicion } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
@@ -38,6 +38,8 @@ export interface QueriesSource {
   readonly retention?: TaskRetentionSettings;
   /** Default: cold tasks are shown without what has moved to the value stream. */
   readonly segments?: SegmentReader | undefined;
+  /** Why the task waits for the value stream, or null. Only the leader knows. */
+  readonly streamObstacleTo?: (task: Task) => string | null;
   /** The state is historical. */
   readonly isPast?: true;
 }

@@ -25,6 +25,7 @@ import { SequenceWaiters } from './sequence-waiters.ts';
 import { Replica } from '../ledger/replica.ts';
 import { Roster } from '../heartbeats/roster.ts';
 import { LedgerSource } from './past/ledger-source.ts';
+import { unreadableNow } from '../values/segment-reader.ts';
 import { segmentsFrom } from './past/source.ts';
 
 export interface ReadReplicaOptions {
@@ -105,7 +106,7 @@ export class ReadReplica {
     this.queries = new Queries({
       fleet: options.subjects.fleet,
       state: () => this.state,
-      segments: segmentsFrom(this.#values),
+      segments: segmentsFrom(this.#values, unreadableNow),
       memberState: (id) => this.memberState(id),
       suspicionOf: (id) => (this.#isUnresponsive(id) ? 'inbox' : 'beats'),
       roster: this.roster,

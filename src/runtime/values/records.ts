@@ -1,24 +1,49 @@
-/** Reads records from the value stream, for the leader and for `conclave verify`. */
-import { liveRecords, mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
+/** Checks records of the value stream against their digests, and finds who needs them. For the leader, and for `conclave verify`. */
+import { mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
+import {
+  bySequence,
+  holdersOf,
+  needsOfSegments,
+  needsOfValues,
+  type Need,
+} from '../../domain/values/needs.ts';
 import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
 import { answerTo, available, type Coroutine } from '../../coroutine.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
 
-/** The record's bytes as they are stored, or null if its message is missing. Throws `Abandoned`. */
-export function* readRecord(
-  stream: ValueStream,
-  id: string,
-  { sequence, offset, length }: Omit<Reference, 'hash'>,
-): Coroutine<Uint8Array | null> {
-  const read = available(yield* answerTo<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
-  return read.kind === 'message' ? read.data.subarray(offset, offset + length) : null;
+/**
+ * Why a read gave nothing, as a phrase that follows `message 7`. Neither proves a loss: nats-server reports a message as missing whenever
+ * it cannot load it, and another replica may be sound.
+ */
+export type Flaw = 'is missing' | 'does not match its digest';
+
+/** Tasks that a search looks at between two pauses. Each may have to be decompressed. */
+const TASKS_AT_ONCE = 1_000;
+
+/** The bytes that a reference names, if they match its digest. `message` is null if the broker did not return it. */
+export function partIn(message: Uint8Array | null, { offset, length, hash }: Reference): Uint8Array | Flaw {
+  if (message === null) return 'is missing';
+  const data = message.subarray(offset, offset + length);
+  return digestOf(data) === hash ? data : 'does not match its digest';
 }
 
-export function isIntact(data: Uint8Array, { hash }: Reference): boolean {
-  return digestOf(data) === hash;
+/** Searches all tasks for the parts that they have in these packs. The state may change during a pause. */
+export function* needsInPacks(
+  { tasks, packs }: FleetState,
+  sequences: ReadonlySet<number>,
+  pause?: () => Coroutine<void>,
+): Coroutine<Need[]> {
+  const needs: Need[] = [];
+  if (![...sequences].some((sequence) => packs.has(sequence))) return needs;
+  let searched = 0;
+  for (const task of tasks.values()) {
+    needs.push(...needsOfSegments(task).filter(({ part }) => sequences.has(part.sequence)));
+    searched += 1;
+    if (pause !== undefined && searched % TASKS_AT_ONCE === 0) yield* pause();
+  }
+  return needs;
 }
 
 export interface ValuesReport {
@@ -39,38 +64,21 @@ export function* inspectValues(
   const found = info.kind === 'found' ? info : null;
   const mismatch = mismatchOf(state, found, known.last);
   if (mismatch !== null) return { stream: found, problems: [`the value stream ${mismatch}`] };
-  const damaged = new Map<string, string>();
-  for (const record of isThorough ? liveRecords(state) : []) {
-    const data = yield* readRecord(stream, known.id, record);
-    if (data !== null && isIntact(data, record)) continue;
-    const [task = ''] = state.values.get(record.value)?.holders ?? [];
-    damaged.set(record.value, damageText(record.sequence, task, data));
-  }
-  const segments = isThorough ? yield* damagedSegments(stream, known.id, state) : [];
-  return { stream: found, problems: [...damaged.values(), ...segments] };
+  return { stream: found, problems: isThorough ? yield* unreadableMessages(stream, known.id, state) : [] };
 }
 
-/** Reads each pack once, and reports the first task that it fails. */
-function* damagedSegments(
-  stream: ValueStream,
-  id: string,
-  { tasks, packs }: FleetState,
-): Coroutine<string[]> {
-  const byPack = new Map<number, { readonly task: string; readonly part: Reference }[]>();
-  for (const { spec, segments = [] } of packs.size === 0 ? [] : tasks.values())
-    for (const part of segments.flatMap(({ parts }) => parts))
-      getOrMake(byPack, part.sequence, () => []).push({ task: spec.id, part });
+/** Reads each live message once, and reports the first task that it fails. */
+function* unreadableMessages(stream: ValueStream, id: string, state: FleetState): Coroutine<string[]> {
+  const all = [...needsOfValues(state), ...(yield* needsInPacks(state, new Set(state.packs.keys())))];
   const problems: string[] = [];
-  for (const [sequence, needed] of byPack) {
-    const data = yield* readRecord(stream, id, { sequence, offset: 0, length: Infinity });
-    const failed = needed.find(
-      ({ part }) => data === null || !isIntact(data.subarray(part.offset, part.offset + part.length), part),
-    );
-    if (failed !== undefined) problems.push(damageText(sequence, failed.task, data));
+  for (const [sequence, needs] of bySequence(all)) {
+    const read = available(yield* answerTo<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
+    const message = read.kind === 'message' ? read.data : null;
+    const failed = needs.filter(({ part }) => typeof partIn(message, part) === 'string');
+    const [task] = holdersOf(state, failed);
+    const flaw = message === null ? 'missing' : 'damaged';
+    if (task !== undefined)
+      problems.push(`message ${sequence} of the value stream, which task ${task} needs, is ${flaw}`);
   }
   return problems;
-}
-
-function damageText(sequence: number, task: string, data: Uint8Array | null): string {
-  return `message ${sequence} of the value stream, which task ${task} needs, is ${data === null ? 'missing' : 'damaged'}`;
 }

@@ -7,14 +7,17 @@ import type { Unavailable } from '../../ports.ts';
 import { Abandoned, answerTo, attempt, run, type Coroutine } from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/msgpack.ts';
 import { BaseCache } from './base-cache.ts';
-import { isIntact } from './records.ts';
+import { partIn, type Flaw } from './records.ts';
 import { present } from '../../lib/assert.ts';
 
 /** Returns a message of the stream with this id, or null if it is missing. Throws `Abandoned`. */
 export type MessageSource = (stream: string, sequence: number) => Coroutine<Uint8Array | null>;
 
-/** The items of a segment, or why reading it again will not help. */
+/** The items of a segment, or why it cannot be read. Only a loss that was accepted is final. */
 export type SegmentContent = readonly unknown[] | Problem;
+
+/** Turns a failed read into the problem of the query. Its message follows `a part of task t-1`. */
+export type FlawHandler = (part: Reference, flaw: Flaw) => Problem;
 
 type Fetched = Uint8Array | null | Unavailable;
 
@@ -24,15 +27,22 @@ export function isReadable(content: SegmentContent): content is readonly unknown
   return Array.isArray(content);
 }
 
+/** For a part that a task still needs. The query can be repeated. */
+export function unreadableNow({ sequence }: Reference, flaw: Flaw): Problem {
+  return problem('LIMIT_REACHED', `cannot be read now: message ${sequence} of the value stream ${flaw}`);
+}
+
 export class SegmentReader {
   readonly bases = new BaseCache();
   readonly #source: MessageSource;
+  readonly #onFlaw: FlawHandler;
   /** Oldest first. */
   readonly #cached = new Map<string, Uint8Array>();
   readonly #reading = new Map<string, ((fetched: Fetched) => void)[]>();
   #bytes = 0;
 
-  constructor(source: MessageSource) {
+  constructor(source: MessageSource, onFlaw: FlawHandler) {
+    this.#onFlaw = onFlaw;
     this.#source = source;
   }
 
@@ -45,8 +55,7 @@ export class SegmentReader {
     const chunks: Uint8Array[] = [];
     for (const part of parts) {
       const chunk = yield* this.#part(stream, part);
-      if (typeof chunk === 'string')
-        return problem('LEDGER_BROKEN', `is in message ${part.sequence} of the value stream, which ${chunk}`);
+      if (typeof chunk === 'string') return this.#onFlaw(part, chunk);
       chunks.push(chunk);
     }
     const items = decodeTrusted(Buffer.concat(chunks)) as readonly unknown[];
@@ -54,18 +63,16 @@ export class SegmentReader {
     return items;
   }
 
-  *#part(stream: string, part: Reference): Coroutine<Uint8Array | 'is no longer kept' | 'is damaged'> {
+  *#part(stream: string, part: Reference): Coroutine<Uint8Array | Flaw> {
     const key = `${stream} ${part.sequence}`;
-    const cut = (message: Uint8Array): Uint8Array => message.subarray(part.offset, part.offset + part.length);
-    const cached = this.#cached.get(key);
-    // A stream that has lost its end uses those sequences again.
-    if (cached !== undefined && isIntact(cut(cached), part)) return cut(cached);
+    const cached = partIn(this.#cached.get(key) ?? null, part);
+    // A cached message may be damaged, and a stream that has lost its end uses those sequences again.
+    if (typeof cached !== 'string') return cached;
     const message = yield* answerTo<Fetched>((done) =>
       this.#fetch(key, this.#source(stream, part.sequence), done),
     );
-    if (message === null) return 'is no longer kept';
-    if (!(message instanceof Uint8Array)) throw new Abandoned(message.reason);
-    return isIntact(cut(message), part) ? cut(message) : 'is damaged';
+    if (message === null || message instanceof Uint8Array) return partIn(message, part);
+    throw new Abandoned(message.reason);
   }
 
   #fetch(key: string, steps: Coroutine<Uint8Array | null>, done: (fetched: Fetched) => void): void {

@@ -50,6 +50,7 @@ const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 1_000;
 /** Room for the headers and the other fields of a part. */
 const ENVELOPE_BYTES = 1_500;
+const UNREADABLE_FIELD = 'value';
 const uploadValidator = validatorFor(UploadReplySchema);
 const partValidator = validatorFor(ValuePartSchema);
 
@@ -70,6 +71,15 @@ export function uploadedMessage(upload: string, type: unknown): object {
 /** Whether a request was refused because its uploads must be repeated. */
 export function isUploadGone({ code, fields }: Problem): boolean {
   return code === 'NOT_FOUND' && fields?.[0]?.field === UPLOAD_FIELD;
+}
+
+/** The refusal of a read whose record the stream did not return intact. The read can be repeated. */
+export function unreadableValue(message: string): Problem {
+  return problem('LIMIT_REACHED', message, [{ field: UNREADABLE_FIELD, message: 'cannot be read now' }]);
+}
+
+export function isUnreadableValue({ code, fields }: Problem): boolean {
+  return code === 'LIMIT_REACHED' && fields?.[0]?.field === UNREADABLE_FIELD;
 }
 
 /** Ends once the leader has stored all of `text`. */

@@ -6,6 +6,7 @@ import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 import type { Random } from '../../ports.ts';
 import {
   download,
+  isUnreadableValue,
   isUploadGone,
   upload,
   uploadedMessage,
@@ -131,7 +132,7 @@ export interface ValueAddress extends Pick<ReadValueMessage, 'task' | 'field'> {
 }
 
 export interface ValueReader {
-  /** The value's JSON text, or a range of it. Throws `LEDGER_BROKEN` if it is lost or damaged, and otherwise like a request. */
+  /** The value's JSON text, or a range of it. Throws `LEDGER_BROKEN` if its loss was accepted, and otherwise like a request. */
   readValue(address: ValueAddress, range?: ByteRange): Promise<Buffer>;
 }
 
@@ -211,7 +212,7 @@ export async function withLargeState(reader: ValueReader, snapshot: InstanceReco
   return whole;
 }
 
-/** The task with its large values in place of their previews. A value that is lost or damaged keeps its preview. */
+/** The task with its large values in place of their previews. A value that is lost, or stays unreadable, keeps its preview. */
 export async function withLargeValues(reader: ValueReader, task: TaskView): Promise<TaskView> {
   let whole = task;
   for (const field of ['payload', 'result'] as const) {
@@ -221,7 +222,8 @@ export async function withLargeValues(reader: ValueReader, task: TaskView): Prom
       const { [`${field}Preview` as const]: _, ...rest } = whole;
       whole = { ...rest, [field]: fromJsonText((await reader.readValue(address)).toString()) };
     } catch (error) {
-      if (problemOf(error).code !== 'LEDGER_BROKEN') throw error;
+      const failure = problemOf(error);
+      if (failure.code !== 'LEDGER_BROKEN' && !isUnreadableValue(failure)) throw error;
     }
   }
   return whole;

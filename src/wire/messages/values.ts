@@ -56,8 +56,15 @@ export const readOperations = {
 export const ValuePartSchema = Type.Object({ data: Base64 });
 export type ValuePart = Static<typeof ValuePartSchema>;
 
-/** `obstacle` is absent if the leader can ask about the stream. A leader of release 0.3.0 never has one. */
-export const ProbeReplySchema = Type.Object({ obstacle: Type.Optional(Type.String()) });
+/**
+ * `obstacle` is absent if the leader can ask about the stream. A leader of release 0.3.0 never has one. `damage` describes the live
+ * records that it has failed to read, from release 0.5.0 on.
+ */
+export const ProbeReplySchema = Type.Object({
+  obstacle: Type.Optional(Type.String()),
+  damage: Type.Optional(Type.Object({ text: Type.String(), remedy: Type.String() })),
+});
+export type ProbeReply = Static<typeof ProbeReplySchema>;
 
 /** Gives up the values that the value stream no longer has. */
 export const AcceptLossSchema = Closed({ lostValues: Type.Literal(true) });

@@ -20,7 +20,7 @@ export interface TransferOptions extends Pick<AgentDependencies, 'clock' | 'bus'
 type Large = Pick<LargeValue, 'bytes' | 'hash'>;
 
 /** After this long without a part of a value, an attempt gives its slot back. */
-const PATIENCE_MS = 5_000;
+export const PATIENCE_MS = 5_000;
 /** When its task is tried again. */
 const RETRY_MS = 5_000;
 /** After this long without a part of the payload, a voter abstains. */
@@ -100,11 +100,14 @@ export function fetchLargeValues(
   for (let i = 0; i < FETCHES_MAX; i += 1) next();
 }
 
+/** Ends an attempt whose input cannot be read now. It uses no retry. */
+export function retryLaterFor({ message }: Problem): Error {
+  return new RetryLater({ afterMs: RETRY_MS, message });
+}
+
 function errorFor(failure: Problem): Error | null {
   if (isWithdrawn(failure)) return null;
-  return errorKinds[failure.code].isRetryable
-    ? new RetryLater({ afterMs: RETRY_MS, message: failure.message })
-    : errorOf(failure);
+  return errorKinds[failure.code].isRetryable ? retryLaterFor(failure) : errorOf(failure);
 }
 
 function withTexts(page: WorkflowPage, texts: ReadonlyMap<string, string>): WorkflowPage {

@@ -2,10 +2,20 @@
 import { errorKinds, errorOf } from '../../../domain/base/errors.ts';
 import type { RequestOutcome } from '../../../ports.ts';
 import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../../wire/encoding/codec.ts';
-import { FetchReplySchema, type WorkflowPage, type FetchMessage } from '../../../wire/messages/workflows.ts';
+import {
+  FetchReplySchema,
+  NEWS_CURSOR,
+  type WorkflowPage,
+  type FetchMessage,
+} from '../../../wire/messages/workflows.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import { answered } from '../../messaging/answered.ts';
-import { fetchLargeValues, type TransferOptions } from '../payloads/large-values.ts';
+import {
+  fetchLargeValues,
+  PATIENCE_MS,
+  retryLaterFor,
+  type TransferOptions,
+} from '../payloads/large-values.ts';
 import { RESEND_MS } from '../../messaging/inbox-call.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 
@@ -14,6 +24,8 @@ export type PageFetcherOptions = TransferOptions;
 export interface PageRequest {
   readonly running: RunningAttempt;
   readonly cursor: string;
+  /** When the leader first refused this page, in monotonic time. */
+  readonly refusedAt?: number | undefined;
   /** `now`: the leader's ledger time, with a page of later messages. */
   readonly onPage: (page: WorkflowPage, now: number | undefined) => void;
   /** Called once. `isComplete` is false if the attempt was aborted, or is no longer assigned to this agent. */
@@ -50,7 +62,7 @@ export function takePage(
     if (whole instanceof Error) return request.onError(whole);
     request.onPage(whole, now);
     if (page.next === undefined) request.onDone(true);
-    else fetchPages(options, { ...request, cursor: page.next });
+    else fetchPages(options, { ...request, cursor: page.next, refusedAt: undefined });
   });
 }
 
@@ -60,6 +72,15 @@ function received(options: PageFetcherOptions, request: PageRequest, outcome: Re
     const { page, now } = heard.value;
     if (page === null) request.onDone(false);
     else takePage(options, page, request, now);
+  } else if (
+    heard.kind === 'refused' &&
+    heard.problem.code === 'LIMIT_REACHED' &&
+    !request.cursor.startsWith(NEWS_CURSOR)
+  ) {
+    // The leader may be unable to use the value stream. The handler has not begun, so the attempt can give its slot back.
+    const { refusedAt = options.clock.now() } = request;
+    if (options.clock.now() - refusedAt >= PATIENCE_MS) request.onError(retryLaterFor(heard.problem));
+    else options.clock.setTimeout(() => fetchPages(options, { ...request, refusedAt }), RESEND_MS / 2);
   } else if (heard.kind !== 'refused' || errorKinds[heard.problem.code].isRetryable) {
     options.clock.setTimeout(() => fetchPages(options, request), RESEND_MS / 2);
   } else if (heard.problem.code === 'NOT_A_MEMBER') request.onDone(false);

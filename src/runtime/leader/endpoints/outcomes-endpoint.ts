@@ -1,5 +1,5 @@
 /** Answers a client that asks for the outcomes of tasks, at once or when one of them ends. */
-import { errorKinds, errorOf, problem } from '../../../domain/base/errors.ts';
+import { errorKinds, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
@@ -34,25 +34,34 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
   const format = answerFormat(message);
   const reply = (views: readonly (OutcomeView | null)[]): object => {
     const sent = fittingOutcomes(readableBy(message, views), requestQueue.limitFor(message), format);
-    const ended = shown
+    const ended = views
       .slice(0, sent.length)
-      .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') && isWhole(sent[i]) ? id : []));
+      .flatMap((view, i) =>
+        view !== null && isOneOf(endStatuses, view.status) && isWhole(sent[i]) ? (view.id as TaskId) : [],
+      );
     leader.committer.afterCommit(() => retention.awaited.delivered(message, ended));
     if (!sent.includes(null)) return { outcomes: sent };
     return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
   };
   const look = (): (OutcomeView | null)[] => {
     const views: (OutcomeView | null)[] = [];
+    let unreadable: Problem | null = null;
     let room = requestQueue.limitFor(message).answerBytesMax;
     for (const { id, task } of shown) {
       // The task may have continued while a result was being read.
       const latest = task === undefined ? undefined : (latestOf(state, id) ?? task);
-      views.push(
-        latest === undefined ? null : Object.assign(outcomeView(withResult(leader, latest), format), { id }),
-      );
+      const whole = latest === undefined ? undefined : withResult(leader, latest);
+      if (whole !== undefined && 'code' in whole) {
+        // A long poll may leave out a task whose result cannot be read now, so that the client still gets the other outcomes.
+        if (areAllShown) throw errorOf(whole);
+        unreadable = whole;
+        continue;
+      }
+      views.push(whole === undefined ? null : Object.assign(outcomeView(whole, format), { id }));
       room -= bytesToRead(latest?.result);
       if (room < 0) break;
     }
+    if (unreadable !== null && views.length === 0) throw errorOf(unreadable);
     return views;
   };
   queries.cold.complete(look, (outcome) => {
@@ -61,11 +70,11 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
   });
 }
 
-/** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. */
-function withResult({ queries }: Leader, stored: Task): Task {
+/** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. One that cannot be read now gives the reason. */
+function withResult({ queries }: Leader, stored: Task): Task | Problem {
   if (!needsRead(stored.result)) return stored;
   const { task, problem: why } = queries.cold.shown(stored);
   if (why === undefined) return task;
-  if (errorKinds[why.code].isRetryable) throw errorOf(why);
+  if (errorKinds[why.code].isRetryable) return why;
   return { ...task, status: 'failed', result: undefined, error: { message: why.message, code: why.code } };
 }

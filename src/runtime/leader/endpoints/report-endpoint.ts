@@ -3,7 +3,14 @@ import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { ranVersion } from '../../../domain/versions/task-versions.ts';
 import type { TaskChanges } from '../../../domain/reports/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
-import { ConclaveError, invalid, invalidField, problem, problemOf } from '../../../domain/base/errors.ts';
+import {
+  ConclaveError,
+  errorKinds,
+  invalid,
+  invalidField,
+  problem,
+  problemOf,
+} from '../../../domain/base/errors.ts';
 import type { AgentId, Incarnation, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { currentAttempt, presentMember } from '../../../domain/base/state.ts';
@@ -259,5 +266,16 @@ export function fetchPage(
     if (isGone || durable === undefined) return { term, page: null };
     return { term, page: pageOf(durable, { ...wanted, read: (value) => cold.saved(task, value) }).page };
   };
-  requestQueue.readCold(message, view, durable === undefined);
+  leader.queries.cold.complete(
+    () => view(leader.queries.cold),
+    (outcome) => {
+      if (leader.phase === 'over') return;
+      if ('value' in outcome) requestQueue.read(message, () => outcome.value, outcome.value.page === null);
+      else if (!errorKinds[outcome.problem.code].isRetryable)
+        requestQueue.refuseLater(message, outcome.problem);
+      else if (leader.values.takeBackIfUnreadable(fetch))
+        requestQueue.read(message, (): FetchReply => ({ term, page: null }), true);
+      else requestQueue.refuse(message, outcome.problem);
+    },
+  );
 }

@@ -140,14 +140,15 @@ export class RequestQueue {
   }
 
   /** Like `read`, for a query that may need the value stream. It is refused with the `ConclaveError` that the query throws. */
-  readCold(message: Incoming, query: (cold: ColdReader) => unknown, isConsistent = false): void {
+  readCold(message: Incoming, query: (cold: ColdReader) => unknown): void {
     const { cold } = this.#leader.queries;
     cold.complete(
       () => query(cold),
       (outcome) => {
         if (this.#leader.phase === 'over') return;
-        if ('value' in outcome) this.read(message, () => outcome.value, isConsistent);
-        else if (outcome.problem.code === 'NOT_FOUND') this.refuseLater(message, outcome.problem);
+        if ('value' in outcome) this.read(message, () => outcome.value, false);
+        else if (outcome.problem.code === 'NOT_FOUND' || outcome.problem.code === 'LEDGER_BROKEN')
+          this.refuseLater(message, outcome.problem);
         else this.refuse(message, outcome.problem);
       },
     );

@@ -13,6 +13,8 @@ import { largeValueNeededBy, type Reference, type UploadedValue } from '../../..
 import { hasRoomToRecall } from '../../../domain/capacity/waking-limits.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
 import { freesStream } from '../../../domain/capacity/room-wait.ts';
+import type { Task } from '../../../domain/base/state.ts';
+import { takeBack } from '../../../domain/tasks/decide-attempts.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
 import { decideLoss } from '../../../domain/values/decide-values.ts';
@@ -27,10 +29,9 @@ import {
   type ValuePart,
 } from '../../../wire/messages/values.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
-import { isIntact } from '../../values/records.ts';
-import { partBytesWithin } from '../../values/transfer.ts';
 import type { BaseTexts } from '../../../domain/cold/bases.ts';
 import { AttemptBases } from './attempt-bases.ts';
+import { partBytesWithin, unreadableValue } from '../../values/transfer.ts';
 import { Collector } from './collector.ts';
 import { EarlyDrops } from './early-drops.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
@@ -64,9 +65,10 @@ export class LeaderValues {
   /** Both are null until the term has begun, and the mover also if it is turned off. */
   #mover: Mover | null = null;
   recaller: Recaller | null = null;
-  /** What placement and dispatch ask about cold tasks. */
+  /** What placement and dispatch ask about tasks that need the stream. */
   readonly recalls = {
     canRecall: (): boolean => this.recaller?.canRecall !== false && this.#hasRoomToRecall,
+    isUnreadable: (task: Task): boolean => this.keeper.damage.obstacleTo(task) !== null,
     isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
     baseTextsOf: (id: TaskId): BaseTexts => this.bases.of(id),
   };
@@ -159,9 +161,18 @@ export class LeaderValues {
           invalid([{ field: 'field', message: `is not read through ${operation}` }]),
         );
     } else if (kind === 'probe' && operation === 'barrier')
-      this.keeper.probe((obstacle) => requestQueue.answer(message, obstacle === null ? {} : { obstacle }));
+      this.keeper.probe((obstacle) => {
+        const damage = this.keeper.damageFinding(0);
+        requestQueue.answer(message, { ...(obstacle !== null && { obstacle }), ...(damage && { damage }) });
+      });
     else return false;
     return true;
+  }
+
+  /** Why placement passes over this pending task, or null. */
+  obstacleTo(task: Task): string | null {
+    const isStreamDown = task.cold !== undefined && this.recaller?.canRecall === false;
+    return this.keeper.damage.obstacleTo(task) ?? (isStreamDown ? 'the value stream cannot be used' : null);
   }
 
   /** Finds the finished uploads of a client's request by their ids. */
@@ -181,6 +192,23 @@ export class LeaderValues {
           view: (lost) => ({ lost }),
         });
     });
+  }
+
+  /**
+   * Call when a read for this attempt has failed. If its task needs a record that cannot be read, the attempt is taken back, so that
+   * it neither keeps its slot nor runs into its time limit. Returns whether it was.
+   */
+  takeBackIfUnreadable({ id, attempt }: { readonly id: string; readonly attempt: number }): boolean {
+    const leader = this.#leader;
+    const task = leader.state.tasks.get(id as TaskId);
+    if (task?.status !== 'assigned' && task?.status !== 'running') return false;
+    if (task.attempt !== attempt || !this.recalls.isUnreadable(task)) return false;
+    leader.whileLeading('an unreadable record', () => {
+      const context = leader.context();
+      context.mayBreak?.();
+      takeBack(context, task);
+    });
+    return true;
   }
 
   #clientOf(message: Incoming): Uploader {
@@ -227,24 +255,31 @@ export class LeaderValues {
     else {
       // Retention must not drop the task between two parts.
       if (agent === null) retention.awaited.add(message, [body.task as TaskId], 0);
-      this.#send(found.value, body, message);
+      this.#send(agent, found.value, body, message);
     }
   }
 
-  #send({ record, from }: ValuePlace, read: ReadValueMessage, message: Incoming): void {
+  #send(
+    agent: AgentId | null,
+    { record, from }: ValuePlace,
+    read: ReadValueMessage,
+    message: Incoming,
+  ): void {
     const { requestQueue } = this.#leader;
     this.#reads += 1;
     this.keeper.run(this.keeper.read(record), (data) => {
       this.#reads -= 1;
-      // The sender asks again, and so gets a record that compaction has moved meanwhile.
-      if (!(data instanceof Uint8Array)) requestQueue.refuse(message, unusable(data));
-      else if (isIntact(data, record)) {
+      if (data instanceof Uint8Array) {
         const to = from + partBytesWithin(requestQueue.limitFor(message).answerBytesMax);
         const bytes = Buffer.from(data.buffer, data.byteOffset, data.length);
         requestQueue.read(message, (): ValuePart => ({ data: bytes.toString('base64', from, to) }), false);
-      } else {
-        const what = `${valueText(read)} is damaged: message ${record.sequence} of the value stream does not match its hash`;
-        requestQueue.refuseLater(message, problem('LEDGER_BROKEN', what));
+      } else if (typeof data !== 'string') requestQueue.refuse(message, unusable(data));
+      else if (agent !== null && read.attempt !== undefined && this.takeBackIfUnreadable(read.attempt))
+        requestQueue.refuseLater(message, notAssigned);
+      else {
+        // The sender asks again, and so gets a record that compaction has moved meanwhile.
+        const why = `message ${record.sequence} of the value stream ${data}`;
+        requestQueue.refuse(message, unreadableValue(`${valueText(read)} cannot be read now: ${why}`));
       }
     });
   }

@@ -37,7 +37,7 @@ export class Recaller {
   readonly #soon: Timeout;
   readonly #flush: Timeout;
   readonly #probe: Timeout;
-  /** False from a failed read until one succeeds. */
+  /** False from a read that the stream did not answer until it answers one. */
   canRecall = true;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper, bases: AttemptBases) {
@@ -125,7 +125,8 @@ export class Recaller {
       context.mayBreak?.();
       if (errorKinds[code].isRetryable) {
         takeBack(context, task);
-        if (this.canRecall) this.#awaitStream(id);
+        // One unreadable record holds only the tasks that need it.
+        if (this.canRecall && !this.#isUnreadable(id)) this.#awaitStream(id);
       } else fail(context, task, { end: 'failed', error: { message, code }, isFinal: true });
     });
     if ('problem' in outcome || this.#leader.phase !== 'leading') return;
@@ -148,11 +149,17 @@ export class Recaller {
     if (this.#leader.phase === 'over') return;
     this.#probe.set(PROBE_MS, () => {
       this.#read(id, (outcome) => {
-        this.canRecall = 'value' in outcome || !errorKinds[outcome.problem.code].isRetryable;
+        this.canRecall =
+          'value' in outcome || !errorKinds[outcome.problem.code].isRetryable || this.#isUnreadable(id);
         if (this.canRecall) this.#leader.committer.poke();
         else this.#awaitStream(id);
       });
     });
+  }
+
+  #isUnreadable(id: TaskId): boolean {
+    const task = this.#leader.state.tasks.get(id);
+    return task !== undefined && this.#keeper.damage.obstacleTo(task) !== null;
   }
 
   #decide(decide: (context: DecisionContext) => void): void {

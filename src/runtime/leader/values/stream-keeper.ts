@@ -3,7 +3,7 @@
  * created until the fleet needs it. While the stream does not match, nothing is created, written or purged.
  */
 import { obstacleTo, requireFormat } from '../../../domain/formats/format.ts';
-import { commandText, type WorkFinding } from '../../../domain/base/work-problems.ts';
+import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
@@ -11,6 +11,8 @@ import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
 import { streamOf } from '../../../domain/values/apply-values.ts';
+import { damageRemedy } from '../../../domain/values/damage-text.ts';
+import type { Placement } from '../../../domain/placement/placement.ts';
 import {
   lackOfRoom,
   mismatchOf,
@@ -29,15 +31,16 @@ import type {
   ValueWriteOutcome,
 } from '../../../ports.ts';
 import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../../coroutine.ts';
-import { isIntact, readRecord } from '../../values/records.ts';
+import { partIn, type Flaw } from '../../values/records.ts';
 import type { Committer } from '../committer.ts';
 import type { LeaderOptions } from '../options.ts';
 import { entryBytesMaxOf, type Phase, type RequestQueue } from '../requests/request-queue.ts';
 import type { LeaderRetention } from '../watches/retention.ts';
-import { SegmentReader } from '../../values/segment-reader.ts';
+import { SegmentReader, unreadableNow } from '../../values/segment-reader.ts';
 import { StreamUsage } from './stream-usage.ts';
 import type { Queries } from '../../reads/queries.ts';
 import type { Dispatch } from '../dispatch/dispatch.ts';
+import { Damage } from './damage.ts';
 
 /** What the parts that handle large values need of the leader. */
 export interface ValuesLeader {
@@ -47,13 +50,14 @@ export interface ValuesLeader {
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
   readonly dispatch: Pick<Dispatch, 'release' | 'flush'>;
+  readonly placement: Pick<Placement, 'releaseUnreadable'>;
   readonly queries: Pick<Queries, 'cold'>;
   readonly phase: Phase;
   context(): DecisionContext;
   whileLeading(what: string, run: () => void): void;
 }
 
-type RequestKind = 'describe' | 'write' | 'read' | 'copy' | 'purge';
+type RequestKind = 'describe' | 'write' | 'read' | 'purge';
 
 /** Requests of one kind have failed from `since` until `at`, in monotonic time. */
 interface Fault {
@@ -70,7 +74,14 @@ const REMEMBERED_MS = 30_000;
 const FAULT_MS = 5_000;
 
 export class StreamKeeper {
-  readonly segments = new SegmentReader((_, sequence) => this.message(sequence));
+  readonly segments = new SegmentReader(
+    (_, sequence) => this.message(sequence),
+    (part, flaw) => {
+      this.damage.note(part.sequence, flaw, part);
+      return unreadableNow(part, flaw);
+    },
+  );
+  readonly damage: Damage;
   readonly usage = new StreamUsage();
   readonly #leader: ValuesLeader;
   #connection: LedgerConnection | null = null;
@@ -87,6 +98,7 @@ export class StreamKeeper {
 
   constructor(leader: ValuesLeader) {
     this.#leader = leader;
+    this.damage = new Damage(leader, this);
   }
 
   /** Null while the stream must not be used. */
@@ -123,13 +135,15 @@ export class StreamKeeper {
     if (this.#mismatch !== null)
       return about(
         `${this.#mismatch}, so cold tasks and those with large values wait`,
-        `restore it from a backup, or give up those values with ${commandText(fleet, 'accept-loss')}`,
+        damageRemedy(fleet, name),
       );
     const fault = [...this.#faults.values()].find(
       ({ since, at }) => at - since >= FAULT_MS && this.#now - at < REMEMBERED_MS,
     );
     if (fault !== undefined)
       return about(`cannot be used: ${fault.reason}`, `run ${commandText(fleet, 'doctor')}`);
+    const damage = this.damageFinding(FAULT_MS);
+    if (damage !== null) return damage;
     const { load } = this;
     if (load === null) return null;
     const refused = this.#full !== null && this.#now < this.#full.until ? this.#full.why : null;
@@ -142,6 +156,22 @@ export class StreamKeeper {
     );
   }
 
+  /** The live records that have been unreadable for at least this long, or null. */
+  damageFinding(lastedMs: number): WorkFinding | null {
+    const { fleet, valueStream: name } = this.#leader.options.subjects;
+    const report = this.damage.report(lastedMs);
+    if (report === null) return null;
+    const { sequence, flaw, messages, holders } = report;
+    const others = messages === 1 ? '' : `, and ${messages - 1} more cannot be read either`;
+    const whose = holders.length === 0 ? '' : `: ${nameList(holders)}`;
+    return {
+      subject: name,
+      count: Math.max(1, holders.length),
+      text: `message ${sequence} of the value stream ${name} ${flaw}${others}, so compaction waits, and so do the tasks that need the data${whose}`,
+      remedy: damageRemedy(fleet, name),
+    };
+  }
+
   /** Call with the result of `lackOfRoom` when a value is refused for it. */
   foundFull(why: string): void {
     this.#full = { why, until: this.#now + REMEMBERED_MS };
@@ -150,6 +180,12 @@ export class StreamKeeper {
   /** Runs steps that use the stream. They end as `unavailable` if it cannot be used, or the term is over. */
   run<T>(steps: Coroutine<T>, done: (outcome: T | Unavailable) => void): void {
     run(attempt(steps), done);
+  }
+
+  /** Lets other work go on. Throws `Abandoned` if the term has ended meanwhile. */
+  *pause(ms: number): Coroutine<void> {
+    yield (done) => this.#leader.options.clock.setTimeout(() => done(null), ms);
+    if (this.#isClosed) throw new Abandoned('the term has ended');
   }
 
   /** Makes a decision, and resumes once everything applied is committed. A term that ends first never resumes. */
@@ -205,6 +241,7 @@ export class StreamKeeper {
     this.#facts = this.#mismatch = null;
     this.usage.forgetSizes();
     this.#faults.clear();
+    this.damage.clear();
   }
 
   /** Stores one message, and returns its sequence. */
@@ -223,9 +260,9 @@ export class StreamKeeper {
     return sequence;
   }
 
-  *read(record: Reference): Coroutine<Uint8Array> {
-    const { id } = yield* this.#usable();
-    return yield* this.#watched('read', this.#record(id, record));
+  /** A record's bytes, if they match its digest. */
+  *read(record: Reference): Coroutine<Uint8Array | Flaw> {
+    return this.#checked(yield* this.message(record.sequence), record);
   }
 
   /** A whole message, or null if the stream matches the ledger and still lacks it. */
@@ -243,13 +280,22 @@ export class StreamKeeper {
 
   /**
    * For compaction: reads one message, and adds their bytes to the parts that `partsOf` finds in it. Throws `Abandoned` unless every one
-   * matches its digest. If that lasts, it degrades the fleet, whether or not other reads succeed.
+   * matches its digest.
    */
   *readIntact<T extends { readonly part: Reference }>(
     sequence: number,
     partsOf: (message: Uint8Array) => readonly T[],
   ): Coroutine<(T & { readonly data: Uint8Array })[]> {
-    return yield* this.#watched('copy', intactParts(this.message(sequence), sequence, partsOf));
+    const message = yield* this.message(sequence);
+    if (message === null) {
+      this.damage.note(sequence, 'is missing');
+      throw new Abandoned(`message ${sequence} is missing`);
+    }
+    return partsOf(message).map((each) => {
+      const data = this.#checked(message, each.part);
+      if (typeof data === 'string') throw new Abandoned(`message ${sequence} ${data}`);
+      return { ...each, data };
+    });
   }
 
   *purge(upTo: number): Coroutine<void> {
@@ -262,6 +308,7 @@ export class StreamKeeper {
 
   close(): void {
     this.#isClosed = true;
+    this.damage.close();
     this.#connection?.close();
   }
 
@@ -327,9 +374,9 @@ export class StreamKeeper {
     }
   }
 
-  *#record(id: string, record: Reference): Coroutine<Uint8Array> {
-    const data = yield* readRecord(yield* this.#stream(), id, record);
-    if (data === null) throw new Abandoned(`message ${record.sequence} is missing`);
+  #checked(message: Uint8Array | null, part: Reference): Uint8Array | Flaw {
+    const data = partIn(message, part);
+    if (typeof data === 'string') this.damage.note(part.sequence, data, part);
     return data;
   }
 
@@ -348,20 +395,6 @@ export class StreamKeeper {
     if (opened.kind === 'broken') throw new Abandoned(opened.error.message);
     return available(opened).connection.values;
   }
-}
-
-function* intactParts<T extends { readonly part: Reference }>(
-  reading: Coroutine<Uint8Array | null>,
-  sequence: number,
-  partsOf: (message: Uint8Array) => readonly T[],
-): Coroutine<(T & { readonly data: Uint8Array })[]> {
-  const message = yield* reading;
-  if (message === null) throw new Abandoned(`compaction waits for message ${sequence}, which is missing`);
-  return partsOf(message).map((each) => {
-    const data = message.subarray(each.part.offset, each.part.offset + each.part.length);
-    if (isIntact(data, each.part)) return { ...each, data };
-    throw new Abandoned(`compaction waits for message ${sequence}, which does not match its digest`);
-  });
 }
 
 /** The refusal while the stream cannot be used. The sender retries. */

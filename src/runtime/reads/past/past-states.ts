@@ -11,7 +11,14 @@ import { newestBase, snapshotsWithin } from './base-states.ts';
 import { applyShared, copyOf } from './copies.ts';
 import { EntryCache } from './entry-cache.ts';
 import type { Milestones } from './milestones.ts';
-import { segmentsFrom, unshortened, type Ends, type PastSource, type Sequences } from './source.ts';
+import {
+  segmentsFrom,
+  unreadableInPast,
+  unshortened,
+  type Ends,
+  type PastSource,
+  type Sequences,
+} from './source.ts';
 import type { SegmentReader } from '../../values/segment-reader.ts';
 
 /** The fleet's state after an entry. */
@@ -58,7 +65,7 @@ export class PastStates {
   constructor({ source, fleet, milestones }: PastStatesOptions) {
     this.#source = source;
     this.#fleet = fleet;
-    this.#segments = segmentsFrom(source);
+    this.#segments = segmentsFrom(source, unreadableInPast);
     this.#milestones = milestones;
     this.#entries = new EntryCache(source);
   }

@@ -2,11 +2,13 @@
  * The data source for historical queries. It is asynchronous and read in batches, because the queries run in a different thread
  * from the ledger connection.
  */
-import { ConclaveError } from '../../../domain/base/errors.ts';
+import { ConclaveError, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import type { Log } from '../../messaging/log.ts';
 import { Abandoned, answerTo } from '../../../coroutine.ts';
-import { SegmentReader } from '../../values/segment-reader.ts';
+import type { Reference } from '../../../domain/base/stored-value.ts';
+import type { Flaw } from '../../values/records.ts';
+import { SegmentReader, type FlawHandler } from '../../values/segment-reader.ts';
 
 /** Where a ledger begins and ends. */
 export interface Ends {
@@ -34,14 +36,20 @@ export interface PastSource {
   message?(stream: string, sequence: number): Promise<Uint8Array | null>;
 }
 
-export function segmentsFrom(source: Pick<PastSource, 'message'>): SegmentReader {
+/** A past state refers to messages that have been purged since, so a reader is not told to try again. */
+export function unreadableInPast({ sequence }: Reference, flaw: Flaw): Problem {
+  const why = flaw === 'is missing' ? 'is no longer kept, or cannot be read now' : 'is damaged';
+  return problem('LEDGER_BROKEN', `is in message ${sequence} of the value stream, which ${why}`);
+}
+
+export function segmentsFrom(source: Pick<PastSource, 'message'>, onFlaw: FlawHandler): SegmentReader {
   return new SegmentReader(function* (stream, sequence) {
     const read = yield* answerTo<Uint8Array | null | Error>((done) => {
       (source.message?.(stream, sequence) ?? Promise.resolve(null)).then(done, done);
     });
     if (read instanceof Error) throw new Abandoned(read.message);
     return read;
-  });
+  }, onFlaw);
 }
 
 /** The ledger was purged during the read, which must start over. */

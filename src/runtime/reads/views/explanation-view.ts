@@ -3,7 +3,9 @@ import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { lackOf, presentAbilities } from '../../../domain/placement/ability.ts';
 import { blockersOf } from '../../../domain/placement/blockers.ts';
 import { explain, type LiveFacts } from '../../../domain/placement/explain.ts';
+import type { StreamWait } from '../../../domain/placement/explain-text.ts';
 import { requirementOf } from '../../../domain/placement/pending-task.ts';
+import { partsToRun } from '../../../domain/values/needs.ts';
 import { withFleetOption } from '../../../lib/suggestions.ts';
 import type { ExplanationView } from '../../../wire/views/explanation.ts';
 import { progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
@@ -13,6 +15,17 @@ import type { QueriesSource } from '../queries-source.ts';
 
 /** The pending tasks that one explanation examines. */
 const examined = { skip: 0, take: 10_000, order: 'oldest' } as const;
+
+/** Another process than the leader knows only that the value stream has a problem, and that the task uses the stream. */
+function streamWaitOf(state: FleetState, task: Task, source: QueriesSource): StreamWait | null {
+  if (source.streamObstacleTo !== undefined) {
+    const why = source.streamObstacleTo(task);
+    return why === null ? null : { why, isCertain: true };
+  }
+  const found = source.problems?.().find(({ cause }) => cause === 'value_stream');
+  if (found === undefined || partsToRun(state, task).length === 0) return null;
+  return { why: found.text, isCertain: false };
+}
 
 export function explanationOf(
   state: FleetState,
@@ -29,6 +42,7 @@ export function explanationOf(
       progress: progressOf(each, source.roster, source.now()),
       runningSteps: runningStepsOf(each, source.roster),
       pending: each.status === 'pending' ? catalog().tasks({ status: 'pending' }, examined).items : [],
+      streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
       pendingTotal: state.counts.tasks.pending,
     });
     return explanationIn(source.fleet, view);

@@ -1,0 +1,26 @@
+/** What placement knows beyond the replicated state. */
+import type { AgentId } from '../base/ids.ts';
+import type { Task } from '../base/state.ts';
+import type { HoldingOf } from '../capacity/holding.ts';
+import type { FeaturesOf } from '../formats/agent-features.ts';
+import type { VersionsOf } from '../versions/versions.ts';
+import type { MaxPayloadOf } from './message-size.ts';
+
+export interface PlacementOptions {
+  /** The load that the agent reported, 0–1, or 0 if unknown. */
+  readonly loadOf: (id: AgentId) => number;
+  /** False if soft state, such as suspicion, rules out new assignments. */
+  readonly isEligible: (id: AgentId) => boolean;
+  /** Default: every agent can receive every task. Call `touch` when it changes. */
+  readonly maxPayloadOf?: MaxPayloadOf;
+  /** Default: every agent has every feature. Call `touch` when it changes. */
+  readonly featuresOf?: FeaturesOf;
+  /** Default: every agent has every version. Call `touch` when it changes. */
+  readonly versionsOf?: VersionsOf;
+  /** Default: no agent holds too many results. Call `touch` when it changes. */
+  readonly holdingOf?: HoldingOf;
+  /** While it is false, cold tasks stay pending, and take no slots. Default: true. */
+  readonly canRecall?: () => boolean;
+  /** Whether the task needs a record that the value stream does not return. It then stays pending until `releaseUnreadable`. */
+  readonly isUnreadable?: (task: Task) => boolean;
+}
