@@ -191,6 +191,13 @@ test('fleet.delete', async () => {
   await expect(fleet.task(task.id)).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
+test('fleet.deleteMany', async () => {
+  await (await fleet.submit(scan, { path: '/home/ada' }, { group: 'user:ada' })).result();
+  const { count, before } = await fleet.deleteMany({ group: 'user:ada' }, { dryRun: true });
+  expect(count).toBe(1);
+  await fleet.deleteMany({ group: 'user:ada' }, { before });
+});
+
 test('fleet.cancelMany', async () => {
   await fleet.submitMany(scan, [{ path: '/etc' }, { path: '/usr' }], { delayMs: 60_000 });
   const { count, before } = await fleet.cancelMany({ type: 'scan' }, { dryRun: true });

@@ -124,11 +124,11 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Failure filter', 'The fields of a task filter that select tasks, except `status`, and:', 'FailureFilter'],
   ['Type filter', '', 'TypeFilter'],
   [
-    'Selection of cancelMany and retryMany',
+    'Selection of cancelMany, retryMany and deleteMany',
     'The fields of a task filter that select tasks, and:',
     'TaskSelection',
   ],
-  ['Options of cancelMany and retryMany', '', 'BulkOptions'],
+  ['Options of cancelMany, retryMany and deleteMany', '', 'BulkOptions'],
   ['A proposal', '', 'ProposalInput', 'PeopleInput'],
   ['Proposal result', '', 'ProposalResult'],
   [

@@ -64,6 +64,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   cancel: ['Tasks:', addCancel],
   cancelMany: { omitted: '`cancel` takes a filter' },
   delete: ['Tasks:', addDelete],
+  deleteMany: { omitted: '`delete` takes a filter' },
   retry: ['Tasks:', addRetry],
   retryMany: { omitted: '`retry` takes a filter' },
   outcomes: { omitted: '`submit --wait` uses it' },

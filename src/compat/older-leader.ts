@@ -43,6 +43,11 @@ export function explainOlderDelete(error: unknown): unknown {
   return rejects(error, 'delete') ? needsUpgrade('deleting a task', error) : error;
 }
 
+/** A leader before 0.5.0 rejects `delete` beside a filter, and cancels nothing. */
+export function explainOlderBulkDelete(error: unknown): unknown {
+  return rejects(error, 'delete') ? needsUpgrade('deleting tasks in bulk', error) : error;
+}
+
 /** Likewise for `isFollowed` in `send`, and `waitMs` in `workflow`. */
 export function explainOlderPoll(error: unknown): unknown {
   return rejects(error, 'waitMs') || rejects(error, 'isFollowed')

@@ -3,6 +3,7 @@ import { taskType as taskTypeKey } from '../sdk/tasks/task-type-key.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
+import { ACTOR_SUFFIX } from '../domain/base/actor-tasks.ts';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
@@ -172,7 +173,6 @@ function chartsFrom(type: string, chart: CompiledChart): Map<string, CompiledCha
   return found;
 }
 
-const ACTOR_SUFFIX = ':actor';
 const TYPE_LENGTH_MAX = 63;
 
 /** A long name is cut, and a digest keeps it distinct. */

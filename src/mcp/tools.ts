@@ -31,6 +31,7 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   cancel: ({ cancel }) => (cancel ? cancelTool : null),
   cancelMany: forOperators,
   delete: forOperators,
+  deleteMany: forOperators,
   send: ({ send }) => (send.length === 0 ? null : sendTool(send)),
   workflow: { omitted: 'explain_task outlines it, and read_value reads a step' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },

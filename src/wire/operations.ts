@@ -22,6 +22,7 @@ import { TypesSchema, TypesViewSchema } from './views/task-types.ts';
 import { TermViewSchema } from './views/history.ts';
 import { AgentsSchema } from './messages/members.ts';
 import {
+  BulkDeleteSchema,
   BulkSchema,
   CancelSchema,
   OneTaskSchema,
@@ -92,12 +93,14 @@ interface SharedSubjectSpec extends Messages {
     readonly subject: ApiSubject;
     readonly field: string;
     readonly is: 'present' | 'absent' | true;
+    /** A field that the request must also lack. */
+    readonly without?: string;
   };
 }
 
 const IdSchema = Type.Object({ id: Id });
 
-/** `isDone` means that no matching tasks remain. The last answer to a retry counts the matching tasks that were `skipped`, if any. */
+/** `isDone` means that no matching tasks remain. The last answer to a retry or deletion counts the matching tasks that were `skipped`, if any. */
 const BulkAnswerSchema = Type.Object({
   count: Count,
   before: Count,
@@ -216,6 +219,11 @@ const withSharedSubject = {
     asks: BulkSchema,
     answers: BulkAnswerSchema,
   },
+  deleteMany: {
+    via: { subject: 'cancel', field: 'delete', is: true, without: 'id' },
+    asks: BulkDeleteSchema,
+    answers: BulkAnswerSchema,
+  },
   retryMany: {
     via: { subject: 'retry', field: 'id', is: 'absent' },
     asks: BulkSchema,
@@ -285,6 +293,7 @@ export function operationOf(subject: ApiSubject, request: unknown): OperationNam
 function fits(via: SharedSubjectSpec['via'], subject: ApiSubject, request: unknown): boolean {
   if (via.subject !== subject) return false;
   const fields = isRecord(request) ? request : {};
+  if (via.without !== undefined && via.without in fields) return false;
   if (via.is === true) return fields[via.field] === true;
   return via.field in fields ? via.is === 'present' : via.is === 'absent';
 }

@@ -91,6 +91,16 @@ describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
     await panel.getByText('in step transfer-money').waitFor({ state: 'detached' });
   });
 
+  test('deletes the selected ended tasks after asking', async () => {
+    for (const target of ['one', 'two']) await call('tasks', { task_type: 'draft', target });
+    await call('tasks/cancel', { task_type: 'draft' });
+    const page = await open('#/tasks?status=cancelled&type=draft');
+    await page.getByRole('checkbox', { name: 'Select all 2' }).check();
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByRole('alertdialog').getByRole('button', { name: 'Delete 2 tasks' }).click();
+    await expect.poll(() => call('tasks?task_type=draft')).toMatchObject({ total: 0 });
+  });
+
   test('deletes an ended run after asking', async () => {
     await join({ id: 'clerk', capabilities: ['note'], tasks: { note: () => 'noted' } });
     const task = { task_type: 'note', name: 'n-1', required_capabilities: ['note'] };

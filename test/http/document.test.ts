@@ -107,6 +107,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/task-tokens',
     'POST /coordination/tasks',
     'POST /coordination/tasks/cancel',
+    'POST /coordination/tasks/delete',
     'POST /coordination/tasks/lower-version',
     'POST /coordination/tasks/messages',
     'POST /coordination/tasks/requests',

@@ -87,3 +87,18 @@ test('an ended task is deleted over HTTP and by the command, and an open one is 
   expect((await run('delete', open.id)).stderr).toContain('cancel it first');
   expect((await fleet.tasks()).tasks).toMatchObject([{ id: open.id }]);
 });
+
+test('ended tasks are deleted by filter over HTTP and by the command, which counts and asks first', async () => {
+  const { call, fleet, run, ended } = await start();
+  const [first, open] = [await ended('saga'), await fleet.submit({ type: 'unhandled' })];
+  await ended('saga');
+  const post = (verb: string, json: object) => call(`${root}/tasks/${verb}`, { json });
+  expect((await post('delete', { task_type: 'saga', dry_run: true })).body).toMatchObject({ count: 2 });
+  const refused = [await post('delete', {}), await post('cancel', { all: true, delete: true })];
+  expect(refused.map(({ status }) => status)).toEqual([400, 400]);
+  expect((await post('delete', { ids: [first, open.id] })).body).toMatchObject({ count: 1 });
+  expect((await run('delete', '--type', 'saga', '--dry-run')).stdout).toContain('1 task, as of entry');
+  expect((await run('delete', '--type', 'saga')).stderr).toContain('--yes');
+  expect((await run('delete', '--type', 'saga', '--yes')).stdout).toContain('1 task deleted');
+  expect((await fleet.tasks()).tasks).toMatchObject([{ id: open.id, status: 'pending' }]);
+});

@@ -1,7 +1,13 @@
 /** The decisions by which parts of tasks move to the value stream, and the compressed form of a cold task. */
 import { expect, test } from 'vitest';
 import { taskBytes } from '../../src/domain/base/bytes.ts';
-import type { TaskId } from '../../src/domain/base/ids.ts';
+import { successorId, type AgentId, type TaskId } from '../../src/domain/base/ids.ts';
+import { decideDelete } from '../../src/domain/retention/erasure-feature.ts';
+import type { FleetState, Task } from '../../src/domain/base/state.ts';
+import type { CompressedTask } from '../../src/domain/base/task-store.ts';
+import { taskRow } from '../../src/domain/fleet/snapshot-rows.ts';
+import { knownOf } from '../../src/domain/fleet/task-models.ts';
+import { differenceOf, type Sample } from '../../src/lib/json-difference.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decideDepartures, decidePartMoves, planDeparture } from '../../src/domain/cold/departures.ts';
@@ -97,6 +103,68 @@ test('a compressed task decompresses as it was, also from a snapshot, and counts
   const restored = throughPages(state);
   expect([restored.tasks.compressedSize, canonical(restored)]).toEqual([notes.length, before]);
   expect([...restored.tasks.keys()]).toEqual([...ids, open]);
+});
+
+test.each([
+  ['this release', false],
+  ['0.4.0, whose model is a whole row', true],
+])(
+  'a snapshot keeps nothing of a dropped task that was the model of others, compressed by %s',
+  (_, isOld) => {
+    const { fleet, state, written } = stage();
+    const [ann, bob] = ['ann', 'bob'].map((who, i) => {
+      const options = { name: `${who}-name`, group: `tenant:${who}-group` };
+      const id = fleet.running('ada', { payload: `"${who}-payload"`, target: `${who}-target`, options });
+      fleet.emit({
+        type: 'task.suspended',
+        id,
+        attempt: 1,
+        wake: { messages: [`${who}-reply`] },
+        note: `${who}-note`,
+      });
+      written(id, 1, 200 * i)();
+      return fleet.task(id);
+    }) as [Task, Task];
+    state.tasks.compress();
+    if (isOld) {
+      const [model, sample] = [ann, bob].map((task) => ({
+        value: JSON.parse(JSON.stringify(taskRow(task, 4))) as unknown,
+        known: knownOf(state.tasks.head(task.spec.id) as CompressedTask),
+      })) as [Sample, Sample];
+      const stored = state.tasks.head(bob.spec.id) as CompressedTask;
+      Object.assign(stored, { shape: { ...stored.shape, model }, difference: differenceOf(sample, model) });
+    }
+    decideCancel(fleet, ann.spec.id);
+    fleet.emit({ type: 'tasks.dropped', ids: [ann.spec.id] });
+    const textOf = (of: FleetState): string => {
+      const { main, pages } = pagedSnapshotOf(of, { lastHash: '' });
+      return JSON.stringify([main, ...pages]);
+    };
+    expect(textOf(state).includes('ann-')).toBe(isOld);
+    const restored = throughPages(state);
+    expect([restored.tasks.compressedSize, canonical(restored)]).toEqual([1, canonical(state)]);
+    expect(textOf(restored)).toContain('bob-payload');
+    expect(textOf(restored)).not.toContain('ann-');
+  },
+);
+
+test('a chain is deleted whole although a task from its middle has been dropped', () => {
+  const { fleet, state } = stage();
+  const [other, ids] = [fleet.running('ada'), [fleet.running('ada')]];
+  for (let i = 0; i < 3; i += 1) {
+    const id = ids[i]!;
+    const successor = successorId(id, state.at);
+    fleet.emit({ type: 'task.completed', id, attempt: 1, result: undefined, successor });
+    fleet.emit({ type: 'task.submitted', task: { ...fleet.task(id).spec, id: successor }, predecessor: id });
+    if (i < 2) {
+      fleet.emit({ type: 'task.assigned', id: successor, attempt: 1, agent: 'ada' as AgentId });
+      fleet.emit({ type: 'task.started', id: successor, attempt: 1 });
+    } else decideCancel(fleet, successor);
+    ids.push(successor);
+  }
+  fleet.emit({ type: 'tasks.dropped', ids: [ids[2]!] });
+  expect(decideDelete(fleet, fleet.task(ids[3]!))).toBeNull();
+  expect([[...state.tasks.keys()], violations(state)]).toEqual([[other], []]);
 });
 
 test('cancelling a cold task reaches what a child left running whose failure it has read', () => {

@@ -63,6 +63,9 @@ describe('the filter in the URL', () => {
     expect(canChange('cancel', 'completed')).toBe(false);
     expect(canChange('retry', 'failed')).toBe(true);
     expect(canChange('retry', 'open')).toBe(false);
+    expect(canChange('delete', 'cancelled')).toBe(true);
+    // The selection of an open list names no status, so it would reach the ended tasks.
+    expect(canChange('delete', 'open')).toBe(false);
   });
 
   it('gives accurate counts, of all tasks or only of the listed ones', () => {

@@ -1,4 +1,4 @@
-/** `conclave cancel` and `conclave retry`, for one task or many, and `conclave delete`. A bulk change is counted first and needs confirmation. */
+/** `conclave cancel`, `retry` and `delete`, for one task or many. A bulk change is counted first and needs confirmation. */
 import { taskFilterNames } from '../../domain/tasks/filters.ts';
 import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
@@ -23,6 +23,12 @@ interface Options extends Omit<TaskSelection, 'ids'> {
 }
 
 const filters = ['status', ...taskFilterNames, 'all'] as const;
+
+const past: Readonly<Record<BulkChange, string>> = {
+  cancel: 'cancelled, or told to stop',
+  retry: 'queued for retry',
+  delete: 'deleted',
+};
 
 /** A waiting task is cancelled at once; a running one when its handler has stopped. */
 export function addCancel(program: Command): void {
@@ -70,16 +76,15 @@ export function addRetry(program: Command): void {
 }
 
 export function addDelete(program: Command): void {
-  program
-    .command('delete')
-    .description('remove an ended task with its steps, output and history; this cannot be undone')
-    .argument('<id>', 'task id', recordId('id'))
-    .action(async (id: string, _: object, command: Command) => {
-      await withFleet(command, async ({ fleet, print }) => {
-        await fleet.delete(id);
-        print({ id }, () => `task ${id} is deleted`);
-      });
-    });
+  addChange(
+    program,
+    'delete',
+    'remove one ended task, or all that match a filter, for good',
+    async ({ fleet, print }, id) => {
+      await fleet.delete(id);
+      print({ id }, () => `task ${id} is deleted`);
+    },
+  );
 }
 
 function addChange(
@@ -129,12 +134,11 @@ async function changeMany(
   const selection: TaskSelection = given(
     Object.fromEntries(filters.map((filter) => [filter, rest[filter]])) as TaskSelection,
   );
-  const act = (how: BulkOptions): Promise<BulkResult> =>
-    change === 'cancel' ? fleet.cancelMany(selection, how) : fleet.retryMany(selection, how);
+  const act = (how: BulkOptions): Promise<BulkResult> => fleet[`${change}Many`](selection, how);
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (found.count === 0 && found.skipped === undefined) await warnOfUnknown(selection);
   if (dryRun === true) {
-    print(found, () => `${tasksOf(found.count)}, as of entry ${found.before}${skippedText(found)}`);
+    print(found, () => `${tasksOf(found.count)}, as of entry ${found.before}${skippedText(change, found)}`);
     return;
   }
   if (found.count > 0 && yes !== true && !(await isConfirmed(`${tasksOf(found.count)}: ${change}?`))) {
@@ -142,12 +146,12 @@ async function changeMany(
     return;
   }
   const done = found.count === 0 ? found : await act({ before: found.before });
-  const past = change === 'cancel' ? 'cancelled, or told to stop' : 'queued for retry';
-  print(done, () => `${tasksOf(done.count)} ${past}${skippedText(done)}`);
+  print(done, () => `${tasksOf(done.count)} ${past[change]}${skippedText(change, done)}`);
 }
 
-function skippedText({ skipped }: BulkResult): string {
-  return skipped === undefined ? '' : `; ${tasksOf(skipped)} skipped, and \`conclave task\` tells why`;
+function skippedText(change: BulkChange, { skipped }: BulkResult): string {
+  const why = change === 'delete' ? 'whose successor is still open' : 'and `conclave task` tells why';
+  return skipped === undefined ? '' : `; ${tasksOf(skipped)} skipped, ${why}`;
 }
 
 function tasksOf(count: number): string {

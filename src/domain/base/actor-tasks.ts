@@ -8,6 +8,9 @@
 export const actorRoles = ['promise', 'listener', 'machine'] as const;
 export type ActorRole = (typeof actorRoles)[number];
 
+/** The type of a machine's promises and listeners is its own with this ending. */
+export const ACTOR_SUFFIX = ':actor';
+
 /** The type of the messages between an instance and its actors elsewhere. No client can send it. */
 export const ACTOR_MESSAGE = 'xstate.actor';
 /** The one event of XState's own that a client may send. */

@@ -1,12 +1,13 @@
-/** Compresses a task as the difference between its snapshot row and that of a similar task. */
+/** Compresses a task as the difference between its snapshot row and a model of similar tasks. */
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { differenceOf, fromDifference, type Known, type Sample } from '../../lib/json-difference.ts';
+import { differenceOf, fromDifference, type Sample } from '../../lib/json-difference.ts';
 import { isCompressible } from '../base/bytes.ts';
 import { FORMAT_LATEST } from '../base/format-table.ts';
 import { CompressedTask, type TaskShape, type Traits } from '../base/task-store.ts';
 import { currentAttempt, type Task } from '../base/state.ts';
 import { ownExpiryOf } from '../tasks/expiry.ts';
 import { taskIn, taskRow } from './snapshot-rows.ts';
+import { knownOf, modelOf } from './task-models.ts';
 import { neededVersion } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import { keptUntil } from '../retention/decide-drops.ts';
@@ -15,8 +16,6 @@ import { enteredAtOf } from '../workflows/runs.ts';
 
 /** A larger task would cost too much to compress again after each read. */
 const DIFFERENCE_LENGTH_MAX = 32_768;
-const MODEL_STRING_MAX = 256;
-const MODEL_LIST_MAX = 40;
 const SHAPES_MAX = 10_000;
 
 const none: readonly string[] = [];
@@ -68,17 +67,13 @@ export class TaskCompressor {
     return getOrMake(this.#shapes, JSON.stringify([Object.values(traits), Object.values(flags)]), () => ({
       ...traits,
       ...flags,
-      model: getOrMake(this.#models, `${traits.type} ${traits.status} ${isWhole}`, () => modelOf(sample)),
+      model: getOrMake(
+        this.#models,
+        [traits.type, traits.status, isWhole, ...traits.capabilities].join(' '),
+        () => modelOf(task, sample),
+      ),
     }));
   }
-}
-
-/** Long strings and lists are cut, since each page of a snapshot repeats its models. */
-function modelOf(sample: Sample): Sample {
-  const isLong = (value: unknown): boolean => typeof value === 'string' && value.length > MODEL_STRING_MAX;
-  const shortened = (value: unknown): unknown =>
-    Array.isArray(value) ? value.slice(0, MODEL_LIST_MAX) : isLong(value) ? '' : value;
-  return JSON.parse(JSON.stringify(sample, (_, value: unknown) => shortened(value))) as Sample;
 }
 
 /** As `timers.ts` derives it. */
@@ -96,8 +91,4 @@ export function decompressTask(compressed: CompressedTask): Task {
     fromDifference(compressed.difference, knownOf(compressed), compressed.shape.model),
     FORMAT_LATEST,
   );
-}
-
-function knownOf(task: Pick<CompressedTask, 'id' | 'name' | 'submittedAt' | 'enteredAt' | 'timerAt'>): Known {
-  return [task.submittedAt, task.enteredAt, task.timerAt, task.id, task.name];
 }

@@ -14,7 +14,8 @@ import { nameRow } from '../workflows/workflows-model.ts';
 import { CompressedTask, compressedTimers, type TaskShape } from '../base/task-store.ts';
 import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
-import { idOf, TaskTable } from './task-table.ts';
+import { isAnonymous } from './task-models.ts';
+import { idOf, readable, TaskTable } from './task-table.ts';
 
 /** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;
@@ -68,8 +69,10 @@ export function* restorePaged(
     if (!isCheck) {
       for (const task of compressed) {
         addOthers(task.ordinal);
-        tasks.set(task.id, task);
+        // A model that is not anonymous may be the row of a deleted task, so its tasks are compressed again with a new one.
+        tasks.set(task.id, isAnonymous(task.shape.model) ? task : readable(task));
       }
+      tasks.compress();
       for (const name of names) {
         // One string serves as the id in both places.
         const holder = tasks.head(name.latest);

@@ -5,7 +5,7 @@
 import {
   JUST_ENDED_MS,
   keptProposals,
-  keptUntil,
+  ownDropAt,
   type RetentionSettings,
 } from '../retention/decide-drops.ts';
 import { KeyedHeap } from '../../lib/heap.ts';
@@ -119,7 +119,7 @@ export class Timers {
       case 'task.failed':
       case 'task.completed':
       case 'task.cancelled':
-        this.#set(event.id, dropTimerOf(this.#state.tasks.get(event.id)));
+        this.#set(event.id, dropTimerOf(this.#state, this.#state.tasks.get(event.id)));
         for (const source of timerSources)
           this.#watchRecord(source, source.changedByEnd?.(this.#state, event.id) ?? null);
         break;
@@ -198,7 +198,7 @@ export class Timers {
 
   #watchTask(task: Task | undefined, now = this.#state.at): void {
     if (task === undefined) return;
-    const timer = dropTimerOf(task) ?? orExpiry(this.#state, task, timerOf(task, this.#state));
+    const timer = dropTimerOf(this.#state, task) ?? orExpiry(this.#state, task, timerOf(task, this.#state));
     const isLeftOut = timer !== null && isCompressible(task) && timer.at > now + HORIZON_MS;
     if (isLeftOut) this.#leftOutAt = Math.min(this.#leftOutAt, timer.at);
     this.#set(task.spec.id, isLeftOut ? null : timer);
@@ -244,8 +244,8 @@ function orExpiry(state: FleetState, task: Task, timer: Timer | null): Timer | n
     : { kind: 'task.expiry', at, id: task.spec.id };
 }
 
-function dropTimerOf(task: Task | undefined): Timer | null {
-  const at = task === undefined ? null : keptUntil(task);
+function dropTimerOf(state: FleetState, task: Task | undefined): Timer | null {
+  const at = task === undefined ? null : ownDropAt(state, task);
   return task === undefined || at === null ? null : { kind: 'task.drop', at, id: task.spec.id };
 }
 

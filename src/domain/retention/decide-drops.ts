@@ -6,6 +6,7 @@ import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Task } from '../base/state.ts';
+import { endedActorsOf, isLeftBehind } from './attached-tasks.ts';
 import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesIn, type EndedQueue } from '../base/ended-tasks.ts';
@@ -29,10 +30,21 @@ export function keptUntil({ spec, endedAt }: Task): number | null {
   return keepMs === undefined || endedAt === null ? null : endedAt + Math.max(keepMs, JUST_ENDED_MS);
 }
 
+/** Like `keptUntil`, and an actor that has outlived its instance follows it. */
+export function ownDropAt(state: FleetState, task: Task): number | null {
+  return task.endedAt !== null && isLeftBehind(state, task) ? task.endedAt + JUST_ENDED_MS : keptUntil(task);
+}
+
+/** Drops a task at its `ownDropAt`, with its ended actors. */
 export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
-  const task = context.state.tasks.get(id);
-  const isDue = task !== undefined && (keptUntil(task) ?? Infinity) <= context.at;
-  if (isDue && context.isAwaited?.(id) !== true) dropTasks(context, [id]);
+  const { state, at } = context;
+  const task = state.tasks.get(id);
+  const isDue = task !== undefined && (ownDropAt(state, task) ?? Infinity) <= at;
+  if (!isDue || context.isAwaited?.(id) === true) return;
+  dropTasks(context, [...endedActorsOf(state, task), id]);
+  // The state does not say whether the instance was deleted, or only dropped. Any deletion in the actor's time may have been that one.
+  if (isLeftBehind(state, task) && (state.erasure?.deletedAt ?? -Infinity) >= task.submittedAt)
+    context.emit({ type: 'erasure.requested', id });
 }
 
 /** Whether `tasks` new tasks from a client would be refused for lack of room. */
@@ -64,9 +76,13 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
   dropTasks(context, ids);
 }
 
-/** `isEarly`: they go to make room in the value stream. */
+/** Each batch may go into another entry. `isEarly`: they go to make room in the value stream. */
 export function dropTasks(context: DecisionContext, ids: readonly TaskId[], isEarly = false): void {
-  if (ids.length === 0) return;
+  for (let i = 0; i < ids.length; i += DROP_BATCH_MAX)
+    dropBatch(context, ids.slice(i, i + DROP_BATCH_MAX), isEarly);
+}
+
+function dropBatch(context: DecisionContext, ids: readonly TaskId[], isEarly: boolean): void {
   const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
   context.mayBreak?.((ids.length + gates.length) * bytesInEntry.id);
   context.emit({ type: 'tasks.dropped', ids, ...(isEarly && { isEarly }) });

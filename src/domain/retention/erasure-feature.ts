@@ -10,35 +10,37 @@ import { present } from '../../lib/assert.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { Feature } from '../base/feature.ts';
-import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
-import { DROP_BATCH_MAX } from '../settings/retention.ts';
+import { endedActorsOf, keptChainsOf } from './attached-tasks.ts';
 import { dropTasks } from './decide-drops.ts';
 
 const ROUND_MS = 21_600_000;
 
-/** Deletes the latest task of a chain with its kept predecessors. */
+/** Deletes a task that has no kept successor. */
 export function decideDelete(context: DecisionContext, latest: Task): Refusal | null {
-  const { tasks } = context.state;
-  const { id } = latest.spec;
   if (!isEnded(latest))
     return refused(
       'CONFLICT',
-      `task ${id} is ${latest.status}: only an ended task can be deleted, so cancel it first`,
+      `task ${latest.spec.id} is ${latest.status}: only an ended task can be deleted, so cancel it first`,
     );
+  return decideDeletions(context, [latest]);
+}
+
+/** Deletes ended tasks, each with the rest of its chain and with their ended actors. */
+export function decideDeletions(context: DecisionContext, tasks: readonly Task[]): Refusal | null {
+  const { state } = context;
   const refusal = requireFormat(context, formatFor.erasure, 'deleting a task');
   if (refusal !== null) return refusal;
-  const ids: TaskId[] = [];
-  for (let task: Task | undefined = latest; task !== undefined;) {
-    ids.push(task.spec.id);
-    const predecessor: TaskId | undefined = task.durable?.predecessor;
-    task = predecessor === undefined ? undefined : tasks.get(predecessor);
+  for (const chain of keptChainsOf(state, tasks)) {
+    // The latest task goes last, so that a retry finds what a lost entry has left. An actor may have gone with its instance already.
+    const ids = chain
+      .flatMap((task) => [...endedActorsOf(state, task), task.spec.id])
+      .filter((id) => state.tasks.has(id));
+    const id = ids.at(-1);
+    dropTasks(context, ids);
+    if (id !== undefined) context.emit({ type: 'erasure.requested', id, ...context.asked });
   }
-  // Oldest first, so that a retry finds what a lost entry has left.
-  ids.reverse();
-  for (let i = 0; i < ids.length; i += DROP_BATCH_MAX) dropTasks(context, ids.slice(i, i + DROP_BATCH_MAX));
-  context.emit({ type: 'erasure.requested', id, ...context.asked });
   return null;
 }
 

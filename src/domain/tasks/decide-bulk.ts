@@ -1,5 +1,5 @@
 /**
- * Bulk cancel and retry, in steps of one decision each. A step takes the next selected tasks that the change still applies to, so
+ * Bulk cancel, retry and delete, in steps of one decision each. A step takes the next selected tasks that the change still applies to, so
  * the caller repeats it until a step finds fewer than the maximum.
  */
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
@@ -9,22 +9,34 @@ import { idsIn, runsOf } from '../base/id-runs.ts';
 import type { TaskId } from '../base/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import type { FleetState, Task, TaskStatus } from '../base/state.ts';
+import { endStatuses } from '../base/statuses.ts';
+import { decideDeletions } from '../retention/erasure-feature.ts';
+import { keptSuccessorOf } from '../workflows/chains.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
 export const BULK_STEP_MAX = 1_000;
 
-export type BulkChange = 'cancel' | 'retry';
+export type BulkChange = 'cancel' | 'retry' | 'delete';
 
 /** The statuses to which each change applies. */
 export const changeable: Readonly<Record<BulkChange, readonly TaskStatus[]>> = {
   cancel: ['awaiting_approval', 'scheduled', 'pending', 'assigned', 'running', 'suspended'],
   retry: ['failed'],
+  delete: endStatuses,
 };
 
 /** Whether the change applies to a task with a matching status. */
 export function canBeChanged(state: FleetState, task: Task, change: BulkChange): boolean {
-  // A task that is cleaning up has been cancelled already.
-  return change === 'cancel' ? task.durable?.cleanup === undefined : isRetriedInBulk(state, task);
+  switch (change) {
+    case 'cancel':
+      // A task that is cleaning up has been cancelled already.
+      return task.durable?.cleanup === undefined;
+    case 'retry':
+      return isRetriedInBulk(state, task);
+    case 'delete':
+      // A chain is deleted whole, so its latest task decides.
+      return keptSuccessorOf(state, task.spec.id) === undefined;
+  }
 }
 
 /** `find` returns at most `BULK_STEP_MAX` eligible tasks. Returns the number changed; a retry gets the same answer. */
@@ -39,10 +51,13 @@ export function decideBulk(
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const tasks = find();
   if (tasks.length === 0) return accepted(0);
-  for (const id of tasks) {
-    if (change === 'cancel') decideCancel(context, id);
-    else decideRetry(context, id);
-  }
+  if (change === 'delete') {
+    const refusal = decideDeletions(
+      context,
+      tasks.flatMap((id) => context.state.tasks.get(id) ?? []),
+    );
+    if (refusal !== null) return refusal;
+  } else for (const id of tasks) (change === 'cancel' ? decideCancel : decideRetry)(context, id);
   context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(tasks) });
   return accepted(tasks.length);
 }

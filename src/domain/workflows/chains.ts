@@ -23,6 +23,12 @@ export function latestIdOf(state: ChainState, id: TaskId): TaskId {
   return state.chains.size === 0 ? id : (latestOf(state, id)?.spec.id ?? id);
 }
 
+/** The id of the latest task of this one's chain, if that is another task and is kept. It decompresses nothing. */
+export function keptSuccessorOf(state: ChainState, id: TaskId): TaskId | undefined {
+  const latest = chainWith(state, id)?.latest;
+  return latest === id ? undefined : latest;
+}
+
 /** The same for all ids of a chain. */
 export function firstIdOf(state: ChainState, id: TaskId): TaskId {
   return chainWith(state, id)?.first ?? id;

@@ -1,4 +1,4 @@
-/** Routes to cancel or retry many tasks in one request. The server sends the leader one batch after another. */
+/** Routes to cancel, retry or delete many tasks in one request. The server sends the leader one batch after another. */
 import type { FastifyInstance } from 'fastify';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { given } from '../../domain/base/fields.ts';
@@ -24,7 +24,7 @@ const changed = {
     skipped: {
       type: 'integer',
       minimum: 1,
-      description: 'matching failed tasks that a retry leaves out; absent if there are none',
+      description: 'matching tasks that a retry or deletion leaves out; absent if there are none',
     },
     warnings: warningsJsonSchema,
     as_of: asOf,
@@ -32,6 +32,7 @@ const changed = {
 };
 
 export const addBulkCancel = bulkRoute('cancel', 'cancelTasks', 'Cancel all matching tasks');
+export const addBulkDelete = bulkRoute('delete', 'deleteTasks', 'Delete all matching ended tasks');
 export const addBulkRetry = bulkRoute('retry', 'retryTasks', 'Retry all matching failed tasks');
 
 function bulkRoute(change: BulkChange, operationId: string, summary: string) {
@@ -52,7 +53,9 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(shapes.bulkInput, field);
         const result = await inSteps(
-          (body) => writes.write({ request, reply }, `${change}Many`, { ...body, key: freshKey() }, fieldOf),
+          ({ operation, body }) =>
+            writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
+          change,
           selection,
           given({ dryRun, before }),
         );

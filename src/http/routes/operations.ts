@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { offered, type Surface } from '../../wire/surfaces.ts';
 import type { Backend } from '../backend.ts';
 import { addAgent, addAgents } from './agents.ts';
-import { addBulkCancel, addBulkRetry } from './bulk.ts';
+import { addBulkCancel, addBulkDelete, addBulkRetry } from './bulk.ts';
 import { addBallots, addProposal, addProposals, addPropose } from './consensus.ts';
 import { addElection, addTrigger } from './election.ts';
 import { addFailures, addTypes } from './failures.ts';
@@ -29,6 +29,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   cancel: [addCancel],
   cancelMany: [addBulkCancel],
   delete: [addDelete],
+  deleteMany: [addBulkDelete],
   retry: [addRetry],
   retryMany: [addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },

@@ -224,7 +224,7 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
       tags: ['tasks'],
       summary: 'Delete an ended task',
       description:
-        'Removes the task at once, with the tasks that it continued, but not its children. Its bytes are erased within `ledgerKeptMs` and a day.',
+        'Removes the task at once, with the tasks that it continued and the ended actor tasks of a machine, but no other children. Its bytes leave the streams within `ledgerKeptMs` and a day.',
       params: byId('task_id'),
       response: { 200: answers('deleted', deleted), ...problems(404, 409) },
     }),

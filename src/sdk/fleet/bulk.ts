@@ -1,10 +1,12 @@
-/** Bulk cancel and retry. One call sends requests to the leader, one batch at a time, until no selected task remains. */
+/** Bulk cancel, retry and delete. One call sends requests to the leader, one batch at a time, until no selected task remains. */
 import type { TaskChoice } from '../../domain/tasks/filters.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import { explainOlderBulkDelete } from '../../compat/older-leader.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { BulkMessage } from '../../wire/messages/tasks.ts';
 import { plain } from '../../wire/encoding/plain.ts';
-import type { BulkAnswer, Sendable } from '../../wire/operations.ts';
+import type { BulkAnswer, RequestBody, Sendable } from '../../wire/operations.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 
 /** Selects tasks in one of three ways: by `ids`, by a filter, or with `all`. */
@@ -29,13 +31,19 @@ export interface BulkResult {
   readonly count: number;
   /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
-  /** Number of matching failed tasks that a retry left out, such as children whose parent has gone on. Absent if there are none. */
+  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on, or by a deletion, since an open task continues them. Absent if there are none. */
   readonly skipped?: number;
 }
 
+/** The operation and the request for one batch. */
+export type BulkStep =
+  | { readonly operation: 'cancelMany' | 'retryMany'; readonly body: Sendable<BulkMessage> }
+  | { readonly operation: 'deleteMany'; readonly body: RequestBody<'deleteMany'> };
+
 /** `ask` performs one batch, retrying with the same key. If it throws, so does this function; calling again continues the work. */
 export async function inSteps(
-  ask: (body: Sendable<BulkMessage>) => Promise<BulkAnswer>,
+  ask: (step: BulkStep) => Promise<BulkAnswer>,
+  change: BulkChange,
   selection: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
@@ -45,10 +53,18 @@ export async function inSteps(
   // With an `id`, the leader would take the request for the change of a single task.
   if ('id' in body && body.id !== undefined)
     throw invalidField('id', 'is unknown; to select tasks by id, use ids');
+  // With this field, it would take a cancellation for a deletion.
+  if ('delete' in body && body.delete !== undefined) throw invalidField('delete', 'is unknown');
   let { before } = options;
   let count = 0;
   for (;;) {
-    const answer = await ask(before === undefined ? body : { ...body, before }).catch((error: unknown) => {
+    const batch = before === undefined ? body : { ...body, before };
+    const step: BulkStep =
+      change === 'delete'
+        ? { operation: 'deleteMany', body: { ...batch, delete: true } }
+        : { operation: `${change}Many`, body: batch };
+    const answer = await ask(step).catch((thrown: unknown) => {
+      const error = explainOlderBulkDelete(thrown);
       if (count === 0 || !(error instanceof ConclaveError)) throw error;
       throw new ConclaveError(
         error.code,

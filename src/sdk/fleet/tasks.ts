@@ -167,5 +167,10 @@ export function changeTasks(
   tasks: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
-  return inSteps((body) => caller.call(`${change}Many`, { ...body, key: random.id() }), tasks, options);
+  return inSteps(
+    ({ operation, body }) => caller.call(operation, { ...body, key: random.id() }),
+    change,
+    tasks,
+    options,
+  );
 }

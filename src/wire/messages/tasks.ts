@@ -34,6 +34,8 @@ export const BulkSchema = Closed({
   key,
 });
 export type BulkMessage = Static<typeof BulkSchema>;
+/** A leader before release 0.5.0 takes it for a bulk cancel with an unknown field, and so refuses it. */
+export const BulkDeleteSchema = Closed({ ...BulkSchema.properties, delete: Type.Literal(true) });
 export const CancelSchema = Closed({
   ...ChangeSchema.properties,
   force: Type.Optional(

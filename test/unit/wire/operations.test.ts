@@ -16,6 +16,7 @@ test.each([
   ['cancel', { id, delete: false }, 'cancel'],
   ['cancel', { id, delete: true }, 'delete'],
   ['cancel', { all: true }, 'cancelMany'],
+  ['cancel', { all: true, delete: true }, 'deleteMany'],
   ['retry', { id }, 'retry'],
   ['retry', { type: 'scan' }, 'retryMany'],
   ['workflow', { id }, 'workflow'],
@@ -38,7 +39,8 @@ test.each([
 });
 
 test.each([
-  ['cancel', { all: true, delete: true }, 'delete'],
+  ['cancel', { all: true, delete: false }, 'delete'],
+  ['cancel', { id, all: true, delete: true }, 'all'],
   ['retry', { id, delete: true }, 'delete'],
   ['remove', { lostValues: false }, 'lostValues'],
   ['remove', { id: 'ada', lostValues: true }, 'id'],

@@ -11,7 +11,7 @@ import { plural } from '../../parts/wording.ts';
 import { route } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { shownAt } from '../../state/shown.ts';
-import { commandOf, impactOf, questionOf, type Impact, type Selection, type Found } from './bulk.ts';
+import { commandOf, impactOf, past, questionOf, type Impact, type Selection, type Found } from './bulk.ts';
 import { canChange, selectionOf, statusOf, type Change } from './filter.ts';
 
 interface Props {
@@ -24,6 +24,12 @@ interface Props {
 /** The server's limit on ids per request. */
 const IDS_MAX = 1_000;
 
+const inapplicable: Readonly<Record<Change, string>> = {
+  cancel: 'The selected tasks have already ended',
+  retry: 'Only failed tasks can be retried',
+  delete: 'Only ended tasks can be deleted',
+};
+
 export function BulkBar({ rows, total, ticks, onTick }: Props) {
   const { isBusy, problem, act } = useActing();
   const { filter } = route.value;
@@ -34,11 +40,10 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
 
   const prepare = async (how: Change): Promise<void> => {
     const found = await change<Found>('POST', `tasks/${how}`, { ...selection, dry_run: true });
-    if (found.count === 0)
-      throw new Error(`None of the selected tasks can be ${how === 'cancel' ? 'cancelled' : 'retried'}.`);
+    if (found.count === 0) throw new Error(`None of the selected tasks can be ${past[how]}.`);
     const impact = ticks.isAll
       ? await impactOfAll(how, { selection, found })
-      : { ...impactOf(chosen, shownAt.value), total: found.count };
+      : { ...impactOf(how === 'delete' ? [] : chosen, shownAt.value), total: found.count };
     const command = commandOf(how, selection, found.before);
     ask({
       ...questionOf(how, { impact, selected: total === null && ticks.isAll ? null : number, command }),
@@ -60,6 +65,7 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
     <SelectionBar number={number} detail={problem ?? detailOf(statuses)} onTick={onTick}>
       {button('cancel', `Cancel ${plural(number, 'task')}`)}
       {button('retry', 'Retry')}
+      {button('delete', 'Delete')}
     </SelectionBar>
   );
 }
@@ -75,7 +81,7 @@ function whyNotThese(how: Change, statuses: ReadonlySet<string>, { keys }: Ticks
   if (keys.size > IDS_MAX)
     return `Select at most ${plural(IDS_MAX, 'task')} individually, or filter the list and select all`;
   if ([...statuses].some((status) => canChange(how, status))) return null;
-  return how === 'retry' ? 'Only failed tasks can be retried' : 'The selected tasks have already ended';
+  return inapplicable[how];
 }
 
 function detailOf(statuses: ReadonlySet<string>): string {

@@ -1,4 +1,4 @@
-/** The confirmation for cancelling or retrying many tasks: how many are affected, and the consequences. */
+/** The confirmation for cancelling, retrying or deleting many tasks: how many are affected, and the consequences. */
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
@@ -69,6 +69,21 @@ export function questionOf(
       no: isOne ? 'Keep the task' : 'Keep the tasks',
       isGrave: true,
     };
+  if (change === 'delete')
+    return {
+      ...shared,
+      title: `Delete ${tasks}?`,
+      points: [
+        {
+          glyph: 'attention',
+          text: 'This cannot be undone',
+          more: 'payloads, results, steps, output and history are removed',
+        },
+      ],
+      yes: `Delete ${tasks}`,
+      no: isOne ? 'Keep the task' : 'Keep the tasks',
+      isGrave: true,
+    };
   const text = `${isOne ? 'The task returns' : 'The tasks return'} to the queue`;
   return {
     ...shared,
@@ -80,7 +95,11 @@ export function questionOf(
   };
 }
 
-const past: Readonly<Record<Change, string>> = { cancel: 'cancelled', retry: 'retried' };
+export const past: Readonly<Record<Change, string>> = {
+  cancel: 'cancelled',
+  retry: 'retried',
+  delete: 'deleted',
+};
 
 function losses({ total, running, lostMs }: Impact): readonly Point[] {
   const waiting = total - running;

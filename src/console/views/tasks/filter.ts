@@ -9,12 +9,13 @@ import { capitalised } from '../../parts/wording.ts';
 /** The filter from the URL. Without a status, it selects tasks that have not ended. */
 export type Filter = Readonly<Record<string, string>>;
 type Status = Task['status'];
-export type Change = 'cancel' | 'retry';
+export type Change = 'cancel' | 'retry' | 'delete';
 
 const ended: readonly Status[] = endStatuses;
 const changeable: Readonly<Record<Change, readonly string[]>> = {
   cancel: ['open', 'all', 'awaiting_approval', 'scheduled', 'pending', 'assigned', 'running', 'suspended'],
   retry: ['all', 'failed'],
+  delete: ['all', ...ended],
 };
 
 export function statusOf(filter: Filter): string {

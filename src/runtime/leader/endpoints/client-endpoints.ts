@@ -83,6 +83,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   cancel,
   cancelMany: (leader, body, message) => changeMany(leader, body, message, 'cancel'),
   delete: deleteTask,
+  deleteMany: (leader, { delete: _, ...body }, message) => changeMany(leader, body, message, 'delete'),
   retry,
   retryMany: (leader, body, message) => changeMany(leader, body, message, 'retry'),
   send,
@@ -155,6 +156,7 @@ const listings = new Set<OperationName>([
   'limits',
   'statecharts',
   'cancelMany',
+  'deleteMany',
   'retryMany',
 ]);
 const ballotValidator = validatorFor(BallotSchema);

@@ -203,17 +203,14 @@ export class Catalog {
     return ordinal === undefined ? undefined : this.taskAt(ordinal);
   }
 
-  /** All matching tasks, oldest first. The state must not change during iteration. `onCompressed` may stand in for a compressed one. */
-  *each(filter: CatalogFilter, onCompressed?: () => void): Iterable<Task> {
+  /** All matching tasks, oldest first. The state must not change during iteration. It leaves out a compressed one that `takesCompressed`. */
+  *each(filter: CatalogFilter, takesCompressed?: (id: TaskId) => boolean): Iterable<Task> {
     const sets = this.#setsFor(filter) ?? [];
     const matches = matcherOf(filter, scanned);
     for (const ordinal of positionsIn(sets)) {
       const stored = this.#stored(ordinal);
       if (!mayMatch(stored, filter)) continue;
-      if (onCompressed !== undefined && isSureMatch(stored, filter)) {
-        onCompressed();
-        continue;
-      }
+      if (isSureMatch(stored, filter) && takesCompressed?.(idOf(stored)) === true) continue;
       const task = readable(stored);
       if (matches?.(task) !== false) yield task;
     }

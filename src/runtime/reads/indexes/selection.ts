@@ -13,7 +13,7 @@ import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import { searchCostOf, type Resolved } from '../../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
-import { latestOf } from '../../../domain/workflows/chains.ts';
+import { keptOrLatest, keptSuccessorOf, latestIdOf } from '../../../domain/workflows/chains.ts';
 
 export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
 
@@ -80,25 +80,45 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
 
 function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
   let count = 0;
-  // A compressed task that is open can be cancelled, and decompressing a million would take seconds.
+  // The id of a compressed task tells whether it can be changed, and decompressing a million would take seconds.
   const isAnyTime = (selection.before ?? Infinity) >= catalog.state.sequence;
-  const onCompressed = isAnyTime ? (): void => void (count += 1) : undefined;
-  for (const _ of selected(catalog, selection, change, onCompressed)) count += 1;
+  const takesCompressed = (id: TaskId): boolean => {
+    if (isContinued(catalog, id)) return true;
+    if (isAnyTime) count += 1;
+    return isAnyTime;
+  };
+  for (const _ of selected(catalog, selection, change, takesCompressed)) count += 1;
   return count;
 }
 
+/** Of a deletion, only the earlier tasks of open chains count, since those of ended chains depend on the latest task. */
 function countSkipped(catalog: Catalog, selection: Selection, change: BulkChange): number {
-  if (change === 'cancel') return 0;
+  const { state } = catalog;
+  if (change === 'cancel' || (change === 'delete' && state.chains.size === 0)) return 0;
   const { before = Infinity } = selection;
   let count = 0;
+  if (change === 'delete') {
+    const take = (id: TaskId): true => {
+      const latest = keptSuccessorOf(state, id);
+      if (latest !== undefined && state.tasks.head(latest)?.endedAt === null) count += 1;
+      return true;
+    };
+    for (const { spec } of candidates(catalog, selection, change, take)) take(spec.id);
+    return count;
+  }
   for (const task of candidates(catalog, selection, change))
-    if (task.changed <= before && !canBeChanged(catalog.state, task, change)) count += 1;
+    if (task.changed <= before && !canBeChanged(state, task, change)) count += 1;
   return count;
+}
+
+/** No change applies to such a task on its own. */
+function isContinued({ state }: Catalog, id: TaskId): boolean {
+  return keptSuccessorOf(state, id) !== undefined;
 }
 
 function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange): TaskId[] {
   const found: TaskId[] = [];
-  for (const { spec } of selected(catalog, selection, change)) {
+  for (const { spec } of selected(catalog, selection, change, (id) => isContinued(catalog, id))) {
     found.push(spec.id);
     if (found.length === BULK_STEP_MAX) break;
   }
@@ -109,10 +129,10 @@ function* selected(
   catalog: Catalog,
   selection: Selection,
   change: BulkChange,
-  onCompressed?: () => void,
+  takesCompressed?: (id: TaskId) => boolean,
 ): Iterable<Task> {
   const { before = Infinity } = selection;
-  for (const task of candidates(catalog, selection, change, onCompressed))
+  for (const task of candidates(catalog, selection, change, takesCompressed))
     if (task.changed <= before && canBeChanged(catalog.state, task, change)) yield task;
 }
 
@@ -120,12 +140,14 @@ function* candidates(
   catalog: Catalog,
   { ids, before: _before, status, ...filter }: Selection,
   change: BulkChange,
-  onCompressed?: () => void,
+  takesCompressed?: (id: TaskId) => boolean,
 ): Iterable<Task> {
   const statuses = status === undefined ? changeable[change] : [status];
   if (ids === undefined)
-    for (const each of statuses) yield* catalog.each({ ...filter, status: each }, onCompressed);
-  for (const task of new Set(ids?.map((id) => latestOf(catalog.state, id as TaskId)))) {
+    for (const each of statuses) yield* catalog.each({ ...filter, status: each }, takesCompressed);
+  for (const task of new Set(
+    ids?.map((id) => keptOrLatest(catalog.state, latestIdOf(catalog.state, id as TaskId))),
+  )) {
     if (task !== undefined && statuses.includes(task.status)) yield task;
   }
 }

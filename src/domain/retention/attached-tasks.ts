@@ -1,0 +1,48 @@
+/** The tasks that are removed together with another one: the earlier tasks of its chain, and the actors of a machine. */
+import { ACTOR_SUFFIX, runningRoleOf } from '../base/actor-tasks.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { chainOf, type TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { CompressedTask } from '../base/task-store.ts';
+
+/** The ended tasks of type `TYPE:actor` that ran the promises and listeners of this instance. They hold its inputs and outputs. */
+export function endedActorsOf({ tasks }: FleetState, { spec, durable }: Task): TaskId[] {
+  if (durable === undefined) return [];
+  const isMachine = durable.saved.get('machine')?.kind === 'machine';
+  return tasks.actorsOf(spec.id).flatMap((actor) => {
+    // Below format 4 an actor has no role, and only the types tell it from a child that a workflow called.
+    const isOwn =
+      runningRoleOf(actor.spec) !== undefined || (isMachine && actor.spec.type === spec.type + ACTOR_SUFFIX);
+    return isOwn && isEnded(actor) ? actor.spec.id : [];
+  });
+}
+
+/** Whether this is an actor that was stopped by its instance, and the instance is gone. It may have been running at the removal. */
+export function isLeftBehind({ tasks }: FleetState, { spec, durable }: Task): boolean {
+  if (spec.parent === undefined || durable?.cleanup === undefined) return false;
+  return runningRoleOf(spec) !== undefined && !tasks.has(spec.parent.id);
+}
+
+/** For each of these tasks, the kept tasks of its chain, oldest first. The latest task of each chain must have ended, or be gone. */
+export function keptChainsOf({ tasks }: FleetState, given: readonly Task[]): Task[][] {
+  const chains = new Map<number, Task[]>();
+  const incomplete = new Set<number>();
+  for (const latest of given) {
+    const chain = [latest];
+    let { predecessor } = latest.durable ?? {};
+    for (let task; predecessor !== undefined && (task = tasks.get(predecessor)) !== undefined;) {
+      chain.push(task);
+      predecessor = task.durable?.predecessor;
+    }
+    chains.set(chainOf(latest.spec.id), chain.reverse());
+    if ((predecessor ?? latest.durable?.successor) !== undefined) incomplete.add(chainOf(latest.spec.id));
+  }
+  if (incomplete.size === 0) return [...chains.values()];
+  // Retention may have dropped a task from the middle of a chain. The links end there, so one scan finds the rest by their ids.
+  const idOf = (stored: Task | CompressedTask): TaskId =>
+    stored instanceof CompressedTask ? stored.id : stored.spec.id;
+  for (const key of incomplete) chains.set(key, []);
+  for (const stored of tasks.heads((each) => each.endedAt !== null && incomplete.has(chainOf(idOf(each)))))
+    getOrMake(chains, chainOf(idOf(stored)), () => []).push(tasks.get(idOf(stored)) as Task);
+  return [...chains.values()];
+}

@@ -1,0 +1,29 @@
+/** A deletion by filter shares the subject of `cancel`, so a real leader of release 0.4.0 must refuse it. */
+import { createRequire } from 'node:module';
+import { expect, onTestFinished, test } from 'vitest';
+import * as current from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { withServer } from '../support/nats-server.ts';
+import { oldRelease } from '../support/old-release.ts';
+
+const release = await oldRelease('0.4.0');
+const server = withServer();
+
+test.skipIf(release === null)('an older leader refuses a bulk deletion, and cancels nothing', async () => {
+  const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
+  const address = { servers: server().url, log: silentLog };
+  const leader = await old.joinFleet({ ...address, id: 'old' });
+  const fleet = await current.connectFleet(address);
+  onTestFinished(async () => {
+    await fleet.close();
+    await leader.leave();
+  });
+  const task = await fleet.submit({ type: 'idle' });
+  for (const selection of [{ all: true }, { type: 'idle' }, { ids: [task.id] }] as const)
+    for (const dryRun of [true, false])
+      await expect(fleet.deleteMany(selection, { dryRun })).rejects.toMatchObject({
+        code: 'CONFLICT',
+        message: expect.stringContaining('upgrade') as string,
+      });
+  expect(await task.status()).toBe('pending');
+});
