@@ -11,10 +11,12 @@ import { differenceOf, type Sample } from '../../src/lib/json-difference.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decideDepartures, decidePartMoves, planDeparture } from '../../src/domain/cold/departures.ts';
-import { pagedSnapshotOf } from '../../src/domain/fleet/snapshot-pages.ts';
+import { pagedSnapshotOf, ROWS_PER_STEP } from '../../src/domain/fleet/snapshot-pages.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideRelease, decideSeal } from '../../src/domain/values/decide-values.ts';
 import type { Segment } from '../../src/domain/values/segments.ts';
+import { checkSteps, encodeSteps } from '../../src/runtime/ledger/snapshot-loader.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { throughPages } from '../simulation/support/value-fleet.ts';
 import { Harness, refusalOf } from './harness.ts';
 
@@ -181,6 +183,28 @@ test('cancelling a cold task reaches what a child left running whose failure it 
   expect(fleet.task(id).cold).toBeDefined();
   expect(refusalOf(decideCancel(fleet, id))).toBe('accepted');
   expect([[...state.orphans], violations(state)]).toEqual([[grandchild], []]);
+});
+
+test('a snapshot with pages is written and checked with pauses among the tasks that are not compressed', () => {
+  const { fleet, state, waiting, written } = stage();
+  written(waiting(text('a', 100)), 1)();
+  state.tasks.compress();
+  const stepsOf = <T>(steps: Generator<undefined, T>): [number, T] => {
+    for (let count = 1; ; count += 1) {
+      const step = steps.next();
+      if (step.done === true) return [count, step.value];
+    }
+  };
+  const counts = (): number[] => {
+    const [writing, data] = stepsOf(encodeSteps(state, { lastHash: '' }));
+    return [writing, stepsOf(checkSteps(data, { name: '', sequence: state.sequence }, silentLog))[0]];
+  };
+  const { spec } = fleet.task(fleet.running('ada'));
+  const before = counts();
+  for (let i = 0; i < 2 * ROWS_PER_STEP; i += 1)
+    fleet.emit({ type: 'task.submitted', task: { ...spec, id: `task ${i}` as TaskId } });
+  expect(counts()).toEqual(before.map((count) => count + 2));
+  expect(canonical(throughPages(state))).toBe(canonical(state));
 });
 
 test('the pages of a snapshot stay small when request keys have many receipts', () => {

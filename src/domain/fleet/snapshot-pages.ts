@@ -4,7 +4,7 @@
  */
 import { broken, Fields } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
-import type { FleetState, KeptBytes, Remembered } from '../base/state.ts';
+import type { FleetState, KeptBytes, Remembered, Task } from '../base/state.ts';
 import { taskStatuses } from '../base/statuses.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -12,14 +12,16 @@ import type { Sample } from '../../lib/json-difference.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { nameRow } from '../workflows/workflows-model.ts';
 import { CompressedTask, compressedTimers, type TaskShape } from '../base/task-store.ts';
-import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
+import { rememberedIn, rememberedRow, taskIn } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { isAnonymous } from './task-models.ts';
-import { idOf, readable, TaskTable } from './task-table.ts';
+import { idOf, readable, TaskTable, type StoredTask } from './task-table.ts';
 
 /** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;
 const ITEM_LENGTH = 500;
+/** The tasks that are not compressed are in the main part. This many of their rows take about as long as a page. */
+export const ROWS_PER_STEP = 2_000;
 
 export interface PagedSnapshot {
   /** Plain data, like the pages. Without pages, it is what `snapshotOf` returns. */
@@ -31,12 +33,15 @@ export interface PagedSnapshot {
 /** `state` must be between two entries. */
 export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: string }): PagedSnapshot {
   if (state.tasks.compressedSize === 0) return { main: snapshotOf(state, point), pages: [] };
-  const compressed = state.tasks.heads((each) => each instanceof CompressedTask) as CompressedTask[];
+  // Listing all tasks is faster than choosing among them, which must load each from memory. So the pages choose.
+  const all = state.tasks.heads();
   const lists = { names: [...state.names.values()], requests: [...state.requests], keys: [...state.keys] };
   const tasks = new TaskTable(state.tasks.uncompressed());
   const rest = { ...state, tasks, names: new Map(), requests: new Map(), keys: new Map() };
   function* pages(): Iterable<object> {
-    for (const some of slicesOf(compressed, ({ difference }) => Math.floor(difference.length / ITEM_LENGTH)))
+    for (const some of slicesOf(compressedAmong(all), ({ difference }) =>
+      Math.floor(difference.length / ITEM_LENGTH),
+    ))
       yield pageOfTasks(some);
     for (const some of slicesOf(lists.names, () => 0))
       yield { names: some.map((each) => nameRow.write(each)) };
@@ -55,8 +60,11 @@ export function* restorePaged(
   pages: Iterable<unknown>,
   isCheck: boolean,
 ): Generator<undefined, Restored> {
-  const { records, lastHash } = recordsIn(main);
-  const others = records.tasks.uncompressed().reverse();
+  const rows = Fields.named(main, 'it')('tasks').list((row) => row);
+  const { records, lastHash } = recordsIn({ ...(main as object), tasks: [] });
+  const others: Task[] = [];
+  for (const row of rows) if (others.push(taskIn(row, records.format)) % ROWS_PER_STEP === 0) yield;
+  others.reverse();
   const tasks = new TaskTable();
   let count = others.length;
   const addOthers = (below: number): void => {
@@ -94,12 +102,20 @@ export function* restorePaged(
   return { state: isCheck ? { ...records, bytes } : completed({ ...records, tasks }, bytes), lastHash };
 }
 
-function* slicesOf<T>(items: readonly T[], partsOf: (item: T) => number): Iterable<readonly T[]> {
-  for (let [from, to] = [0, 0]; from < items.length; from = to) {
-    for (let count = 0; count < PAGE_ITEMS && to < items.length; to += 1)
-      count += 1 + partsOf(items[to] as T);
-    yield items.slice(from, to);
+function* compressedAmong(tasks: readonly StoredTask[]): Iterable<CompressedTask> {
+  for (const task of tasks) if (task instanceof CompressedTask) yield task;
+}
+
+function* slicesOf<T>(items: Iterable<T>, partsOf: (item: T) => number): Iterable<readonly T[]> {
+  let [slice, count] = [[] as T[], 0];
+  for (const item of items) {
+    slice.push(item);
+    count += 1 + partsOf(item);
+    if (count < PAGE_ITEMS) continue;
+    yield slice;
+    [slice, count] = [[], 0];
   }
+  if (slice.length > 0) yield slice;
 }
 
 function partsOfKey([, { tasks, receipts }]: readonly [string, Remembered]): number {

@@ -11,8 +11,8 @@ import { decodeTrusted } from '../../wire/encoding/codec.ts';
 import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
 import type { FleetState } from '../../domain/base/state.ts';
-import { pagedSnapshotOf, restorePaged } from '../../domain/fleet/snapshot-pages.ts';
-import { encodeLarge } from '../../wire/encoding/msgpack.ts';
+import { pagedSnapshotOf, restorePaged, ROWS_PER_STEP } from '../../domain/fleet/snapshot-pages.ts';
+import { encodeLarge, encodeLargeInSteps } from '../../wire/encoding/msgpack.ts';
 import { decodePage, encodePage } from '../../wire/encoding/pages.ts';
 
 export type Loaded =
@@ -34,6 +34,9 @@ type Steps<T> = Generator<undefined, T>;
 
 /** No id, name or key is this long. */
 const CHECKED_STRING_BYTES_MAX = 4_096;
+
+/** Each pass over a snapshot of this size takes long enough to be a step of its own. */
+const SLOW_BYTES = 4 * 2 ** 20;
 
 /** `done` is called once. */
 export function loadNewest(
@@ -94,7 +97,9 @@ export function restoredFrom(data: Uint8Array, stored: Named, log: Log): Restore
 
 /** `restoredFrom`, in steps. */
 export function* checkSteps(data: Uint8Array, stored: Named, log: Log): Steps<Restored | null> {
-  const read = yield* readSteps(withoutLongStrings(data, CHECKED_STRING_BYTES_MAX), stored, log, true);
+  const shortened = withoutLongStrings(data, CHECKED_STRING_BYTES_MAX);
+  if (data.length > SLOW_BYTES) yield;
+  const read = yield* readSteps(shortened, stored, log, true);
   return read instanceof NewerFormat ? null : read;
 }
 
@@ -122,7 +127,9 @@ function* readSteps(
   isCheck: boolean,
 ): Steps<Restored | NewerFormat | null> {
   try {
-    const restored = yield* restoreAnyFormat(decodeTrusted(data), isCheck);
+    const snapshot = decodeTrusted(data);
+    if (data.length > SLOW_BYTES) yield;
+    const restored = yield* restoreAnyFormat(snapshot, isCheck);
     if (restored.state.sequence === sequence) return restored;
     log.warn({ name, sequence: restored.state.sequence }, "a snapshot's sequence does not match its name");
   } catch (error) {
@@ -154,5 +161,6 @@ export function* encodeSteps(state: FleetState, point: { readonly lastHash: stri
     yield;
     pages.push(encodePage(page));
   }
-  return encodeLarge(pages.length === 0 ? main : { ...main, pages }, kept);
+  if (pages.length === 0) return encodeLarge(main, kept);
+  return yield* encodeLargeInSteps({ ...main, pages }, { expectedBytes: kept, itemsMax: ROWS_PER_STEP });
 }

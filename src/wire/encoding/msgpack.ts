@@ -26,7 +26,62 @@ export function encodeMsgpack(value: unknown): Uint8Array {
 
 /** Like `encodeMsgpack`, for a snapshot: the bytes are written in place, into a buffer that need not grow. */
 export function encodeLarge(value: unknown, expectedBytes: number): Uint8Array {
-  return encodeInto(Buffer.allocUnsafeSlow(Math.ceil(1.1 * expectedBytes) + SCRATCH_BYTES), value);
+  return encodeInto(bufferFor(expectedBytes), value);
+}
+
+/**
+ * Like `encodeLarge`, with the same bytes, for a plain object. It encodes a field that is a list `itemsMax` items at a
+ * time, and pauses between them.
+ */
+export function* encodeLargeInSteps(
+  fields: object,
+  { expectedBytes, itemsMax }: { readonly expectedBytes: number; readonly itemsMax: number },
+): Generator<undefined, Uint8Array> {
+  let buffer = bufferFor(expectedBytes);
+  let length = 0;
+  const append = (bytes: Uint8Array): void => {
+    if (length + bytes.length + SCRATCH_BYTES > buffer.length) {
+      const larger = bufferFor(length + bytes.length);
+      buffer.copy(larger, 0, 0, length);
+      buffer = larger;
+    }
+    buffer.set(bytes, length);
+    length += bytes.length;
+  };
+  // msgpackr writes behind what is there already, unless it needs more room than that leaves.
+  const encoded = (value: unknown): Uint8Array => encodeInto(buffer.subarray(length), value);
+  const entries = Object.entries(fields) as [string, unknown][];
+  append(headerOf(MAP, entries.length));
+  for (const [name, value] of entries) {
+    append(encoded(name));
+    if (!Array.isArray(value)) {
+      append(encoded(value));
+      continue;
+    }
+    append(headerOf(ARRAY, value.length));
+    for (let from = 0; from < value.length; from += itemsMax) {
+      if (from > 0) yield;
+      const items = value.slice(from, from + itemsMax);
+      append(encoded(items).subarray(headerOf(ARRAY, items.length).length));
+    }
+  }
+  return buffer.subarray(0, length);
+}
+
+/** The first byte of a header whose count fits into it, and of one whose count has 16 bits. That for 32 bits is the next. */
+const [MAP, ARRAY] = [
+  [0x80, 0xde],
+  [0x90, 0xdc],
+] as const;
+
+function headerOf([short, long]: typeof MAP | typeof ARRAY, count: number): Uint8Array {
+  if (count < 16) return Uint8Array.of(short + count);
+  if (count < 2 ** 16) return Uint8Array.of(long, count >>> 8, count);
+  return Uint8Array.of(long + 1, count >>> 24, count >>> 16, count >>> 8, count);
+}
+
+function bufferFor(expectedBytes: number): Buffer {
+  return Buffer.allocUnsafeSlow(Math.ceil(1.1 * expectedBytes) + SCRATCH_BYTES);
 }
 
 function encodeInto(buffer: Buffer, value: unknown): Uint8Array {

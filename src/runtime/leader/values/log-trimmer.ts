@@ -8,6 +8,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { usedBytesOf } from '../../../domain/capacity/capacity.ts';
+import { idOf } from '../../../domain/fleet/task-table.ts';
 import { logKinds } from '../../../domain/values/logs.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 
@@ -51,11 +52,12 @@ export class LogTrimmer {
   trimSegments(context: DecisionContext, bytesMax: number, keptBytes: number): void {
     const { state } = context;
     if (state.liveValueBytes <= bytesMax || state.packs.size === 0) return;
-    const all = [...state.tasks.keys()];
+    const all = state.tasks.heads();
     const from = this.#searched < all.length ? this.#searched : 0;
     this.#searched = from + SEARCHED_MAX;
     const sized = all
       .slice(from, this.#searched)
+      .map(idOf)
       .map((id) => ({ id, bytes: logSegmentBytes(state.tasks.get(id)) }))
       .filter(({ bytes }) => bytes > keptBytes)
       .sort((a, b) => b.bytes - a.bytes);
