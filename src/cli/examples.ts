@@ -65,7 +65,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'conclave lower-version order 1 --dry-run',
     "conclave lower-version order 1 --reason 'rolled back'",
   ],
-  'accept-loss': ['conclave accept-loss'],
+  'accept-loss': ['conclave accept-loss --dry-run', 'conclave accept-loss'],
   elect: ['conclave elect'],
   fleets: ['conclave fleets'],
   ...Object.fromEntries(

@@ -63,7 +63,7 @@ import {
   WorkflowSchema,
   WorkflowViewSchema,
 } from './messages/send.ts';
-import { AcceptLossSchema } from './messages/values.ts';
+import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
 
@@ -262,7 +262,7 @@ const withSharedSubject = {
   acceptLoss: {
     via: { subject: 'remove', field: 'lostValues', is: 'present' },
     asks: AcceptLossSchema,
-    answers: Type.Object({ lost: Count }),
+    answers: LossReplySchema,
   },
 } as const satisfies Record<string, SharedSubjectSpec>;
 

@@ -1,33 +1,74 @@
-/** `conclave accept-loss`: gives up the large values that the value stream no longer has. */
+/** `conclave accept-loss`: gives up the data that the value stream no longer returns. */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
 import { counted } from '../../lib/counted.ts';
+import { namesAndRest } from '../../lib/name-list.ts';
+import type { AcceptLossMessage } from '../../wire/messages/values.ts';
+import type { AnswerTo } from '../../wire/operations.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
 import { printAnswer } from '../output/terminal.ts';
 
+type LossReply = AnswerTo<'acceptLoss'>;
+
 const help = `
-Use it when the value stream is missing or shorter than the ledger says, and no backup has it. This cannot be undone:
-a task that needs lost data fails, and a lost result cannot be read. With an intact stream, it changes nothing.`;
+The leader reads every record that a task needs, and gives up those that stay missing or damaged. That takes as long as reading the
+stream, and 11 s more if a record is missing. It refuses while nats-server cannot read other records either.
+
+Try a healthy replica and a backup first, as \`conclave doctor\` describes. This cannot be undone: a task that needs lost data fails,
+and a lost result cannot be read. With an intact stream, it changes nothing.`;
 
 const TIMEOUT_MS = 15_000;
+const POLL_MS = 250;
 
 export function addAcceptLoss(program: Command): void {
   program
     .command('accept-loss')
     .description('give up the data that the value stream has lost')
+    .option('--dry-run', 'only name the tasks that would lose data')
     .addHelpText('after', help)
     .action(acceptLoss);
 }
 
-async function acceptLoss(_options: object, command: Command): Promise<void> {
+async function acceptLoss(
+  { dryRun = false }: { readonly dryRun?: boolean },
+  command: Command,
+): Promise<void> {
   const shared = sharedOptionsOf(command);
   const { openClient } = await import('../../sdk/client.ts');
   const options = await connectOptionsOf(shared, 'conclave');
   const client = await openClient(options, options.timeoutMs ?? TIMEOUT_MS);
   try {
-    const { lost } = await client.caller.call('acceptLoss', { lostValues: true });
-    printAnswer(shared.isJson, { lost }, () => `${counted(lost, 'large value')} given up`);
+    const loss = await scanned((body) => client.caller.call('acceptLoss', body), dryRun);
+    printAnswer(shared.isJson, dryRun ? { ...loss, dryRun } : loss, () => {
+      const { lost, holders = [], holdersTotal } = loss;
+      const summary = `${counted(lost, 'large value')} ${dryRun ? 'would be given up' : 'given up'}`;
+      if (!dryRun || holders.length === 0) return summary;
+      return `${summary}, needed by: ${namesAndRest(holders, holdersTotal, holders.length)}`;
+    });
   } finally {
     await client.close();
+  }
+}
+
+/** Asks until the leader's scan has ended. A new leader begins it again. */
+export async function scanned(
+  ask: (body: AcceptLossMessage) => Promise<LossReply>,
+  dryRun: boolean,
+): Promise<LossReply> {
+  const body = { lostValues: true, scan: randomUUID(), ...(dryRun && { dryRun }) } as const;
+  try {
+    for (;;) {
+      const reply = await ask(body);
+      if (reply.scanning === undefined) return reply;
+      await pause(POLL_MS);
+    }
+  } catch (error) {
+    // A leader of release 0.4.0 refuses the fields that it does not know, and only compares the stream's range.
+    if (problemOf(error).code !== 'INVALID') throw error;
+    if (!dryRun) return ask({ lostValues: true });
+    throw new ConclaveError('CONFLICT', 'a dry run needs a leader of release 0.5.0; nothing was given up');
   }
 }

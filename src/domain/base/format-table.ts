@@ -90,6 +90,7 @@ export const formatTable = [
     release: '0.5.0',
     adds: {
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
+      unreadableRecords: 'the accepted loss of single records in the value stream',
       attemptRuns: "a compact form of a cold task's old attempts",
       earlyDrops: 'a count of the ended tasks that the value stream had no room for',
       heldUploads: 'outcomes that agents hold while the value stream is full',

@@ -53,6 +53,8 @@ export const coldFeature: Feature<'cold'> = {
 export function tasksMovedBy(event: LedgerEvent): TaskId[] {
   if (event.type === 'segments.written') return event.tasks.map(({ id }) => id);
   if (event.type === 'segments.moved') return event.moves.map(({ id }) => id);
+  if (event.type === 'values.givenUp')
+    return event.needs.flatMap((need) => ('task' in need ? need.task : []));
   if (event.type === 'logs.shortened') return [...event.ids];
   return event.type === 'segments.recalled' ? [event.id] : [];
 }

@@ -3,7 +3,8 @@ import { assert, present } from '../../lib/assert.ts';
 import type { KnownStream, Move, HeldValue, SequenceRange, ValueEvents, ValueState } from './values-model.ts';
 import { taskBytes } from '../base/bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
-import type { FleetState, Task } from '../base/state.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState } from '../base/state.ts';
 import { largeValueNeededBy, type NoValue, type Reference, type StoredValue } from '../base/stored-value.ts';
 import { countParts } from './segments.ts';
 
@@ -53,7 +54,8 @@ export function applyLoss(state: FleetState, { kept }: ValueEvents['values.lost'
   for (const value of state.values.values()) if (lacksAny(kept, value.records)) setRecords(state, value, []);
   if (lacksAny(kept, [...state.packs.values()]))
     for (const task of state.tasks.values())
-      if (task.segments?.some(({ parts }) => lacksAny(kept, parts)) === true) loseSegments(state, task, kept);
+      if (task.segments?.some(({ parts }) => lacksAny(kept, parts)) === true)
+        loseSegments(state, task.spec.id, (parts) => lacksAny(kept, parts));
   if (kept === null) {
     state.valueStream = null;
     return;
@@ -69,12 +71,22 @@ export function applyLoss(state: FleetState, { kept }: ValueEvents['values.lost'
   });
 }
 
-/** `task` may be a copy. */
-function loseSegments(state: FleetState, task: Task, kept: SequenceRange | null): void {
-  const own = present(state.tasks.get(task.spec.id), 'task ', task.spec.id);
+export function applyGivenUp(state: FleetState, { needs }: ValueEvents['values.givenUp']): void {
+  for (const need of needs) {
+    const { sequence, offset } = need.part;
+    if ('value' in need) setRecords(state, present(state.values.get(need.value), 'value ', need.value), []);
+    else
+      loseSegments(state, need.task, (parts) =>
+        parts.some((each) => each.sequence === sequence && each.offset === offset),
+      );
+  }
+}
+
+function loseSegments(state: FleetState, id: TaskId, isLost: (parts: readonly Reference[]) => boolean): void {
+  const own = present(state.tasks.get(id), 'task ', id);
   const before = taskBytes(own);
   own.segments = (own.segments ?? []).map((segment) => {
-    if (!lacksAny(kept, segment.parts)) return segment;
+    if (!isLost(segment.parts)) return segment;
     countParts(state, segment.parts, -1);
     return { ...segment, parts: [] };
   });

@@ -1,7 +1,6 @@
 /** Decisions about the value stream. Its rules are in docs/internals/design.md. */
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
-import { lacksAny, lowestLive } from './apply-values.ts';
-import { mismatchOf, type StreamFacts } from './stream-room.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { lowestLive } from './apply-values.ts';
 import type { Move, ValueState } from './values-model.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import {
@@ -133,22 +132,4 @@ export function decideRelease(context: DecisionContext): void {
 export function purgeableUpTo({ state, settings, at }: DecisionContext): number | null {
   const due = state.valueStream?.releases.findLast((each) => each.at + settings.valueGraceMs <= at);
   return due?.upTo ?? null;
-}
-
-/** Gives up the values that the stream lacks, and returns their number, in which the segments of a task count as one. `found` and `last` are as in `mismatchOf`. */
-export function decideLoss(
-  context: DecisionContext,
-  found: StreamFacts | null,
-  last: number,
-): Verdict<number> {
-  const { state } = context;
-  if (mismatchOf(state, found, Math.min(last, state.valueStream?.last ?? 0)) === null) return accepted(0);
-  if (found !== null && found.id !== state.valueStream?.id)
-    return refused('CONFLICT', 'the value stream is not the one that the ledger refers to: delete it first');
-  const kept = found === null ? null : { first: found.first, last: found.last };
-  let lost = [...state.values.values()].filter(({ records }) => lacksAny(kept, records)).length;
-  for (const { segments = [] } of state.packs.size === 0 ? [] : state.tasks.values())
-    if (segments.some(({ parts }) => lacksAny(kept, parts))) lost += 1;
-  context.emit({ type: 'values.lost', kept, ...context.asked });
-  return accepted(lost);
 }

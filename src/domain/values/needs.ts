@@ -1,13 +1,10 @@
 /** Who needs which bytes of the value stream. */
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
 import { largeValuesOf } from './holders.ts';
 import { logKinds } from './logs.ts';
-
-/** A record of the large value with this hash, or a part of one of this task's segments. */
-export type Need = { readonly part: Reference } & ({ readonly value: string } | { readonly task: TaskId });
+import type { Need } from './values-model.ts';
 
 /** What an attempt of the task may have to read: its large values, and every segment but those of its logs. */
 export function partsToRun({ values }: Pick<FleetState, 'values'>, task: Task): Reference[] {

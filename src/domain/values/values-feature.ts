@@ -4,6 +4,7 @@ import type { Feature, InvariantCheck } from '../base/feature.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import {
+  applyGivenUp,
   applyLoss,
   applyMove,
   applyStored,
@@ -38,6 +39,7 @@ export const valuesFeature: Feature<'values'> = {
       changeStream(state, { releases: streamOf(state).releases.filter((each) => each.upTo > upTo) });
     },
     'values.lost': applyLoss,
+    'values.givenUp': applyGivenUp,
   },
   checkState: (state, check) => {
     checkTable(state, check);

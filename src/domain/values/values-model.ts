@@ -3,6 +3,7 @@ import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { counter, recordMap } from '../base/state-parts.ts';
+import type { TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
 import type { Reference } from '../base/stored-value.ts';
 
@@ -57,6 +58,9 @@ export interface SequenceRange {
   readonly last: number;
 }
 
+/** A record of the large value with this hash, or a part of one of this task's segments. */
+export type Need = { readonly part: Reference } & ({ readonly value: string } | { readonly task: TaskId });
+
 export interface ValueEvents {
   'values.opened': { readonly stream: string };
   /** The next event about a task holds the value. An equal value that is stored already gets these records. */
@@ -67,6 +71,8 @@ export interface ValueEvents {
   'values.purged': { readonly upTo: number };
   /** An operator has accepted that only these messages remain. Null: the stream is gone. */
   'values.lost': Asked & { readonly kept: SequenceRange | null };
+  /** An operator has accepted that these cannot be read. Each loses its whole value or segment. */
+  'values.givenUp': Asked & { readonly needs: readonly Need[] };
 }
 
 export interface ValueState {
@@ -119,6 +125,10 @@ export const valuesModel = defineModel<ValueEvents, ValueState>()({
     'values.released': internal(({ upTo }) => `the value stream was released up to message ${upTo}`),
     'values.purged': internal(({ upTo }) => `the value stream was purged up to message ${upTo}`),
     'values.lost': internal(() => 'the loss of large values was accepted', 'bad'),
+    'values.givenUp': {
+      ...internal(() => 'the loss of unreadable records was accepted', 'bad'),
+      format: formatFor.unreadableRecords,
+    },
   },
   state: {
     valueStream: { ...column.rowOrNull(streamRow), initial: () => null, copy: (stream) => stream },

@@ -2,13 +2,8 @@
 import { mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
-import {
-  bySequence,
-  holdersOf,
-  needsOfSegments,
-  needsOfValues,
-  type Need,
-} from '../../domain/values/needs.ts';
+import { bySequence, holdersOf, needsOfSegments, needsOfValues } from '../../domain/values/needs.ts';
+import type { Need } from '../../domain/values/values-model.ts';
 import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
 import { answerTo, available, type Coroutine } from '../../coroutine.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';

@@ -66,5 +66,23 @@ export const ProbeReplySchema = Type.Object({
 });
 export type ProbeReply = Static<typeof ProbeReplySchema>;
 
-/** Gives up the values that the value stream no longer has. */
-export const AcceptLossSchema = Closed({ lostValues: Type.Literal(true) });
+/**
+ * Gives up the data that lies outside the value stream's range. With `scan`, which the client chooses at random, the leader also reads
+ * every live record, and gives up the unreadable ones. A leader of release 0.4.0 refuses both optional fields as unknown.
+ */
+export const AcceptLossSchema = Closed({
+  lostValues: Type.Literal(true),
+  scan: Type.Optional(UploadId),
+  dryRun: Type.Optional(Type.Boolean()),
+});
+export type AcceptLossMessage = Static<typeof AcceptLossSchema>;
+
+export const LossReplySchema = Type.Object({
+  lost: Count,
+  /** The scan has not ended, and nothing is decided: send the request again. It counts messages. */
+  scanning: Type.Optional(Type.Object({ read: Count, total: Count })),
+  /** The first of the tasks, schedules and backlogs that need the lost data, and their number. */
+  holders: Type.Optional(Type.Array(Type.String())),
+  holdersTotal: Type.Optional(Count),
+});
+export type LossReply = Static<typeof LossReplySchema>;

@@ -103,11 +103,12 @@ export async function valueFleet({ ids = ['ada'], seed = 1, slots = 4, ...option
     subject: string,
     body: object,
     headers: Record<string, string> = {},
+    timeoutMs = 5_000,
   ): Promise<Record<string, string>> =>
     simulation.settled(
       new Promise((resolve) => {
         const data = Buffer.from(JSON.stringify(body));
-        bus.request({ subject: `conclave.default.${subject}`, data, headers, timeoutMs: 5_000 }, (outcome) =>
+        bus.request({ subject: `conclave.default.${subject}`, data, headers, timeoutMs }, (outcome) =>
           resolve(outcome.kind === 'reply' ? JSON.parse(Buffer.from(outcome.data).toString()) : outcome),
         );
       }),

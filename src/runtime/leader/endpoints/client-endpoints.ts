@@ -143,7 +143,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     leader.resign('trigger', message);
   },
   lowerVersion,
-  acceptLoss: (leader, _, message) => leader.values.acceptLoss(message),
+  acceptLoss: (leader, body, message) => leader.values.losses.answer(body, message),
 };
 
 /** The operations that use the index of tasks. */
@@ -268,7 +268,7 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
     body,
     (refusal) => {
       if (refusal === null) change(leader, message, body, { tasks: [id], decide, again: () => null });
-      else leader.requestQueue.refuse(message, refusal);
+      else leader.requestQueue.refuseAsLeader(message, refusal);
     },
   );
 }

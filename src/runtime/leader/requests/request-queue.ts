@@ -4,7 +4,7 @@
  * state equals the ledger's.
  */
 import type { DecisionContext, Verdict } from '../../../domain/base/decision.ts';
-import { problem, type Problem } from '../../../domain/base/errors.ts';
+import { errorKinds, problem, type Problem } from '../../../domain/base/errors.ts';
 import { bytesInEntry, bytesInMessage } from '../../../domain/base/sizes.ts';
 import type { Headers, Incoming } from '../../../ports.ts';
 import type { Encoded } from '../../../wire/encoding/codec.ts';
@@ -161,6 +161,12 @@ export class RequestQueue {
       return;
     }
     this.#wait(message.data.length, true, () => this.refuse(message, refusal));
+  }
+
+  /** For a refusal that depends on what this leader knows. A final one waits for the proof that it still leads. */
+  refuseAsLeader(message: Incoming, refusal: Problem): void {
+    if (errorKinds[refusal.code].isRetryable) this.refuse(message, refusal);
+    else this.refuseLater(message, refusal);
   }
 
   /** Replies immediately. Everything that the reply depends on must already be committed. */

@@ -11,8 +11,8 @@ import {
   isStillNeeded,
   needsOfValues,
   partsToRun,
-  type Need,
 } from '../../../domain/values/needs.ts';
+import type { Need } from '../../../domain/values/values-model.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { attempt, run, type Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
@@ -113,6 +113,7 @@ export class Damage {
 
   /** Call when a loss has been accepted. The tasks then fail, or meet what is still unreadable again. */
   clear(): void {
+    if (this.#flawed.size === 0) return;
     this.#flawed.clear();
     this.#leader.placement.releaseUnreadable();
   }

@@ -17,7 +17,6 @@ import type { Task } from '../../../domain/base/state.ts';
 import { takeBack } from '../../../domain/tasks/decide-attempts.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
-import { decideLoss } from '../../../domain/values/decide-values.ts';
 import type { Incoming } from '../../../ports.ts';
 import {
   readOperations,
@@ -37,6 +36,7 @@ import { EarlyDrops } from './early-drops.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
 import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
 import { Uploads, type Uploader } from './uploads.ts';
+import { LossRequests } from './loss-requests.ts';
 import { Mover } from './mover.ts';
 import { Recaller } from './recaller.ts';
 import { LogTrimmer } from './log-trimmer.ts';
@@ -55,6 +55,7 @@ const readValidator = validatorFor(ReadValueSchema);
 export class LeaderValues {
   readonly keeper: StreamKeeper;
   readonly uploads: Uploads;
+  readonly losses: LossRequests;
   readonly bases: AttemptBases;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
@@ -78,6 +79,7 @@ export class LeaderValues {
     this.#leader = leader;
     this.keeper = new StreamKeeper(leader);
     this.bases = new AttemptBases(leader, this.keeper.segments.bases);
+    this.losses = new LossRequests(leader, this.keeper);
     this.uploads = new Uploads(leader, this.keeper);
     this.#drops = new EarlyDrops(leader, this.keeper, () => this.uploads.takeWanted());
     this.#collector = new Collector(leader, this.keeper, this.#trimmer, this.#drops, () =>
@@ -126,6 +128,7 @@ export class LeaderValues {
     this.bases.observe(event);
     this.recaller?.observe(event);
     if (type === 'values.opened') this.#collector.start();
+    if (type === 'values.givenUp') this.keeper.damage.clear();
     if (type !== 'values.lost') return;
     this.keeper.reset();
     this.uploads.clear();
@@ -178,20 +181,6 @@ export class LeaderValues {
   /** Finds the finished uploads of a client's request by their ids. */
   uploadsOf(message: Incoming): (id: string) => UploadedValue | null {
     return (id) => this.uploads.take(this.#clientOf(message), id);
-  }
-
-  /** Gives up the values that the stream no longer has. Replies with their number. */
-  acceptLoss(message: Incoming): void {
-    const { requestQueue, state } = this.#leader;
-    const { last = 0 } = state.valueStream ?? {};
-    this.keeper.run(this.keeper.inspect(), (found) => {
-      if (found !== null && 'reason' in found) requestQueue.refuse(message, unusable(found));
-      else
-        requestQueue.decide(message, {
-          decide: (context) => decideLoss(context, found, last),
-          view: (lost) => ({ lost }),
-        });
-    });
   }
 
   /**

@@ -58,7 +58,7 @@ export class Mover {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#candidates.observe(event);
-    if (event.type === 'values.lost') this.#losses += 1;
+    if (event.type === 'values.lost' || event.type === 'values.givenUp') this.#losses += 1;
   }
 
   /** Call after each commit. */

@@ -267,15 +267,22 @@ export class StreamKeeper {
 
   /** A whole message, or null if the stream matches the ledger and still lacks it. */
   *message(sequence: number): Coroutine<Uint8Array | null> {
-    const { id } = yield* this.#usable();
+    yield* this.#usable();
+    const message = yield* this.storedMessage(sequence);
+    if (message !== null) return message;
+    yield* this.inspect();
+    yield* this.#usable();
+    return null;
+  }
+
+  /** Like `message`, whether or not the stream matches the ledger. */
+  *storedMessage(sequence: number): Coroutine<Uint8Array | null> {
+    const { id = '' } = this.#leader.state.valueStream ?? {};
     const read = yield* this.#watched(
       'read',
       this.#ask<ValueReadOutcome>((stream, done) => stream.read({ id, sequence }, done)),
     );
-    if (read.kind === 'message') return read.data;
-    yield* this.inspect();
-    yield* this.#usable();
-    return null;
+    return read.kind === 'message' ? read.data : null;
   }
 
   /**

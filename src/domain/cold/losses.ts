@@ -1,0 +1,63 @@
+/** Gives up data that the value stream has lost, on an operator's word. */
+import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
+import { formatFor } from '../base/format-table.ts';
+import { bytesInEntry } from '../base/sizes.ts';
+import type { FleetState } from '../base/state.ts';
+import { requireFormat } from '../formats/format.ts';
+import { lacksAny } from '../values/apply-values.ts';
+import { holdersOf, isStillNeeded, needsOfSegments, needsOfValues } from '../values/needs.ts';
+import { mismatchOf, type StreamFacts } from '../values/stream-room.ts';
+import type { Need, SequenceRange } from '../values/values-model.ts';
+import { batchesOf } from './departures.ts';
+
+/** What the leader has found out about the stream. */
+export interface Findings {
+  /** As in `mismatchOf`. */
+  readonly found: StreamFacts | null;
+  readonly last: number;
+  /** What the stream does not return intact, although it lies within its range. */
+  readonly unreadable: readonly Need[];
+}
+
+export interface Loss {
+  /** The number of large values, plus that of the tasks that lose segments. */
+  readonly lost: number;
+  /** As in `holdersOf`. */
+  readonly holders: readonly string[];
+}
+
+/** `bytesMax` is the size of one event. A dry run emits nothing. */
+export function decideLoss(
+  context: DecisionContext,
+  { found, last, unreadable }: Findings,
+  { isDryRun, bytesMax }: { readonly isDryRun: boolean; readonly bytesMax: number },
+): Verdict<Loss> {
+  const { state } = context;
+  const isShorter = mismatchOf(state, found, Math.min(last, state.valueStream?.last ?? 0)) !== null;
+  if (isShorter && found !== null && found.id !== state.valueStream?.id)
+    return refused('CONFLICT', 'the value stream is not the one that the ledger refers to: delete it first');
+  const kept = found === null ? null : { first: found.first, last: found.last };
+  let damaged = unreadable.filter((need) => isStillNeeded(state, need));
+  if (damaged.length > 0 && !isDryRun) {
+    const refusal = requireFormat(context, formatFor.unreadableRecords, 'giving up single records');
+    // Any format can accept a shorter stream, which lets the fleet use it again. The next request gets the refusal.
+    if (refusal !== null && !isShorter) return refusal;
+    if (refusal !== null) damaged = [];
+  }
+  const all = [...(isShorter ? needsOutside(state, kept) : []), ...damaged];
+  const owners = new Set(all.map((need) => ('value' in need ? need.value : need.task)));
+  const loss = { lost: owners.size, holders: holdersOf(state, all) };
+  if (isDryRun) return accepted(loss);
+  for (const needs of batchesOf(context, damaged, () => 2 * bytesInEntry.reference, bytesMax))
+    context.emit({ type: 'values.givenUp', needs, ...context.asked });
+  if (isShorter) context.emit({ type: 'values.lost', kept, ...context.asked });
+  return accepted(loss);
+}
+
+function needsOutside(state: FleetState, kept: SequenceRange | null): Need[] {
+  const isOutside = ({ part }: Need): boolean => lacksAny(kept, [part]);
+  const needs = needsOfValues(state).filter(isOutside);
+  for (const task of state.packs.size === 0 ? [] : state.tasks.values())
+    needs.push(...needsOfSegments(task).filter(isOutside));
+  return needs;
+}

@@ -1,0 +1,103 @@
+/**
+ * Answers `accept-loss`. Reading a whole stream takes longer than a client waits, so the client names its scan and asks again until it has
+ * ended. A loss is decided only in answer to such a request, so a client that was stopped gives up nothing.
+ */
+import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import { problem } from '../../../domain/base/errors.ts';
+import { decideLoss, type Findings, type Loss } from '../../../domain/cold/losses.ts';
+import type { Incoming, Unavailable } from '../../../ports.ts';
+import type { AcceptLossMessage, LossReply } from '../../../wire/messages/values.ts';
+import { LossSurvey } from './loss-survey.ts';
+import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
+
+interface Scan {
+  readonly survey: LossSurvey;
+  /** Monotonic time of the latest request. */
+  askedAt: number;
+  /** Null while the survey runs. */
+  findings: Findings | Unavailable | null;
+  /** Kept for a repeated request. */
+  loss: Loss | null;
+}
+
+/** A scan that nobody has asked about for this long is stopped and forgotten. */
+const FORGOTTEN_MS = 10_000;
+const RUNNING_MAX = 2;
+/** Holders that a reply names. */
+const NAMED_MAX = 1_000;
+const busy = problem('LIMIT_REACHED', 'the value stream is being scanned for others; retry later');
+
+export class LossRequests {
+  readonly #leader: ValuesLeader;
+  readonly #keeper: StreamKeeper;
+  readonly #scans = new Map<string, Scan>();
+
+  constructor(leader: ValuesLeader, keeper: StreamKeeper) {
+    this.#leader = leader;
+    this.#keeper = keeper;
+  }
+
+  answer({ scan: id, dryRun: isDryRun = false }: AcceptLossMessage, message: Incoming): void {
+    const { requestQueue } = this.#leader;
+    if (id === undefined) {
+      this.#answerForRange(isDryRun, message);
+      return;
+    }
+    const scan = this.#scanOf(`${id} ${isDryRun}`);
+    if (scan === null) requestQueue.refuse(message, busy);
+    else if (scan.findings === null)
+      requestQueue.answer(message, { lost: 0, scanning: scan.survey.progress } satisfies LossReply);
+    else {
+      const { findings } = scan;
+      requestQueue.decide(message, {
+        decide: (context) => {
+          if ('reason' in findings) return refused('CONFLICT', `nothing was given up: ${findings.reason}`);
+          const verdict =
+            scan.loss === null ? this.#decide(context, findings, isDryRun) : accepted(scan.loss);
+          if (verdict.kind !== 'refused') scan.loss = verdict.value;
+          return verdict;
+        },
+        view: ({ lost, holders }): LossReply => ({
+          lost,
+          holders: holders.slice(0, NAMED_MAX),
+          holdersTotal: holders.length,
+        }),
+      });
+    }
+  }
+
+  /** The request of release 0.4.0, whose sender has agreed only to the loss of what lies outside the stream's range. */
+  #answerForRange(isDryRun: boolean, message: Incoming): void {
+    const { requestQueue } = this.#leader;
+    this.#keeper.run(new LossSurvey(this.#leader, this.#keeper, () => true).ofRange(), (findings) => {
+      if ('reason' in findings) requestQueue.refuse(message, unusable(findings));
+      else
+        requestQueue.decide(message, {
+          decide: (context) => this.#decide(context, findings, isDryRun),
+          view: ({ lost }): LossReply => ({ lost }),
+        });
+    });
+  }
+
+  #decide(context: DecisionContext, findings: Findings, isDryRun: boolean): Verdict<Loss> {
+    return decideLoss(context, findings, { isDryRun, bytesMax: this.#keeper.eventBytes });
+  }
+
+  /** Begins the scan if it is new. Null if too many are running. */
+  #scanOf(key: string): Scan | null {
+    const { clock } = this.#leader.options;
+    const isWanted = ({ askedAt }: Scan): boolean => clock.now() - askedAt < FORGOTTEN_MS;
+    for (const [each, scan] of this.#scans) if (!isWanted(scan)) this.#scans.delete(each);
+    const known = this.#scans.get(key);
+    if (known !== undefined) return Object.assign(known, { askedAt: clock.now() });
+    if ([...this.#scans.values()].filter(({ findings }) => findings === null).length >= RUNNING_MAX)
+      return null;
+    const survey = new LossSurvey(this.#leader, this.#keeper, (): boolean => isWanted(scan));
+    const scan: Scan = { survey, askedAt: clock.now(), findings: null, loss: null };
+    this.#scans.set(key, scan);
+    this.#keeper.run(survey.ofRecords(), (findings) => {
+      scan.findings = findings;
+    });
+    return scan;
+  }
+}
