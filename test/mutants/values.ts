@@ -13,6 +13,7 @@ const unreadable = of(
   'simulation/unreadable-records',
   'that %s holds only its own task, until it can be read',
 );
+const survey = 'src/runtime/leader/values/loss-survey.ts';
 const uploads = 'src/runtime/leader/values/uploads.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
@@ -191,6 +192,48 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: ' || !this.recalls.isUnreadable(task)',
     replace: ' || attempt > 0',
     tests: unreadable,
+  },
+  {
+    breaks: "a deposed leader advises deleting its successor's stream",
+    file: keeper,
+    find: 'yield* this.#proveLeadership();',
+    replace: 'void 0;',
+    tests: of('simulation/deposed-uploads'),
+  },
+  {
+    breaks: 'an upload is refused for good without the proof of leadership',
+    file: uploads,
+    find: 'refuseAsLeader(message, refusal ?? busy)',
+    replace: 'refuse(message, refusal ?? busy)',
+    tests: of('simulation/deposed-uploads'),
+  },
+  {
+    breaks: 'a dry run of accept-loss gives up data',
+    file: 'src/domain/cold/losses.ts',
+    find: 'if (isDryRun) return accepted(loss);',
+    replace: '',
+    tests: of('simulation/accept-loss', 'that %s is given up alone, and collection goes on'),
+  },
+  {
+    breaks: 'accept-loss believes a server that reads nothing',
+    file: survey,
+    find: "throw cannotRead('it returns no other message of the stream');",
+    replace: '',
+    tests: of('simulation/accept-loss', 'while the server returns none of %i messages'),
+  },
+  {
+    breaks: 'accept-loss believes a short failure',
+    file: survey,
+    find: 'SECOND_OPINION_MS = 11_000',
+    replace: 'SECOND_OPINION_MS = 0',
+    tests: of('simulation/accept-loss', 'for a record that is missing for six seconds'),
+  },
+  {
+    breaks: 'accept-loss believes one description of the stream',
+    file: survey,
+    find: 'const LOOKS = 3',
+    replace: 'const LOOKS = 1',
+    tests: of('simulation/accept-loss', 'if the stream is gone for a moment'),
   },
   {
     breaks: 'an agent that cannot fetch a large payload gets null',

@@ -1,10 +1,16 @@
 /** A final refusal of an upload needs the proof that its leader still leads. */
 import { expect, test } from 'vitest';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { SECOND, textOf, valueFleet } from './support/value-fleet.ts';
 
 test("a deposed leader does not take its successor's stream for that of another ledger", async () => {
-  const { fleet, shelf, hostOf, pass, ask, join } = await valueFleet({ settings: { formatDelayMs: 1 } });
-  await join('bo');
+  const { fleet, shelf, hostOf, pass, ask, join } = await valueFleet({
+    ids: [],
+    settings: { formatDelayMs: 1 },
+  });
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (_: unknown, text: string) => void warnings.push(text) };
+  for (const id of ['ada', 'bo']) await join(id, { log });
   await pass(SECOND);
   const stalled = hostOf((await fleet.status()).leader!);
   // The leader stalls with an upload in its socket.
@@ -16,4 +22,16 @@ test("a deposed leader does not take its successor's stream for that of another 
   expect(shelf.contents!.last).toBeGreaterThan(0);
   stalled.resume();
   expect(await reply).not.toMatchObject({ code: 'TOO_LARGE' });
+  expect(warnings.join()).not.toContain('nats stream rm');
+});
+
+test('a leader that cannot append gives no final refusal', async () => {
+  const { shelf, ledger, ask, pass } = await valueFleet({ settings: { formatDelayMs: 1 } });
+  await pass(SECOND);
+  shelf.refusal = 'maximum number of streams reached';
+  ledger.receive = () => undefined;
+  const opening = { upload: 'upload-1', bytes: 280_000 };
+  expect(await ask('api.submit', opening, { 'Conclave-Value': 'upload' })).not.toMatchObject({
+    code: 'TOO_LARGE',
+  });
 });

@@ -329,6 +329,13 @@ export class StreamKeeper {
     return streamOf(this.#leader.state);
   }
 
+  /** Resumes once a new append has been acknowledged. A deposed leader never resumes. */
+  *#proveLeadership(): Coroutine<void> {
+    const leader = this.#leader;
+    if (leader.phase === 'leading') yield (done) => leader.committer.afterFreshCommit(() => done(null));
+    if (leader.phase !== 'leading') throw new Abandoned('the term is ending');
+  }
+
   *#open(): Coroutine<Problem | null> {
     const { state, options } = this.#leader;
     if (state.valueStream === null) {
@@ -338,7 +345,8 @@ export class StreamKeeper {
       const created = yield* this.#ask<ValueCreateOutcome>((stream, done) =>
         stream.create({ id: options.random.id(), bytesMax }, done),
       );
-      // Values are written only to a stream that the ledger knows, so these belong to another ledger.
+      // Values are written only to a stream that the ledger knows. So these belong to another ledger, unless a successor wrote them.
+      if (created.kind === 'found' && created.last > 0) yield* this.#proveLeadership();
       if (created.kind === 'refused' || created.last > 0) {
         const name = options.subjects.valueStream;
         const why =

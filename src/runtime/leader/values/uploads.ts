@@ -102,14 +102,14 @@ export class Uploads {
     const key = keyOf(from, body.upload);
     const tooLarge = this.#refusalOfSize(from, body.bytes);
     if (tooLarge !== null) {
-      requestQueue.refuse(message, tooLarge);
+      requestQueue.refuseAsLeader(message, tooLarge);
       return;
     }
     this.#keeper.open((closed) => {
       const refusal =
         closed ?? (this.#find(key) === undefined ? this.#begin(key, from, body.bytes, held) : null);
       const upload = this.#uploads.get(key);
-      if (refusal !== null || upload === undefined) requestQueue.refuse(message, refusal ?? busy);
+      if (refusal !== null || upload === undefined) requestQueue.refuseAsLeader(message, refusal ?? busy);
       else this.#add(upload, body, message);
     });
   }
