@@ -40,9 +40,10 @@ async function coldListeners(count: number) {
   const sendToAll = async (atOnce: number) => {
     const refused = { ids: [] as string[], reason: '' };
     const send = (id: string) =>
-      impatient.send(id, 'hello').catch((error: ConclaveError) => {
+      impatient.send(id, 'hello').catch((error: unknown) => {
+        const { code, message } = error as ConclaveError;
         refused.ids.push(id);
-        refused.reason = `${error.code} ${error.message}`;
+        refused.reason = `${code} ${message}`;
       });
     for (let i = 0; i < ids.length; i += atOnce) {
       await simulation.settled(Promise.all(ids.slice(i, i + atOnce).map(send)));
@@ -71,7 +72,7 @@ test('while the stream awaits the grace, senders wait and the rest of the fleet 
 test.each([5, 150])(
   'a stream that is full of live data keeps memory within its reserve: %i messages at once',
   async (atOnce) => {
-    const { shelf, pass, peak, sendToAll, state } = await coldListeners(150);
+    const { fleet, shelf, pass, peak, sendToAll, state } = await coldListeners(150);
     // As if other data took the rest: what the woken tasks free does not make room for them.
     shelf.contents!.bytesMax = 1_000;
     await pass(10 * SECOND);
@@ -79,6 +80,8 @@ test.each([5, 150])(
     await pass(10 * SECOND);
     expect(peak.share).toBeGreaterThan(1);
     expect(peak.share).toBeLessThan(1.75);
+    const [held] = (await fleet.tasks({ status: 'pending' })).tasks;
+    if (atOnce === 150) expect((await fleet.explain(held!.id)).text).toContain('memory has no room for it');
 
     shelf.contents!.bytesMax = 2_000_000;
     await pass(2 * MINUTE);

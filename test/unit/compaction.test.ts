@@ -116,7 +116,7 @@ describe('a steady load beside long-lived data that lies in one run', () => {
   }
 
   test.each([0.01, 0.03, 0.06, 0.1, 0.15])('is never refused at the bound for a churn of %d', (churn) => {
-    expect(run(sustainedLiveBytes('logs', 1, churn), churn).refused).toBe(0);
+    expect(run(sustainedLiveBytes('ended', 1, churn), churn).refused).toBe(0);
   });
 
   test('copies no more than it frees while the stream is far from full', () => {

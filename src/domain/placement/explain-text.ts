@@ -60,7 +60,7 @@ function statusText(facts: Facts): string {
     case 'pending': {
       const { why, isCertain } = facts.streamWait ?? {};
       if (isCertain === true)
-        return `waits for its data, which is read again every second: ${why}; that uses no retry, and conclave doctor has the remedies`;
+        return `waits for its data: ${why}; that uses no retry, and conclave doctor has the remedies`;
       const doubt = why === undefined ? '' : `; it may be waiting for its data, since ${why}`;
       return `${pendingText(facts)}${aloneText(facts)}${aheadText(facts)}${doubt}`;
     }

@@ -25,10 +25,10 @@ export const streamShares = {
 } as const;
 
 /** Who writes to the stream: a client, the leader with parts of tasks, or an attempt. */
-export type Writer = 'payload' | 'segments' | 'result' | 'ending';
+export type StreamWriter = 'payload' | 'segments' | 'result' | 'ending';
 
 /** Shares up to which each may fill the stream, garbage included. Only writing faster than compaction can follow reaches them. */
-export const streamFill: Readonly<Record<Writer | 'compaction', number>> = {
+export const streamFill: Readonly<Record<StreamWriter | 'compaction', number>> = {
   payload: 0.9,
   segments: 0.92,
   result: 0.95,
@@ -37,8 +37,11 @@ export const streamFill: Readonly<Record<Writer | 'compaction', number>> = {
   compaction: 0.98,
 };
 
-/** Each byte that becomes garbage within a grace takes the room of this many live ones. `make soak` checks the sizing rule that follows. */
-const CHURN_WEIGHT = 3;
+/**
+ * Each byte that becomes garbage within a grace takes the room of this many live ones. `make soak` checks the sizing rule that follows.
+ * Logs give way sooner, because they are written in small pieces, which leave more garbage among the live bytes.
+ */
+const churnWeights = { ended: 3, logs: 4 } as const;
 
 export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
   readonly liveBytes: number;
@@ -47,7 +50,7 @@ export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
 }
 
 /** The bytes that a writer may add: before the live bytes have their share, and before the stream is full. */
-export function roomOf(writer: Writer, load: StreamLoad): { readonly live: number; readonly fill: number } {
+export function roomOf(writer: StreamWriter, load: StreamLoad): { readonly live: number; readonly fill: number } {
   const { bytes, bytesMax, liveBytes, recordBytes } = load;
   const share = streamShares[writer] * bytesMax;
   // Even in a tiny stream, compaction must be able to copy a record, or nothing behind that could ever be removed.
@@ -56,7 +59,7 @@ export function roomOf(writer: Writer, load: StreamLoad): { readonly live: numbe
 }
 
 /** Why the writer cannot add this many bytes, as a phrase that follows "the value stream", or null. */
-export function lackOfRoom(writer: Writer, load: StreamLoad, bytes: number): string | null {
+export function lackOfRoom(writer: StreamWriter, load: StreamLoad, bytes: number): string | null {
   const { live, fill } = roomOf(writer, load);
   if (bytes > live) return `is full: tasks need ${load.liveBytes} of its ${load.bytesMax} bytes`;
   if (bytes <= fill) return null;
@@ -68,7 +71,7 @@ export function lackOfRoom(writer: Writer, load: StreamLoad, bytes: number): str
  * a steady churn of this many bytes a grace.
  */
 export function sustainedLiveBytes(what: 'ended' | 'logs', bytesMax: number, churn: number): number {
-  return streamShares[what] * bytesMax - CHURN_WEIGHT * churn;
+  return streamShares[what] * bytesMax - churnWeights[what] * churn;
 }
 
 /** The value stream as the broker describes it. An empty one has first = last + 1, or both 0. */

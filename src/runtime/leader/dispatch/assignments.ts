@@ -6,6 +6,7 @@ import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
 import { textIn } from '../../../domain/base/stored-value.ts';
 import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import { knownDigests } from '../../../domain/statecharts/decide-statecharts.ts';
+import { segmentsOf } from '../../../domain/values/segments.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
 import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
@@ -37,7 +38,9 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
   const { id, type, payload, target, priority, runTimeoutMs, traceparent, options } = spec;
   const { format, now } = draft;
-  const isOmitted = draft.omitsPayloads && isLongPayload(textIn(payload));
+  // A replica has only the stub of a payload that is in a base.
+  const isOmitted =
+    draft.omitsPayloads && isLongPayload(textIn(payload)) && segmentsOf(task, 'payload').length === 0;
   const assignment: Assignment = {
     id,
     attempt: attempt.attempt,

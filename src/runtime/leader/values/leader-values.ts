@@ -11,6 +11,7 @@ import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { largeValueNeededBy, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { hasRoomToRecall } from '../../../domain/capacity/waking-limits.ts';
+import { requirementOf } from '../../../domain/placement/pending-task.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
 import { freesStream } from '../../../domain/capacity/room-wait.ts';
 import type { Task } from '../../../domain/base/state.ts';
@@ -174,8 +175,12 @@ export class LeaderValues {
 
   /** Why placement passes over this pending task, or null. */
   obstacleTo(task: Task): string | null {
-    const isStreamDown = task.cold !== undefined && this.recaller?.canRecall === false;
-    return this.keeper.damage.obstacleTo(task) ?? (isStreamDown ? 'the value stream cannot be used' : null);
+    const damage = this.keeper.damage.obstacleTo(task);
+    if (damage !== null || requirementOf(task).isCold !== true) return damage;
+    if (this.recaller?.canRecall === false) return 'the value stream cannot be used';
+    return this.#hasRoomToRecall
+      ? null
+      : 'memory has no room for it until idle tasks have moved to the value stream';
   }
 
   /** Finds the finished uploads of a client's request by their ids. */
