@@ -99,8 +99,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'payloads take the room of results',
     file: uploads,
-    find: "role === 'client' ? 'payload' : 'result'",
-    replace: "'result'",
+    find: "if (role === 'client') return 'payload';",
+    replace: '',
     tests: stream(
       'a full stream refuses payloads and degrades the fleet, while tasks still end or are cancelled',
     ),

@@ -30,7 +30,8 @@ async function fullFleet({ tasks, ...options }: Options = {}) {
   expect(shelf.bytes).toBeGreaterThan(5 * LARGE);
   const approve = async (): Promise<void> => {
     for (const each of reports) await each.send('yes');
-    for (const each of reports) await each.result();
+    await pass(SECOND);
+    for (const each of reports) expect(await each.status()).toBe('completed');
   };
   const enlarge = (): void => void (shelf.contents!.bytesMax = 10 * STREAM_BYTES);
   /** Submits a task, and checks that it waits for the stream while others run. */
