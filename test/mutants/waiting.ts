@@ -94,7 +94,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/fleet/task-models.ts',
     find: "replacements.get(value) ?? ''",
     replace: 'replacements.get(value) ?? value',
-    tests: of('unit/cold-tasks', 'a snapshot keeps nothing of a dropped task'),
+    tests: of(
+      'unit/cold-tasks',
+      'a snapshot keeps nothing of a dropped task that was the model of others, compressed by this release',
+    ),
   },
   {
     rule: 'waiting, retention',
@@ -102,7 +105,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/fleet/task-models.ts',
     find: 'known.includes(ID)',
     replace: 'known.length > 0',
-    tests: of('unit/cold-tasks', 'a snapshot keeps nothing of a dropped task'),
+    tests: of(
+      'unit/cold-tasks',
+      'a snapshot keeps nothing of a dropped task that was the model of others, compressed by 0.4.0',
+    ),
   },
   {
     rule: 'waiting, retention',
@@ -118,7 +124,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/chains.ts',
     find: 'latest === id ? undefined : latest',
     replace: 'undefined',
-    tests: of('simulation/deletion', 'whole, by its latest task'),
+    tests: of('simulation/deletion', 'takes a chain in memory whole, by its latest task'),
   },
   {
     rule: 'waiting, retention',

@@ -109,7 +109,7 @@ test('a compressed task decompresses as it was, also from a snapshot, and counts
 
 test.each([
   ['this release', false],
-  ['0.4.0, whose model is a whole row', true],
+  ['0.4.0', true],
 ])(
   'a snapshot keeps nothing of a dropped task that was the model of others, compressed by %s',
   (_, isOld) => {
@@ -129,6 +129,7 @@ test.each([
     }) as [Task, Task];
     state.tasks.compress();
     if (isOld) {
+      // That release took the whole row of the first task for the model.
       const [model, sample] = [ann, bob].map((task) => ({
         value: JSON.parse(JSON.stringify(taskRow(task, 4))) as unknown,
         known: knownOf(state.tasks.head(task.spec.id) as CompressedTask),
