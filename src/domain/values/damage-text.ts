@@ -8,7 +8,7 @@ import { commandText } from '../base/work-problems.ts';
 export function damageRemedy(fleet: string, stream: string): string {
   return [
     "check nats-server's log, disk and limit of open files",
-    `if the stream has replicas, let a healthy one lead with \`nats stream cluster step-down ${stream}\`, and once that helps, replace the damaged one with \`nats stream cluster peer-remove ${stream} SERVER\``,
+    `if the stream has replicas, let a healthy one lead with \`nats stream cluster step-down ${stream}\`, and once that helps, replace the damaged one with \`nats stream cluster peer-remove ${stream} SERVER\`, which needs a spare server`,
     'otherwise restore the stream from a backup',
     `as a last resort, see what ${commandText(fleet, 'accept-loss --dry-run')} would give up`,
   ].join('; ');
