@@ -11,9 +11,10 @@ async function lossFleet(options?: Parameters<typeof damagedFleet>[0]) {
   let scans = 0;
   const acceptLoss = async (more: object = {}) => {
     const body = { lostValues: true, scan: `scan-no-${(scans += 1)}`, ...more };
-    for (; ; await simulation.pass(SECOND)) {
+    for (;;) {
       const reply = await simulation.ask('api.remove', body);
       if (reply['scanning'] === undefined) return reply;
+      await simulation.pass(SECOND);
     }
   };
   return { ...simulation, acceptLoss };

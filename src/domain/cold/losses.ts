@@ -19,7 +19,7 @@ export interface Findings {
   readonly unreadable: readonly Need[];
 }
 
-export interface Loss {
+export interface LostData {
   /** The number of large values, plus that of the tasks that lose segments. */
   readonly lost: number;
   /** As in `holdersOf`. */
@@ -31,7 +31,7 @@ export function decideLoss(
   context: DecisionContext,
   { found, last, unreadable }: Findings,
   { isDryRun, bytesMax }: { readonly isDryRun: boolean; readonly bytesMax: number },
-): Verdict<Loss> {
+): Verdict<LostData> {
   const { state } = context;
   const isShorter = mismatchOf(state, found, Math.min(last, state.valueStream?.last ?? 0)) !== null;
   if (isShorter && found !== null && found.id !== state.valueStream?.id)

@@ -4,7 +4,7 @@
  */
 import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { problem } from '../../../domain/base/errors.ts';
-import { decideLoss, type Findings, type Loss } from '../../../domain/cold/losses.ts';
+import { decideLoss, type Findings, type LostData } from '../../../domain/cold/losses.ts';
 import type { Incoming, Unavailable } from '../../../ports.ts';
 import type { AcceptLossMessage, LossReply } from '../../../wire/messages/values.ts';
 import { LossSurvey } from './loss-survey.ts';
@@ -17,7 +17,7 @@ interface Scan {
   /** Null while the survey runs. */
   findings: Findings | Unavailable | null;
   /** Kept for a repeated request. */
-  loss: Loss | null;
+  loss: LostData | null;
 }
 
 /** A scan that nobody has asked about for this long is stopped and forgotten. */
@@ -79,7 +79,7 @@ export class LossRequests {
     });
   }
 
-  #decide(context: DecisionContext, findings: Findings, isDryRun: boolean): Verdict<Loss> {
+  #decide(context: DecisionContext, findings: Findings, isDryRun: boolean): Verdict<LostData> {
     return decideLoss(context, findings, { isDryRun, bytesMax: this.#keeper.eventBytes });
   }
 
