@@ -6,7 +6,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
-import { lackOfRoom, roomOf, streamShares, type Writer } from '../../../domain/values/stream-room.ts';
+import { lackOfRoom, roomOf, streamShares, type StreamWriter } from '../../../domain/values/stream-room.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -198,7 +198,7 @@ export class Uploads {
     return full !== null && role === 'agent' ? { ...full, isLasting: true } : full;
   }
 
-  #refusalOfFull(writer: Writer, bytes: number): Problem | null {
+  #refusalOfFull(writer: StreamWriter, bytes: number): Problem | null {
     const why = this.#lackOfRoom(writer, bytes);
     if (why === null) return null;
     this.#keeper.foundFull(why);
@@ -206,7 +206,7 @@ export class Uploads {
   }
 
   /** The uploads that the ledger does not know yet count as if it did. */
-  #lackOfRoom(writer: Writer, bytes: number): string | null {
+  #lackOfRoom(writer: StreamWriter, bytes: number): string | null {
     const { load } = this.#keeper;
     if (load === null) return null;
     const unrecorded = this.#current().filter(({ isRecorded }) => !isRecorded);
@@ -282,7 +282,7 @@ export class Uploads {
   }
 }
 
-function writerOf({ role, isEnding }: Omit<Uploader, 'name'>): Writer {
+function writerOf({ role, isEnding }: Omit<Uploader, 'name'>): StreamWriter {
   if (role === 'client') return 'payload';
   return isEnding === true ? 'ending' : 'result';
 }
