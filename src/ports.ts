@@ -141,6 +141,7 @@ export type EntryOutcome =
   | { readonly kind: 'absent' }
   /** The sequence is below the stream's first. */
   | { readonly kind: 'compacted' }
+  /** Also if the sequence is within the stream's bounds, and the broker cannot load its entry. */
   | Unavailable;
 
 /** The broker gave no usable reply. */
@@ -191,14 +192,22 @@ export type SaveOutcome =
   | Unavailable;
 
 export type ListOutcome =
-  /** Sorted by sequence, then name. Empty if the store does not exist yet. */
-  { readonly kind: 'snapshots'; readonly snapshots: readonly StoredSnapshot[] } | Unavailable;
+  | {
+      readonly kind: 'snapshots';
+      /** Sorted by sequence, then name. Empty if the store does not exist yet. */
+      readonly snapshots: readonly StoredSnapshot[];
+      /** Those whose manifest the broker holds and cannot load. They may be complete. Absent if there are none. */
+      readonly unreadable?: readonly Pick<StoredSnapshot, 'name' | 'sequence'>[];
+    }
+  | Unavailable;
 
 export type LoadOutcome =
   /** The bytes, verified against the hash that they were saved with. */
   | { readonly kind: 'snapshot'; readonly data: Uint8Array }
   /** No complete snapshot has that name: it was never saved, was dropped, or is unknown to a stale stream leader. */
   | { readonly kind: 'missing' }
+  /** The broker holds a part and cannot load it. That may pass, and another replica may have it: keep it, and use another. */
+  | { readonly kind: 'unreadable' }
   /** Part of the snapshot is missing or altered. This is permanent: drop it and use another. */
   | { readonly kind: 'corrupt'; readonly reason: string }
   | Unavailable;

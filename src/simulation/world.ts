@@ -150,7 +150,7 @@ export class SimulatedWorld {
   }
 
   /**
-   * Ends all faults: zeroes rates, heals cuts, resumes processes, frees disks and releases held appends. Crashed hosts stay
+   * Ends all faults: zeroes rates, heals cuts, resumes processes, frees disks, repairs reads and releases held appends. Crashed hosts stay
    * down.
    */
   heal(): void {
@@ -161,6 +161,8 @@ export class SimulatedWorld {
     }
     for (const ledger of this.#ledgers.values()) {
       ledger.freeDisk();
+      ledger.recoverReads();
+      ledger.leaveDamagedReplica();
       ledger.releaseHeld();
     }
   }

@@ -29,7 +29,7 @@ export interface PartStore {
   prepare?(): Coroutine<void>;
   /** Lists the parts of one snapshot, or of all. Empty if the store does not exist. */
   find(name?: string): Coroutine<PartsFound>;
-  /** Returns null if the part does not exist. */
+  /** Returns null if the part does not exist, and also if the broker cannot load it. Only `find` tells the two apart. */
   read(part: SnapshotPart): Coroutine<StoredPart | null>;
   /** Write-once: fails if the part already exists. */
   store(part: SnapshotPart, data: Uint8Array): Coroutine<void>;

@@ -19,7 +19,7 @@ import type {
 import { attempt, Abandoned, inLanes, type Coroutine } from '../coroutine.ts';
 import { chunkCount, contentHash, encodeManifest, type Manifest } from './manifest.ts';
 import { LANES, sequenceOf, type PartStore } from './parts.ts';
-import { byName, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';
+import { byName, isListed, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';
 
 /** Timeout for a save. A load continues for as long as its chunks arrive. */
 const TIMEOUT_MS = 120_000;
@@ -46,6 +46,9 @@ interface Transfer {
 
 /** A chunk is missing or does not match its manifest. */
 class BadChunk extends Error {}
+
+/** The store lists a chunk, and cannot read it. */
+class UnreadableChunk extends Error {}
 
 export class SnapshotProtocol implements Snapshots {
   readonly #store: PartStore;
@@ -124,8 +127,10 @@ export class SnapshotProtocol implements Snapshots {
   }
 
   *#list(): Coroutine<ListOutcome> {
-    const { complete } = yield* surveySnapshots(this.#store);
-    return { kind: 'snapshots', snapshots: complete };
+    const { complete, unreadable } = yield* surveySnapshots(this.#store);
+    if (unreadable.length === 0) return { kind: 'snapshots', snapshots: complete };
+    const named = unreadable.map((name) => ({ name, sequence: sequenceOf(name) ?? 0 }));
+    return { kind: 'snapshots', snapshots: complete, unreadable: named };
   }
 
   *#load(name: string): Coroutine<LoadOutcome> {
@@ -139,6 +144,7 @@ export class SnapshotProtocol implements Snapshots {
     try {
       yield* this.#eachChunk(transfer, (chunk, into) => this.#readChunk(name, chunk, into));
     } catch (error) {
+      if (error instanceof UnreadableChunk) return { kind: 'unreadable' };
       if (!(error instanceof BadChunk)) throw error;
       // Another process may have dropped the snapshot meanwhile, which is not corruption.
       const again = yield* readManifest(this.#store, name);
@@ -150,6 +156,7 @@ export class SnapshotProtocol implements Snapshots {
 
   *#readChunk(name: string, chunk: number, into: Uint8Array): Coroutine<void> {
     const read = yield* this.#store.read({ name, chunk });
+    if (read === null && (yield* isListed(this.#store, { name, chunk }))) throw new UnreadableChunk();
     if (read === null) throw new BadChunk(`its chunk ${chunk} is gone`);
     if (read.data.length !== into.length) throw new BadChunk(`its chunk ${chunk} has the wrong length`);
     into.set(read.data);

@@ -1,12 +1,15 @@
 /** The conformance world on a real nats-server: each client behind a proxy of its own, each world a new fleet. */
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { connect, type JetStreamManager } from 'nats';
 import { realClock } from '../../src/nats/clock.ts';
 import type { NatsLog } from '../../src/nats/log.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import { realRandom } from '../../src/nats/random.ts';
 import { snapshotSubjectsOf, type SnapshotSubjects } from '../../src/nats/ledger/snapshot-subjects.ts';
+import type { PrivateServer } from '../../src/nats/server/private-server.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
+import { blockFilesIn, flipBit } from '../support/block-files.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import type { ConformanceWorld } from './world.ts';
 
@@ -28,10 +31,10 @@ export interface NatsWorld extends ConformanceWorld {
   manage<T>(run: (manager: JetStreamManager) => Promise<T>): Promise<T>;
 }
 
-export async function makeNatsWorld(server: {
-  readonly port: number;
-  readonly url: string;
-}): Promise<NatsWorld> {
+/** `damageMessages` needs a private server. */
+export async function makeNatsWorld(
+  server: PrivateServer | { readonly port: number; readonly url: string },
+): Promise<NatsWorld> {
   const fleet = `f${randomBytes(6).toString('hex')}`;
   const snapshots = snapshotSubjectsOf(fleet);
   const logged: string[] = [];
@@ -91,6 +94,16 @@ export async function makeNatsWorld(server: {
         const changed = Uint8Array.from(data, (byte, index) => (index === 0 ? byte ^ 0xff : byte));
         await manager.jetstream().publish(subject, changed);
       }),
+    damageMessages: async (text) => {
+      if (!('storeDir' in server)) throw new Error("this server's files are unknown");
+      // A running server would answer from its cache.
+      await server.kill('SIGINT');
+      for (const path of blockFilesIn(server.storeDir)) {
+        const offset = readFileSync(path).indexOf(text);
+        if (offset >= 0) flipBit(path, offset);
+      }
+      await server.restart();
+    },
     heldSnapshots: () =>
       manage(async ({ streams }) => {
         const { state } = await streams.info(snapshots.stream, { subjects_filter: '>' });

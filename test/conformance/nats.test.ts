@@ -7,6 +7,7 @@ import { ledgerSuite } from './ledger.suite.ts';
 import { makeNatsWorld } from './nats-world.ts';
 import { purgeSuite } from './purge.suite.ts';
 import { snapshotSuite } from './snapshot.suite.ts';
+import { unreadableSuite } from './unreadable.suite.ts';
 import { valueSuite } from './value.suite.ts';
 
 const server = withServer();
@@ -19,3 +20,4 @@ ledgerSuite(makeWorld);
 purgeSuite(makeWorld);
 snapshotSuite(makeWorld);
 valueSuite(makeWorld);
+unreadableSuite(makeWorld);

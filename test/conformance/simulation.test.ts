@@ -10,6 +10,7 @@ import { clockSuite } from './clock.suite.ts';
 import { ledgerSuite } from './ledger.suite.ts';
 import { purgeSuite } from './purge.suite.ts';
 import { snapshotSuite } from './snapshot.suite.ts';
+import { unreadableSuite } from './unreadable.suite.ts';
 import { valueSuite } from './value.suite.ts';
 import type { ConformanceWorld } from './world.ts';
 
@@ -36,6 +37,23 @@ async function makeWorld(): Promise<ConformanceWorld> {
     damageSnapshot: async (name) => {
       world.ledger(fleet).snapshots.damage(name);
     },
+    damageMessages: async (text) => {
+      const { stream, entries, snapshots, values } = world.ledger(fleet);
+      const isText = (data?: Uint8Array): boolean => new TextDecoder().decode(data) === text;
+      stream.reads.damage(
+        entries.flatMap(({ sequence, data }) => (isText(data) ? sequence : [])),
+        1,
+      );
+      const names = snapshots.names.filter((name) => isText(snapshots.part({ name, chunk: 0 })?.data));
+      snapshots.reads.damage(
+        names.map((name) => `${name}.0`),
+        1,
+      );
+      values.reads.damage(
+        [...(values.contents?.messages ?? [])].flatMap(([sequence, data]) => (isText(data) ? sequence : [])),
+        1,
+      );
+    },
     heldSnapshots: async () => [...world.ledger(fleet).snapshots.names].sort(),
     ledgerBytesMax,
     purgeBelow: async (sequence) => {
@@ -53,3 +71,4 @@ ledgerSuite(makeWorld);
 purgeSuite(makeWorld);
 snapshotSuite(makeWorld);
 valueSuite(makeWorld);
+unreadableSuite(makeWorld);

@@ -24,6 +24,8 @@ export interface ConformanceWorld {
   swallowNextPartAcknowledgement(id: string): void;
   /** Changes a byte of a stored snapshot, and nothing else. */
   damageSnapshot(name: string): Promise<void>;
+  /** In each of the three streams, the broker can no longer load the message that is this text. Open clients may be disconnected. */
+  damageMessages(text: string): Promise<void>;
   /** The sorted names of all stored snapshots, complete or not. */
   heldSnapshots(): Promise<string[]>;
   /** Byte limit of the ledger, and of its store of snapshots. */

@@ -202,6 +202,33 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.4',
+    breaks: 'an entry that the server cannot read is taken for purged',
+    file: 'src/nats/ledger/ledger-connection.ts',
+    find: "else done({ kind: 'unavailable', reason: unreadableText(",
+    replace: "else done({ kind: 'compacted', reason: unreadableText(",
+    tests: of('conformance/nats', 'keeps its bounds and lists, and reports what it cannot read'),
+  },
+  {
+    rule: '3.7',
+    breaks: 'a snapshot that the server cannot read is dropped',
+    file: 'src/snapshots/protocol.ts',
+    find: "return { kind: 'unreadable' };",
+    replace: "return { kind: 'corrupt', reason: '' };",
+    tests: of(
+      'simulation/read-faults',
+      'a snapshot whose chunk cannot be read is neither relied on nor dropped',
+    ),
+  },
+  {
+    rule: '3.6',
+    breaks: 'a replica takes an entry that the server cannot read for lost',
+    file: 'src/runtime/ledger/replica.ts',
+    find: 'else if (first <= needed)',
+    replace: 'else if (false)',
+    tests: of('simulation/read-faults', 'an agent that starts while %s waits, and then catches up'),
+  },
+  {
+    rule: '3.4',
     breaks: 'an entry is read from any replica, which may not have it yet',
     file: 'src/nats/ledger/ledger-connection.ts',
     find: 'verb: `STREAM.MSG.GET.${this.#stream}`',

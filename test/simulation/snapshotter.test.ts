@@ -128,8 +128,22 @@ const breakages: readonly (readonly [string, (shelf: SnapshotShelf) => () => voi
     'loses a chunk',
     (shelf) => {
       const part = shelf.part.bind(shelf);
-      shelf.part = (which) => (which.chunk === null ? part(which) : null);
-      return () => (shelf.part = part);
+      const find = shelf.find.bind(shelf);
+      // The chunk is lost at its first read, after the save has seen it.
+      const lost = new Set<string>();
+      shelf.part = (which) => {
+        if (which.chunk === null) return part(which);
+        lost.add(which.name);
+        return null;
+      };
+      shelf.find = (only) => {
+        const found = find(only);
+        return {
+          ...found,
+          parts: found.parts.filter(({ name, chunk }) => chunk === null || !lost.has(name)),
+        };
+      };
+      return () => Object.assign(shelf, { part, find });
     },
   ],
   [
@@ -189,7 +203,7 @@ test('a saved snapshot that cannot be found yet causes neither a purge nor a dro
   snapshotter.start();
   snapshotter.urge();
   await stage.until('it says so', () => reasons.length > 0);
-  expect(String(reasons[0])).toContain('was saved, but cannot be found');
+  expect(String(reasons[0])).toContain('but cannot read it');
   expect(ledger.first).toBe(1);
   expect(shelf.complete).toHaveLength(1);
   shelf.part = part;

@@ -3,6 +3,7 @@ import type { Entry } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { errorMessage } from '../../lib/error-message.ts';
+import { UNREADABLE_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import { usableSnapshots, type LedgerSource, newestBase, unshortened } from '../../runtime/reads/index.ts';
 import { withArchive } from '../../sdk/archive/ledger-archive.ts';
 import type { ConnectOptions } from '../../index.ts';
@@ -60,6 +61,12 @@ async function checkSnapshots(archive: LedgerSource, { settings }: Diagnostics):
   let usable = 0;
   for await (const _ of usableSnapshots(archive, needed, first)) usable += 1;
   const found = `${usable} usable of ${listed.length}; the ledger has entries ${first} to ${last}`;
+  if (archive.unreadableSnapshot !== null)
+    return (first > 1 && usable === 0 ? error : warning)(
+      check,
+      `${found}; nats-server holds snapshot ${archive.unreadableSnapshot}, but cannot read it`,
+      UNREADABLE_REMEDY,
+    );
   if (first > 1 && usable === 0) return uncovered(first);
   if (usable < needed.length)
     return warning(

@@ -11,3 +11,11 @@ export function ledgerFaultText(reason: string | null): string | null;
 export function ledgerFaultText(reason: string | null): string | null {
   return reason === null ? null : `the ledger cannot be used: ${reason}`;
 }
+
+export const UNREADABLE_REMEDY =
+  "see the server's log; if one replica is damaged, let another lead with `nats stream cluster step-down`";
+
+/** For an entry or a snapshot that the broker counts as stored, and does not deliver. */
+export function unreadableText(what: string): string {
+  return `nats-server holds ${what}, but cannot read it: ${UNREADABLE_REMEDY}`;
+}

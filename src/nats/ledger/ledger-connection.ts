@@ -9,6 +9,7 @@
  * - When the connection closes, all pending appends end as `unknown` in the same event loop turn.
  */
 import { LEDGER_BYTES_DEFAULT } from '../../domain/capacity/ledger-size.ts';
+import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import type {
   AppendOutcome,
   BoundsOutcome,
@@ -307,7 +308,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     });
   }
 
-  /** Determines whether a missing entry is not yet written or already purged. */
+  /** The broker finds no message if the entry is not yet written, is already purged, or cannot be loaded. The bounds tell which. */
   #whyMissing(sequence: number, done: (outcome: EntryOutcome) => void, mayAskAgain: boolean): void {
     this.readBounds((bounds) => {
       if (bounds.kind === 'unavailable') done(bounds);
@@ -315,11 +316,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       else if (sequence < bounds.first) done({ kind: 'compacted' });
       // The entry was stored between the two requests.
       else if (mayAskAgain) this.#readSlot(sequence, done, false);
-      else {
-        // A gap inside the stream. Readers can only pass it with a snapshot, so report it as compacted.
-        this.#log.error({ stream: this.#stream, sequence, ...bounds }, 'a ledger entry is missing');
-        done({ kind: 'compacted' });
-      }
+      else done({ kind: 'unavailable', reason: unreadableText(`entry ${sequence} of the ledger`) });
     });
   }
 

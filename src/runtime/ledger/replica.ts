@@ -4,10 +4,12 @@
  *
  * I9   An entry is applied only if it continues the chain: genesis, sequence, term and previous hash (ledger rule 6 in
  *   docs/internals/design.md).
- * I10  A mismatch stops the replica permanently; it never skips an entry. A snapshot covers purged entries (ledger rule 7).
+ * I10  A mismatch stops the replica permanently; it never skips an entry. A snapshot covers purged entries (ledger rule 7). What
+ *   the broker holds and cannot read is no mismatch: the replica waits for it.
  */
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { applyEntry } from '../../domain/fleet/apply.ts';
+import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { patienceMs } from '../../lib/backoff.ts';
 import type { Entry } from '../../domain/base/events.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
@@ -19,7 +21,7 @@ import type { Charts } from '../../domain/base/transitions.ts';
 import type { Clock, Ledger, Random, Subscription } from '../../ports.ts';
 import { decodeEntry, hashOf, newerEntry } from '../../wire/encoding/entry.ts';
 import type { Log } from '../messaging/log.ts';
-import { loadNewest, type Loaded } from './snapshot-loader.ts';
+import { loadNewest, readFirst, type Loaded } from './snapshot-loader.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
@@ -67,6 +69,8 @@ export class Replica {
   #shouldFollow = false;
   #isAdopting = false;
   #adoptTries = 0;
+  /** What the broker cannot read, as last logged. */
+  #awaited: string | null = null;
   /** Consecutive times that following stopped before an entry arrived. */
   #restarts = 0;
   #bytes = 0;
@@ -172,6 +176,7 @@ export class Replica {
     this.#lastHash = hash;
     this.#count(data);
     this.#adoptTries = this.#restarts = 0;
+    this.#awaited = null;
     this.#commit(entry.genesis, sequence);
     this.#options.onEntry(entry, sequence);
     state.tasks.compress();
@@ -215,7 +220,7 @@ export class Replica {
     this.follow();
   }
 
-  /** Handles a gap in the sequences. The missing entries were purged, so a snapshot must cover them. */
+  /** Handles a gap in the sequences: entries were purged, or the broker skipped what it cannot read. A snapshot may cover either. */
   #jumped(first: number, genesis: string): void {
     if (this.#isAdopting) return;
     this.#loadNewest(genesis, (loaded) => {
@@ -224,8 +229,9 @@ export class Replica {
         this.#followLater();
       } else if (loaded.kind === 'restored' && loaded.restored.state.sequence + 1 >= first)
         this.#adopt(loaded.restored);
-      else if (loaded.newerFormat === null) this.#adoptLater(first);
-      else this.#break(loaded.newerFormat);
+      else if (loaded.unreadable !== null) this.#await(`snapshot ${loaded.unreadable}`);
+      else if (loaded.newerFormat !== null) this.#break(loaded.newerFormat);
+      else this.#adoptLater(loaded.kind === 'restored' ? loaded.restored.state.sequence : 0);
     });
   }
 
@@ -261,12 +267,36 @@ export class Replica {
     });
   }
 
-  #adoptLater(first: number): void {
+  /** No snapshot covers the gap: the newest ends at `covered`. Entries are lost only if the ledger's bounds exclude them. */
+  #adoptLater(covered: number): void {
     this.#adoptTries += 1;
-    // Reset the backoff: the stream is reachable, and only the snapshot is missing.
-    this.#restarts = 0;
-    if (this.#adoptTries < ADOPT_TRIES_MAX) this.#followLater();
-    else this.#break(`the ledger begins at ${first}, and no snapshot covers the entries before it`);
+    if (this.#adoptTries < ADOPT_TRIES_MAX) {
+      // Reset the backoff: the stream is reachable, and only the snapshot is missing.
+      this.#restarts = 0;
+      this.#followLater();
+      return;
+    }
+    readFirst(this.#options.ledger, (first) => {
+      if (this.#isBroken || !this.#shouldFollow) return;
+      const needed = Math.max(covered, this.#state.sequence) + 1;
+      if (first === null) this.#followLater();
+      else if (first <= needed) this.#await(`entry ${needed} of the ledger`);
+      else if (this.#awaited === null)
+        this.#break(`the ledger begins at ${first}, and no snapshot covers the entries before it`);
+      else {
+        // The unreadable entry has been purged meanwhile, so look for the snapshot of that purge.
+        this.#awaited = null;
+        this.#adoptTries = 0;
+        this.#followLater();
+      }
+    });
+  }
+
+  /** Tries again until the broker can read `what`, or a newer snapshot makes it unnecessary. */
+  #await(what: string): void {
+    if (this.#awaited !== what) this.#options.log.error({}, unreadableText(what));
+    this.#awaited = what;
+    this.#followLater();
   }
 
   #adopt({ state, lastHash }: Restored): void {

@@ -4,9 +4,10 @@
  */
 import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
+import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { restore, type Restored } from '../../domain/fleet/snapshot.ts';
 import type { Clock, Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
-import { answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
+import { Abandoned, answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/codec.ts';
 import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
@@ -15,11 +16,18 @@ import { pagedSnapshotOf, restorePaged, ROWS_PER_STEP } from '../../domain/fleet
 import { encodeLarge, encodeLargeInSteps } from '../../wire/encoding/msgpack.ts';
 import { decodePage, encodePage } from '../../wire/encoding/pages.ts';
 
+/** The snapshots that were passed over although they may be intact. */
+interface Skipped {
+  /** A newer release wrote one. */
+  readonly newerFormat: NewerFormat | null;
+  /** The name of one that the broker holds and cannot read. */
+  readonly unreadable: string | null;
+}
+
 export type Loaded =
-  /** `newerFormat`: a later snapshot was skipped because a newer release wrote it. */
-  | { readonly kind: 'restored'; readonly restored: Restored; readonly newerFormat: NewerFormat | null }
+  | ({ readonly kind: 'restored'; readonly restored: Restored } & Skipped)
   /** Every snapshot was checked, and none is usable. */
-  | { readonly kind: 'none'; readonly newerFormat: NewerFormat | null }
+  | ({ readonly kind: 'none' } & Skipped)
   /** The store cannot be read now. */
   | Unavailable;
 
@@ -57,16 +65,34 @@ export function loadNewest(
   });
 }
 
+/** Reads the ledger's first sequence over a connection of its own. `done` gets null if there is no answer. */
+export function readFirst(ledger: Ledger, done: (first: number | null) => void): void {
+  ledger.connect((outcome) => {
+    if (outcome.kind !== 'opened') {
+      done(null);
+      return;
+    }
+    outcome.connection.readBounds((bounds) => {
+      outcome.connection.close();
+      done(bounds.kind === 'bounds' ? bounds.first : null);
+    });
+  });
+}
+
 function* newestIn(store: Snapshots, wanted: Wanted): Coroutine<Loaded> {
   let newerFormat: NewerFormat | null = null;
-  for (const stored of (yield* listOf(store)).toReversed()) {
-    const data = yield* bytesOf(store, stored);
-    const read =
-      data === null ? null : yield* paced(readSteps(data, stored, wanted.log, false), wanted.clock);
+  const listed = available(yield* answerTo(store.listSnapshots.bind(store)));
+  let unreadable = listed.unreadable?.[0]?.name ?? null;
+  for (const stored of listed.snapshots.toReversed()) {
+    const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
+    if (loaded.kind === 'unreadable') unreadable = stored.name;
+    if (loaded.kind !== 'snapshot') continue;
+    const read = yield* paced(readSteps(loaded.data, stored, wanted.log, false), wanted.clock);
     if (read instanceof NewerFormat) newerFormat ??= read;
-    else if (read?.state.genesis === wanted.genesis) return { kind: 'restored', restored: read, newerFormat };
+    else if (read?.state.genesis === wanted.genesis)
+      return { kind: 'restored', restored: read, newerFormat, unreadable };
   }
-  return { kind: 'none', newerFormat };
+  return { kind: 'none', newerFormat, unreadable };
 }
 
 /** Oldest first. */
@@ -74,15 +100,11 @@ export function* listOf(store: Snapshots): Coroutine<readonly StoredSnapshot[]> 
   return available(yield* answerTo(store.listSnapshots.bind(store))).snapshots;
 }
 
-/** Null if the snapshot is missing, corrupt or cannot be restored. */
+/** Null if the snapshot is missing, corrupt or cannot be restored. Throws `Abandoned` if the broker cannot read it. */
 export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Coroutine<Restored | null> {
-  const data = yield* bytesOf(store, stored);
-  return data === null ? null : restoredFrom(data, stored, log);
-}
-
-function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Coroutine<Uint8Array | null> {
-  const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
-  return loaded.kind === 'snapshot' ? loaded.data : null;
+  const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
+  if (loaded.kind === 'unreadable') throw new Abandoned(unreadableText(`snapshot ${stored.name}`));
+  return loaded.kind === 'snapshot' ? restoredFrom(loaded.data, stored, log) : null;
 }
 
 type Named = Pick<StoredSnapshot, 'name' | 'sequence'>;

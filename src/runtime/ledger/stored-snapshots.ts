@@ -7,6 +7,7 @@ import type { Clock, Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 import { checkSteps, paced } from './snapshot-loader.ts';
 import { answerTo, available, Abandoned, type Coroutine } from '../../coroutine.ts';
+import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { oversizedStateText } from '../../domain/capacity/ledger-size.ts';
 
 /** Number of valid snapshots to rely on. */
@@ -61,6 +62,7 @@ export class StoredSnapshots {
     const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
     // A former stream leader may not have it yet. Keep it, and check it in the next pass.
     if (loaded.kind === 'missing') throw new Abandoned(`snapshot ${name} was saved, but cannot be found`);
+    if (loaded.kind === 'unreadable') throw new Abandoned(unreadableText(`snapshot ${name}`));
     const isWhole = loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data) === 0;
     if (!isWhole || (yield* this.#check(data, { name, sequence })) === null) {
       yield* answerTo(store.dropSnapshot.bind(store, name));
@@ -73,7 +75,7 @@ export class StoredSnapshots {
   /**
    * Classifies the snapshots, newest first:
    * - A corrupt one is useless, and so is one older than two valid ones.
-   * - One of an unknown version is kept until two valid ones are newer, since another process may be able to use it.
+   * - One of an unknown version, or that the broker cannot read, is kept until two valid ones are newer: it may still be of use.
    * - One of another ledger is always kept: it may be all that remains of that ledger, and proves that it existed.
    * - Those in `held` are kept for historical reads. They are not read back, and no purge relies on them.
    */

@@ -8,11 +8,12 @@
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import type { Clock, LedgerConnection, StoredSnapshot } from '../../ports.ts';
-import { answerTo, attempt, run, type Coroutine } from '../../coroutine.ts';
+import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
+import { Abandoned, answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
 import { decodeEntry } from '../../wire/encoding/entry.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from '../messaging/log.ts';
-import { listOf, readBack } from './snapshot-loader.ts';
+import { readBack } from './snapshot-loader.ts';
 
 export interface TruncationCheckOptions {
   readonly clock: Clock;
@@ -58,13 +59,14 @@ export class TruncationCheck {
   *#judge(connection: LedgerConnection): Coroutine<Verdict> {
     const { log } = this.#options;
     // List snapshots before reading the last sequence, so a concurrent snapshot does not look like truncation.
-    const snapshots = yield* listOf(connection.snapshots);
+    const store = connection.snapshots;
+    const { snapshots, unreadable = [] } = available(yield* answerTo(store.listSnapshots.bind(store)));
     const bounds = yield* answerTo(connection.readBounds.bind(connection));
     if (bounds.kind === 'unavailable') return { kind: 'unread' };
     const { last } = bounds;
     for (const snapshot of snapshots.filter(({ sequence }) => sequence > last).reverse()) {
-      const restored = yield* readBack(connection.snapshots, snapshot, log);
-      // An unreadable snapshot proves nothing.
+      const restored = yield* readBack(store, snapshot, log);
+      // A snapshot that cannot be restored proves nothing.
       if (restored === null) continue;
       if (last === 0) return { kind: 'lost', snapshot, last };
       const { genesis } = restored.state;
@@ -79,6 +81,8 @@ export class TruncationCheck {
         'found a snapshot that belongs to a different ledger; was the ledger replaced?',
       );
     }
+    const beyond = unreadable.find(({ sequence }) => sequence > last);
+    if (beyond !== undefined) throw new Abandoned(unreadableText(`snapshot ${beyond.name}`));
     return { kind: 'clear' };
   }
 

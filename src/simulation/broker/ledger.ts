@@ -8,6 +8,7 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import type { AppendOutcome, BoundsOutcome, PurgeOutcome, EntryOutcome, Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import { Hazards, take, type Whose } from './hazards.ts';
+import type { ReadFaults } from './read-faults.ts';
 import { SnapshotShelf } from './snapshot-shelf.ts';
 import { Stream, type Append, type StoredEntry } from './stream.ts';
 import { ValueShelf } from './value-shelf.ts';
@@ -15,6 +16,11 @@ import { ValueShelf } from './value-shelf.ts';
 export interface AppendRequest extends Append {
   readonly hostId: string;
 }
+
+const streamNames = ['ledger', 'snapshots', 'values'] as const;
+
+/** One of a fleet's three streams. */
+export type SimulatedStreamName = (typeof streamNames)[number];
 
 export class SimulatedLedger {
   readonly fleet: string;
@@ -127,6 +133,33 @@ export class SimulatedLedger {
     this.stream.failOver(forMs);
   }
 
+  /** The broker cannot load any message of these streams until `recoverReads`, as when it has no file descriptors. Default: all. */
+  failReads(streams: readonly SimulatedStreamName[] = streamNames): void {
+    this.#hazards.record(`reads fail: ${streams.join(', ')}`);
+    for (const kind of streams) this.#readsOf(kind).fail();
+  }
+
+  recoverReads(): void {
+    this.stream.recoverReads();
+    this.snapshots.reads.recover();
+    this.values.reads.recover();
+  }
+
+  /** About `share` of the messages that these streams hold now cannot be loaded until `leaveDamagedReplica`. Default: all streams. */
+  damageReplica(share: number, streams: readonly SimulatedStreamName[] = streamNames): void {
+    this.#hazards.record(`a replica is damaged: ${streams.join(', ')}`);
+    const sequences = this.entries.map(({ sequence }) => sequence);
+    if (streams.includes('ledger')) this.stream.reads.damage(sequences, share);
+    if (streams.includes('snapshots')) this.snapshots.damageReplica(share);
+    if (streams.includes('values'))
+      this.values.reads.damage(this.values.contents?.messages.keys() ?? [], share);
+  }
+
+  /** Moves the leadership of every stream to a healthy replica. */
+  leaveDamagedReplica(): void {
+    for (const kind of streamNames) this.#readsOf(kind).moveLeadership();
+  }
+
   /** Drops the newest entries although they were acknowledged, as a power cut does on a broker without fsync. */
   loseTail(count: number): void {
     this.stream.loseTail(count);
@@ -206,6 +239,10 @@ export class SimulatedLedger {
       this.stream.purgeBelow(upTo + 1);
       return { kind: 'purged', first: this.stream.first };
     });
+  }
+
+  #readsOf(kind: SimulatedStreamName): ReadFaults {
+    return { ledger: this.stream, snapshots: this.snapshots, values: this.values }[kind].reads;
   }
 
   #propose(append: AppendRequest): void {

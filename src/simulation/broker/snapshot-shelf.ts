@@ -12,6 +12,7 @@ import type { PartsFound, SnapshotPart, StoredPart } from '../../snapshots/parts
 import type { Laws } from '../engine/laws.ts';
 import { digest } from '../engine/trace.ts';
 import { Hazards } from './hazards.ts';
+import { ReadFaults } from './read-faults.ts';
 import type { Stream } from './stream.ts';
 
 export type PartOutcome = { readonly kind: 'done' } | Unavailable;
@@ -24,7 +25,11 @@ export interface PartRequest extends SnapshotPart {
 
 const notStored: Unavailable = { kind: 'unavailable', reason: 'nobody stores it' };
 
+const keyOf = ({ name, chunk }: SnapshotPart): string => `${name}.${chunk ?? 'manifest'}`;
+
 export class SnapshotShelf {
+  /** Its keys are `<name>.<chunk>` and `<name>.manifest`. */
+  readonly reads: ReadFaults;
   readonly #laws: Laws;
   readonly #stream: Stream;
   readonly #hazards: Hazards;
@@ -37,6 +42,7 @@ export class SnapshotShelf {
     this.#laws = laws;
     this.#stream = stream;
     const label = `snapshots/${stream.name}`;
+    this.reads = new ReadFaults(laws.random.fork(`reads/${label}`));
     this.#hazards = new Hazards({ label, laws, stream, leaderless: 'the store has no leader' });
   }
 
@@ -84,6 +90,14 @@ export class SnapshotShelf {
     this.#hazards.record(`damaged ${name}`);
   }
 
+  /** Makes about `share` of the stored parts unreadable on the replica that leads. */
+  damageReplica(share: number): void {
+    const keys = [...this.#held].flatMap(([name, parts]) =>
+      [...parts.keys()].map((chunk) => keyOf({ name, chunk })),
+    );
+    this.reads.damage(keys, share);
+  }
+
   /** Handles a part from a connection. */
   receive(request: PartRequest): void {
     this.#hazards.write(`a part of ${request.name}`, {
@@ -122,12 +136,13 @@ export class SnapshotShelf {
   }
 
   /**
-   * A copy of a part, or null if it is missing. Stale reads hide only manifests: chunks come from the server that had the
+   * A copy of a part, or null if it is missing or unreadable. Stale reads hide only manifests: chunks come from the server that had the
    * manifest.
    */
   part({ name, chunk }: SnapshotPart): StoredPart | null {
     const stored = this.#held.get(name)?.get(chunk);
     if (stored === undefined || (chunk === null && name === this.#lacking())) return null;
+    if (this.reads.hides(keyOf({ name, chunk }))) return null;
     return { ...stored, data: stored.data.slice() };
   }
 

@@ -5,11 +5,13 @@
  * counting appends in flight; accepted appends are stored in order, and when one is lost, so are all after it.
  */
 import { sumOf } from '../../lib/sum.ts';
+import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import type { AppendOutcome, BoundsOutcome, EntryOutcome } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import type { SeededRandom } from '../engine/random.ts';
 import type { Scheduled } from '../engine/scheduler.ts';
 import { digest } from '../engine/trace.ts';
+import { ReadFaults } from './read-faults.ts';
 
 export interface StoredEntry {
   readonly sequence: number;
@@ -45,6 +47,7 @@ export class Stream {
   readonly name: string;
   /** The broker's wall clock minus the true time. */
   clockSkewMs = 0;
+  readonly reads: ReadFaults;
   readonly #laws: Laws;
   readonly #random: SeededRandom;
   #entries: StoredEntry[] = [];
@@ -55,11 +58,14 @@ export class Stream {
   /** The stream has no leader until this time. */
   #silentUntilMs = -1;
   readonly #consumers = new Set<Consumer>();
+  /** Consumers that wait for reads to work again, and the sequence at which each starts. */
+  readonly #stalled = new Map<Consumer, number>();
 
   constructor(of: { name: string; laws: Laws }) {
     this.name = of.name;
     this.#laws = of.laws;
     this.#random = of.laws.random.fork(`stream/${of.name}`);
+    this.reads = new ReadFaults(of.laws.random.fork(`reads/stream/${of.name}`));
     this.#bytesMax = of.laws.constants.ledgerBytesMax;
   }
 
@@ -101,8 +107,9 @@ export class Stream {
   slot(sequence: number): EntryOutcome {
     if (sequence < this.#first) return { kind: 'compacted' };
     const entry = this.#entries[sequence - this.#first];
-    return entry === undefined || sequence > this.last - this.#lag()
-      ? { kind: 'absent' }
+    if (entry === undefined || sequence > this.last - this.#lag()) return { kind: 'absent' };
+    return this.reads.hides(sequence)
+      ? { kind: 'unavailable', reason: unreadableText(`entry ${sequence} of the ledger`) }
       : { kind: 'entry', data: entry.data.slice() };
   }
 
@@ -126,16 +133,31 @@ export class Stream {
     return faults.strikes('readStale') ? Math.round(faults.within('readStale', LAG_ENTRIES)) : 0;
   }
 
-  /** Delivers the stored entries from `from` at once, then each new entry. */
+  /**
+   * Delivers the stored entries from `from` at once, then each new entry. As on NATS, a consumer skips a damaged entry, and waits
+   * in silence while no entry can be loaded.
+   */
   consume(from: number, consumer: Consumer): void {
+    if (this.reads.isFailing && from <= this.last) {
+      this.#stalled.set(consumer, from);
+      return;
+    }
     this.#consumers.add(consumer);
     for (const entry of this.#entries.slice(Math.max(0, from - this.#first))) {
-      if (this.#consumers.has(consumer)) consumer.hear(entry);
+      if (this.#consumers.has(consumer) && !this.reads.hides(entry.sequence)) consumer.hear(entry);
     }
   }
 
   release(consumer: Consumer): void {
     this.#consumers.delete(consumer);
+    this.#stalled.delete(consumer);
+  }
+
+  recoverReads(): void {
+    this.reads.recover();
+    const stalled = [...this.#stalled];
+    this.#stalled.clear();
+    for (const [consumer, from] of stalled) this.consume(from, consumer);
   }
 
   /** Fails the stream's leader: appends in flight are lost, and the stream is unavailable for `forMs`. */
@@ -173,8 +195,9 @@ export class Stream {
   }
 
   #dropConsumers(): void {
-    const consumers = [...this.#consumers];
+    const consumers = [...this.#consumers, ...this.#stalled.keys()];
     this.#consumers.clear();
+    this.#stalled.clear();
     for (const consumer of consumers) consumer.gone();
   }
 

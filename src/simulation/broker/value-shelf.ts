@@ -8,6 +8,7 @@ import type {
 } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import { Hazards } from './hazards.ts';
+import { ReadFaults } from './read-faults.ts';
 import type { Stream } from './stream.ts';
 
 /** The whole stream, as a backup holds it. */
@@ -23,6 +24,7 @@ const notStored = { kind: 'unavailable', reason: 'nobody stores it' } as const;
 export class ValueShelf {
   /** Why the stream cannot be created, as in an account that allows two streams. Null if it can. */
   refusal: string | null = null;
+  readonly reads: ReadFaults;
   readonly #stream: Stream;
   readonly #hazards: Hazards;
   #contents: ValueContents | null = null;
@@ -31,6 +33,7 @@ export class ValueShelf {
   constructor(stream: Stream, laws: Laws) {
     this.#stream = stream;
     const label = `values/${stream.name}`;
+    this.reads = new ReadFaults(laws.random.fork(`reads/${label}`));
     this.#hazards = new Hazards({ label, laws, stream, leaderless: 'the value stream has no leader' });
   }
 
@@ -90,7 +93,9 @@ export class ValueShelf {
   read({ id, sequence }: { id: string; sequence: number }): ValueReadOutcome | null {
     return this.#hazards.read<ValueReadOutcome>(() => {
       const data = this.#contents?.id === id ? this.#contents.messages.get(sequence) : undefined;
-      return data === undefined ? { kind: 'missing' } : { kind: 'message', data: data.slice() };
+      return data === undefined || this.reads.hides(sequence)
+        ? { kind: 'missing' }
+        : { kind: 'message', data: data.slice() };
     });
   }
 

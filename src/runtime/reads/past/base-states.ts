@@ -1,4 +1,6 @@
 /** Chooses the snapshot from which a replay starts. Historical queries, `replay`, `verify` and `doctor` all start here. */
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { unreadableText } from '../../../domain/health/ledger-fault-text.ts';
 import { NewerFormat } from '../../../domain/formats/format.ts';
 import type { Restored } from '../../../domain/fleet/snapshot.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
@@ -49,11 +51,14 @@ export async function newestBase(
   return null;
 }
 
-/** The oldest usable snapshot of a ledger that begins at `first`, or null. */
+/** The oldest usable snapshot of a ledger that begins at `first`, or null if none exists. Throws `NO_NATS` if one may exist. */
 export async function oldestBase(source: PastSource, first: number): Promise<Restored | null> {
   // No upper bound: a snapshot may have been saved, and the older ones removed, since `first` was read.
   const stored = await snapshotsWithin(source, { first, last: Infinity });
-  return (await usableSnapshots(source, stored, first).next()).value ?? null;
+  const base = (await usableSnapshots(source, stored, first).next()).value ?? null;
+  const { unreadableSnapshot = null } = source;
+  if (base !== null || unreadableSnapshot === null) return base;
+  throw new ConclaveError('NO_NATS', unreadableText(`snapshot ${unreadableSnapshot}`));
 }
 
 /** The ledger's id according to one of its entries, or null if that entry is damaged. */

@@ -1,5 +1,6 @@
 /** Read-only access to a ledger's bounds, snapshots and entries. Failures throw `NO_NATS`, or the error of a broken stream. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
+import { unreadableText } from '../../../domain/health/ledger-fault-text.ts';
 import type {
   Ledger,
   LedgerConnection,
@@ -33,6 +34,7 @@ interface Run {
 
 export class LedgerSource implements PastSource {
   readonly log: Log;
+  unreadableSnapshot: string | null = null;
   readonly #ledger: Ledger;
   #connection: Promise<LedgerConnection | null> | null = null;
   #runs: readonly Run[] = [];
@@ -60,14 +62,17 @@ export class LedgerSource implements PastSource {
     const store = (await this.#open())?.snapshots;
     if (store === undefined) return [];
     const listed = await answerOf(store.listSnapshots.bind(store));
-    if (listed.kind === 'snapshots') return listed.snapshots;
-    throw new ConclaveError('NO_NATS', `the snapshots cannot be read: ${listed.reason}`);
+    if (listed.kind === 'unavailable')
+      throw new ConclaveError('NO_NATS', `the snapshots cannot be read: ${listed.reason}`);
+    this.unreadableSnapshot = listed.unreadable?.[0]?.name ?? null;
+    return listed.snapshots;
   }
 
   async snapshot(name: string): Promise<Uint8Array | null> {
     const store = (await this.#open())?.snapshots;
     if (store === undefined) return null;
     const loaded = await answerOf(store.loadSnapshot.bind(store, name));
+    if (loaded.kind === 'unreadable') this.unreadableSnapshot = name;
     if (loaded.kind !== 'unavailable') return loaded.kind === 'snapshot' ? loaded.data : null;
     throw new ConclaveError('NO_NATS', `a snapshot cannot be read: ${loaded.reason}`);
   }
@@ -113,7 +118,7 @@ export class LedgerSource implements PastSource {
         entry: (sequence, data) => {
           if (sequence !== next) {
             following.close();
-            reject(new Shortened());
+            this.#whySkipped(next).then(reject, reject);
             return;
           }
           next += 1;
@@ -146,6 +151,12 @@ export class LedgerSource implements PastSource {
       (connection) => connection?.close(),
       () => undefined,
     );
+  }
+
+  /** A consumer skips entries that were purged, and also those that the broker cannot read. */
+  async #whySkipped(sequence: number): Promise<ConclaveError> {
+    if (sequence < (await this.ends()).first) return new Shortened();
+    return new ConclaveError('NO_NATS', unreadableText(`entry ${sequence} of the ledger`));
   }
 
   /** Returns null if the first entry has been purged. */

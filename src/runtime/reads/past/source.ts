@@ -26,8 +26,10 @@ export interface PastSource {
   ends(): Promise<Ends>;
   /** The complete ones, oldest first. */
   snapshots(): Promise<readonly StoredSnapshot[]>;
-  /** Null if the snapshot is gone or damaged. */
+  /** Null if the snapshot is gone, damaged or unreadable. */
   snapshot(name: string): Promise<Uint8Array | null>;
+  /** The name of a snapshot that the broker held and could not read, in the latest listing or since. Default: none. */
+  readonly unreadableSnapshot?: string | null;
   /** Null if the entry was purged. */
   entry(sequence: number): Promise<Uint8Array | null>;
   /** Entries in order starting at `from`: at least one, but not necessarily all up to `to`. Null if `from` was purged. */
