@@ -81,6 +81,8 @@ const RESTART_MS = { min: 50, max: 3_000 };
 const LAME_DUCK_MS = { min: 500, max: 5_000 };
 const CALM_SHARE = 0.33;
 const LEADER_SHARE = 0.4;
+/** The share of its messages that a damaged replica cannot read. */
+const DAMAGED_SHARE = 0.2;
 
 export const strikeKinds = [
   'kill',
@@ -96,6 +98,8 @@ export const strikeKinds = [
   'swallowAck',
   'releaseHeld',
   'diskFull',
+  'readsFail',
+  'replicaDamaged',
 ] as const;
 
 export type StrikeKind = (typeof strikeKinds)[number];
@@ -200,6 +204,14 @@ function strike(kind: StrikeKind, { victims, hostId, random, later }: Blow): voi
     case 'diskFull':
       ledger.fillDisk();
       later(() => ledger.freeDisk());
+      break;
+    case 'readsFail':
+      ledger.failReads(['ledger', 'snapshots']);
+      later(() => ledger.recoverReads());
+      break;
+    case 'replicaDamaged':
+      ledger.damageReplica(DAMAGED_SHARE, ['ledger', 'snapshots']);
+      later(() => ledger.leaveDamagedReplica());
       break;
   }
 }
