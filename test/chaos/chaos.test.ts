@@ -9,7 +9,7 @@ import { isLeaderInTime, isMostlyAtWork, problemsOf, textOf } from './report.ts'
 import { faultKinds } from './schedule.ts';
 
 /** Its short schedule has every kind of fault. After a change to `schedule.ts`, another seed may have to be found. */
-const SHORT_SEED = '7525';
+const SHORT_SEED = '2656';
 
 const asked = Number(process.env['CHAOS_MINUTES'] ?? 0);
 const isLong = asked > 0;

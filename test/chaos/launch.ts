@@ -13,7 +13,7 @@ const program = fileURLToPath(new URL('./run.ts', import.meta.url));
 
 export type LaunchOptions = Omit<RunOptions, 'loopbackBecause' | 'folder'>;
 
-/** Keeps the logs of all processes, and prints their path, if there are findings or KEEP_LOGS is set. */
+/** Keeps the run's evidence (see `evidence.ts`), and prints its path, if there are findings or KEEP_LOGS is set. */
 export async function launch(options: LaunchOptions): Promise<Report> {
   const isolation = await findIsolation();
   const folder = mkdtempSync(join(tmpdir(), 'conclave-chaos-'));
@@ -23,7 +23,7 @@ export async function launch(options: LaunchOptions): Promise<Report> {
   const child = fork(program, [JSON.stringify(given)], {
     execPath,
     execArgv: [...words, '--import', new URL('../support/typescript.mjs', import.meta.url).href],
-    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
+    env: { CONCLAVE_TEST_LOG: 'info', ...process.env, NODE_EXTRA_CA_CERTS: undefined },
   });
   // A run that fails prints its own error.
   const ended = once(child, 'exit');
@@ -33,9 +33,9 @@ export async function launch(options: LaunchOptions): Promise<Report> {
   const [report] = await Promise.race([heard, ended.then(() => [null] as const)]);
   await ended;
   process.off('exit', end);
-  if (report === null) throw new Error(`the run ended before it was over; its logs are in ${folder}`);
+  if (report === null) throw new Error(`the run ended before it was over; its evidence is in ${folder}`);
   if (problemsOf(report).length === 0 && process.env['KEEP_LOGS'] === undefined)
     rmSync(folder, { recursive: true, force: true });
-  else process.stdout.write(`the logs of all processes are in ${folder}\n`);
+  else process.stdout.write(`the logs, the errors, the history and the stores are in ${folder}\n`);
   return report;
 }

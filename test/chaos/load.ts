@@ -11,6 +11,8 @@ import type { PublicEvent } from './audit.ts';
 import { NOTES } from './workflows.ts';
 
 export interface LoadOptions {
+  /** Gets the error of each call that failed. */
+  readonly onRefusal: (error: unknown) => void;
   readonly fleet: Fleet;
   readonly random: SeededRandom;
   readonly tasksPerSecond: number;
@@ -80,7 +82,14 @@ export async function setLimitsAndSchedule(fleet: Fleet, tasksPerSecond: number)
   await fleet.schedule(SCHEDULE, { everyMs: 1_000, task: { type: 'echo', payload: { mark: -1 } } });
 }
 
-export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, tell }: LoadOptions): Load {
+export function startLoad({
+  fleet,
+  random,
+  tasksPerSecond,
+  proposalsPerSecond,
+  tell,
+  onRefusal,
+}: LoadOptions): Load {
   const calls = {
     tasks: nothingYet(),
     outcomes: nothingYet(),
@@ -99,6 +108,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
 
   const refuse = (error: unknown): void => {
     const code = error instanceof ConclaveError ? error.code : String(error);
+    onRefusal(error);
     refused.set(code, (refused.get(code) ?? 0) + 1);
   };
   const track = (call: Promise<void>): void => {

@@ -3,6 +3,7 @@ import { assertNever } from '../../src/lib/assert.ts';
 import { serverNames, type ClusterServers, type ServerName } from '../support/cluster-servers.ts';
 import type { AgentSupervisor } from './agent-supervisor.ts';
 import type { Links, Place, Undo } from './network.ts';
+import { damageReplica, starveOfFiles } from './read-faults.ts';
 import type { Fault, Round, FaultKind, FaultTarget } from './schedule.ts';
 import { noLinkFaults, type LinkFaults } from './link-faults.ts';
 
@@ -69,6 +70,10 @@ async function strike(stage: Stage, fault: Fault): Promise<Undo> {
       return cutServers(stage, fault);
     case 'fill disk':
       return fillDisk(stage, fault.server);
+    case 'starve server':
+      return starveOfFiles(servers, fault.server);
+    case 'damage replica':
+      return damageReplica(servers, fault.server, stage.disks[fault.server]);
     case 'kill leader':
     case 'kill agent':
       return ofAgent(stage, fault, async (id) => {

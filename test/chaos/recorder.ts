@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { charts } from '../../actors/table.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
@@ -40,6 +41,7 @@ export async function startRecorder(
   servers: readonly string[],
   fleet: string,
   audit: Audit,
+  onEntry: (sequence: number, entry: Entry) => void = () => undefined,
 ): Promise<Recorder> {
   const checker = new HistoryChecker(charts);
   const hashes = new Map<number, string>();
@@ -56,6 +58,7 @@ export async function startRecorder(
     hashes.set(sequence, hash);
     checker.add({ sequence, entry, hash });
     if (entry === null) return;
+    onEntry(sequence, entry);
     audit.entry(sequence, entry);
     if (entry.events[0]?.type !== 'term.started') return;
     leader = entry.leader;

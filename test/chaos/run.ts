@@ -14,6 +14,7 @@ import {
   type ServerPlace,
 } from '../support/cluster-servers.ts';
 import { freePort } from '../support/free-port.ts';
+import { Evidence } from './evidence.ts';
 import { settle } from './final-checks.ts';
 import { Audit } from './audit.ts';
 import { AgentSupervisor } from './agent-supervisor.ts';
@@ -23,7 +24,7 @@ import { judge } from './availability.ts';
 import { injectFaults } from './nemesis.ts';
 import { startRecorder } from './recorder.ts';
 import { Recovery } from './recovery.ts';
-import type { Report } from './report.ts';
+import { problemsOf, type Report } from './report.ts';
 import { scheduleOf } from './schedule.ts';
 
 /** The arguments of a run. */
@@ -58,7 +59,13 @@ const settings = {
 const options = JSON.parse(process.argv[2] ?? '') as RunOptions;
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
 process.on('disconnect', () => process.exit(1));
-const report = await run(options);
+const evidence = new Evidence(options.folder);
+const report = await run(options).catch((error: unknown) => {
+  evidence.noteError(error);
+  evidence.keepStores();
+  throw error;
+});
+if (problemsOf(report).length > 0 || process.env['KEEP_LOGS'] !== undefined) evidence.keepStores();
 process.send?.(report, () => process.exit());
 
 async function run({
@@ -75,11 +82,13 @@ async function run({
   const say = (line: string): void => {
     const at = ((performance.now() - startedAt) / 1_000).toFixed(1);
     process.stdout.write(`${at.padStart(7)} s  ${line}\n`);
+    evidence.noteFault(line);
   };
   const isIsolated = loopbackBecause === null;
   const network = isIsolated ? await prepareNamespaces() : prepareLoopback(folder);
   const serverPlaces = await each(serverNames, (name) => network.place(name));
   const disks = await each(serverNames, (name) => network.disk(name));
+  evidence.stores = disks;
   const at = async (name: ServerName): Promise<ServerPlace> => ({
     host: serverPlaces[name].address,
     port: isIsolated ? 4222 : await freePort(),
@@ -110,7 +119,9 @@ async function run({
   });
   say('all agents have joined');
 
-  const recorder = await startRecorder(servers.urls, FLEET, audit);
+  const recorder = await startRecorder(servers.urls, FLEET, audit, (sequence, entry) =>
+    evidence.noteEntry(sequence, entry),
+  );
   const fleet = await connectFleet({
     servers: servers.urls,
     fleet: FLEET,
@@ -124,6 +135,7 @@ async function run({
     tasksPerSecond,
     proposalsPerSecond: PROPOSALS_PER_SECOND,
     tell: (told) => audit.told(told),
+    onRefusal: (error) => evidence.noteError(error),
   });
   const recovery = new Recovery({
     untilAcknowledged: () => load.untilAcknowledged(),

@@ -12,7 +12,13 @@ export type FaultTarget = 'leader' | (string & {});
 
 export type Fault =
   | {
-      readonly verb: 'kill server' | 'pause server' | 'cut off server' | 'fill disk';
+      readonly verb:
+        | 'kill server'
+        | 'pause server'
+        | 'cut off server'
+        | 'fill disk'
+        | 'starve server'
+        | 'damage replica';
       readonly server: ServerName;
     }
   | {
@@ -50,7 +56,7 @@ export interface ScheduleOptions {
   readonly random: SeededRandom;
   readonly ms: number;
   readonly agents: readonly string[];
-  /** If false, there are no faults of disks or of links between servers. */
+  /** If false, there are no full disks, no shortage of files, and no faults of links between servers. */
   readonly hasLinks: boolean;
 }
 
@@ -66,6 +72,7 @@ const ofServers: Readonly<Record<string, Draw>> = {
   'kill server': (random) => ({ verb: 'kill server', server: oneOf(random, serverNames) }),
   'pause server': (random) => ({ verb: 'pause server', server: oneOf(random, serverNames) }),
   'kill all servers': () => ({ verb: 'kill all servers' }),
+  'damage replica': (random) => ({ verb: 'damage replica', server: oneOf(random, serverNames) }),
 };
 
 const ofLinks: Readonly<Record<string, Draw>> = {
@@ -74,6 +81,7 @@ const ofLinks: Readonly<Record<string, Draw>> = {
     const [from = 'one', to = 'two'] = shuffled(random, serverNames);
     return { verb: 'cut servers', from, to, isOneWay: random.next() < 0.5 };
   },
+  'starve server': (random) => ({ verb: 'starve server', server: oneOf(random, serverNames) }),
   'fill disk': (random) => ({ verb: 'fill disk', server: oneOf(random, serverNames) }),
 };
 

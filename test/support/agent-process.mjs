@@ -36,7 +36,10 @@ const write = (level) => (fields, message) => {
   const text = JSON.stringify({ level, id, message, ...fields }, (_, value) =>
     value instanceof Error ? value.stack : value,
   );
-  if (process.env.CONCLAVE_TEST_LOG !== undefined || level === 'error') process.stderr.write(`${text}\n`);
+  // CONCLAVE_TEST_LOG=info leaves out the debug lines. Any other value writes everything.
+  const wanted = process.env.CONCLAVE_TEST_LOG;
+  if (wanted === undefined ? level === 'error' : wanted !== 'info' || level !== 'debug')
+    process.stderr.write(`${text}\n`);
 };
 const log = { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') };
 

@@ -41,6 +41,8 @@ export interface ClusterServers {
   /** Addresses of all three. */
   readonly urls: readonly string[];
   urlOf(name: ServerName): string;
+  /** Of the server's latest process. */
+  pidOf(name: ServerName): number | undefined;
   kill(name: ServerName): Promise<void>;
   /**
    * Kills the server if it is running, and resolves when it is ready, though it may still be catching up. `binary` replaces its
@@ -98,6 +100,7 @@ export async function startClusterServers(options: ClusterOptions): Promise<Clus
   return {
     urls,
     urlOf,
+    pidOf: (name) => children.get(name)?.pid,
     kill,
     restart: async (name, other) => {
       await kill(name);
