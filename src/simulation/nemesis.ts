@@ -206,11 +206,11 @@ function strike(kind: StrikeKind, { victims, hostId, random, later }: Blow): voi
       later(() => ledger.freeDisk());
       break;
     case 'readsFail':
-      ledger.failReads(['ledger', 'snapshots']);
+      ledger.failReads();
       later(() => ledger.recoverReads());
       break;
     case 'replicaDamaged':
-      ledger.damageReplica(DAMAGED_SHARE, ['ledger', 'snapshots']);
+      ledger.damageReplica(DAMAGED_SHARE);
       later(() => ledger.leaveDamagedReplica());
       break;
   }
