@@ -1,4 +1,4 @@
-/** Real processes of release 0.3.0 beside those of the working tree, with open workflows and machines. */
+/** Real processes of releases 0.3.0 and 0.4.0 beside those of the working tree, with open workflows and machines. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -15,6 +15,8 @@ import { PATIENCE_MS } from '../support/until.ts';
 const OLD = '0.3.0';
 const NEW = current.VERSION;
 const release = await oldRelease(OLD);
+const PREVIOUS = '0.4.0';
+const previous = await oldRelease(PREVIOUS);
 const server = withServer();
 const OPEN = { type: 'open' };
 
@@ -32,8 +34,8 @@ interface Deployment {
 }
 
 /** A fleet with a client of each release. Every agent has its id as a capability. */
-async function fleetNamed(fleet: string) {
-  const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
+async function fleetNamed(fleet: string, earlier = release, settings: Record<string, string> = {}) {
+  const old = createRequire(import.meta.url)(earlier?.index ?? '') as typeof current;
   const address = { servers: server().url, fleet, log: silentLog };
   const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
   const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
@@ -51,9 +53,10 @@ async function fleetNamed(fleet: string) {
     const module = join(import.meta.dirname, 'rolling-workflows.mjs');
     const words = ['agent', '--id', id, '--capability', id, '--slots', '8', '--module', module, ...flags];
     const agent = startConclave([...words, '--servers', address.servers, '--fleet', fleet], {
-      ...(version === OLD ? { program: release?.command ?? '' } : {}),
+      ...(version === NEW ? {} : { program: earlier?.command ?? '' }),
       env: {
         ...variables,
+        ...settings,
         ...(formatMax === undefined ? {} : { CONCLAVE_SETTINGS_FORMAT_MAX: String(formatMax) }),
       },
     });
@@ -193,5 +196,62 @@ describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
 
     await worker('newer', NEW);
     expect(await task.outcome()).toMatchObject({ result: 'wallet', agent: 'newer' });
+  });
+});
+
+describe.skipIf(previous === null)('a fleet with agents of 0.4.0', () => {
+  test('wakes a cold workflow and a cold machine after an upgrade, a rollback and a raised format', async () => {
+    // The ledger is not purged, because the test reads in it which tasks are cold.
+    const coldAtOnce = {
+      CONCLAVE_SETTINGS_COLD_AFTER_MS: '1',
+      CONCLAVE_SETTINGS_WARM_BYTES: '1',
+      CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '3600000',
+    };
+    const { old, address, client, start, untilFormat } = await fleetNamed('cold', previous, coldAtOnce);
+    let agent = await start('a', { version: PREVIOUS });
+    await untilFormat(4);
+    // The payload is long enough to stay in the value stream in format 5.
+    const payload = 'long '.repeat(4_000);
+    const tasks = await Promise.all(['diary', 'tally'].map((type) => client.submit({ type, payload })));
+
+    /** Whether each task has gone cold since it last read a message. */
+    const areCold = async (): Promise<boolean> => {
+      const cold = new Set<string>();
+      await current.verifyLedger({
+        ...address,
+        onEntry: ({ events }) => {
+          for (const event of events) {
+            if (event.type === 'task.messaged') cold.delete(event.id);
+            if (event.type !== 'segments.written') continue;
+            for (const { id, add } of event.tasks) if (add.some(({ kind }) => kind === 'core')) cold.add(id);
+          }
+        },
+      });
+      return tasks.every(({ id }) => cold.has(id));
+    };
+    const noted: string[] = [];
+    const note = async (version: string): Promise<void> => {
+      noted.push(version);
+      for (const task of tasks) await task.send(OPEN);
+      await expect.poll(areCold).toBe(true);
+    };
+    const replace = async (to: Deployment, format: number): Promise<void> => {
+      agent.signal('SIGTERM');
+      await agent.ended;
+      agent = await start('a', to);
+      await untilFormat(format);
+      await note(to.version);
+    };
+
+    await note(PREVIOUS);
+    await replace({ version: NEW, formatMax: 4 }, 4);
+    expect(await old.verifyLedger(address)).toMatchObject({ problems: [] });
+    await replace({ version: PREVIOUS }, 4);
+    await replace({ version: NEW }, FORMAT_LATEST);
+    for (const task of tasks) {
+      await task.send({ type: 'close' });
+      expect(await task.result()).toEqual(noted);
+    }
+    expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
   });
 });
