@@ -113,8 +113,8 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [10],
     breaks: 'a replica that lacks the start of the ledger waits for ever, silently',
     file: 'src/runtime/ledger/replica.ts',
-    find: 'if (this.#adoptTries < ADOPT_TRIES_MAX) this.#followLater();',
-    replace: 'if (this.#adoptTries > 0) this.#followLater();',
+    find: 'if (this.#adoptTries < ADOPT_TRIES_MAX) {',
+    replace: 'if (true) {',
     tests: replica('stops on a truncated ledger without a covering snapshot, after waiting for one'),
   },
   {
