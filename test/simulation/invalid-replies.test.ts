@@ -77,6 +77,7 @@ function reportOutboxOn(world: SimulatedWorld, onTerm: (term: number) => void = 
     ...options,
     log: silentLog,
     attempts: { stale: none, recorded: none, answered: none },
+    held: { answered: none },
     onUnknown: none,
     onAnswered: none,
   });
@@ -350,6 +351,7 @@ test('a permanently refused report without a result is dropped and logged', () =
     log: { ...silentLog, warn: (fields, message) => said.push({ ...fields, message }) },
     rejections: new Rejections(clock, silentLog),
     attempts: { stale: none, recorded: none, answered: none },
+    held: { answered: none },
     onUnknown: none,
     onTerm: none,
     onAnswered: none,

@@ -388,6 +388,7 @@ test('a report is resent until it is answered', () => {
   const none = (): void => undefined;
   const callbacks = {
     attempts: { stale: none, recorded: none, answered: none },
+    held: { answered: none },
     onUnknown: none,
     onTerm: none,
     onAnswered: none,
