@@ -386,13 +386,6 @@ test('a report is resent until it is answered', () => {
   });
   world.runFor(50);
   const none = (): void => undefined;
-  const callbacks = {
-    attempts: { stale: none, recorded: none, answered: none },
-    held: { answered: none },
-    onUnknown: none,
-    onTerm: none,
-    onAnswered: none,
-  };
   const reportOutbox = new ReportOutbox({
     withOutput: (report) => report,
     clock,
@@ -401,7 +394,11 @@ test('a report is resent until it is answered', () => {
     incarnation: 'w-1',
     log: silentLog,
     rejections: new Rejections(clock, silentLog),
-    ...callbacks,
+    attempts: { stale: none, recorded: none, answered: none },
+    held: { answered: none },
+    onUnknown: none,
+    onTerm: none,
+    onAnswered: none,
   });
   reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt: 1, result: '1' });
   world.runFor(10_000);
