@@ -4,6 +4,7 @@ import { assign, createMachine } from 'xstate';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
+import { sample } from '../support/sample.ts';
 import { MINUTE, SECOND, textOf, valueFleet } from './support/value-fleet.ts';
 
 const COLD_MS = 2 * SECOND;
@@ -154,3 +155,44 @@ describe('a cold instance with a long state', () => {
     expect(JSON.stringify(events('segments.recalled'))).not.toMatch(/"attempts"|"segment"/);
   });
 });
+
+const seeds = Number(process.env['CONCLAVE_VALUE_SEEDS'] ?? sample({ large: 3, small: 1 }));
+
+test.each(Array.from({ length: seeds }, (_, i) => i + 1))(
+  'under all faults, with compaction running, every answer has the whole state: seed %i',
+  async (seed) => {
+    const settings = {
+      maxRetries: 100,
+      formatDelayMs: 1,
+      coldAfterMs: 200,
+      warmBytes: 1,
+      valueGraceMs: 30 * SECOND,
+      snapshotLookMs: SECOND,
+      snapshotEntries: 100,
+    };
+    const { connectFleet, trouble, sleep, settled, events } = await valueFleet({
+      seed,
+      ids: ['ada', 'bo', 'cy'],
+      machines: [cart.handle()],
+      settings,
+    });
+    const fleet = await connectFleet({ timeoutMs: 200 * SECOND });
+    const shop = async (name: string) => {
+      const expected: Cart = { text: textOf(3_000, name), views: 0, items: [] };
+      const options = { orStart: expected.text };
+      for (let turn = 0; turn < 12; turn += 1) {
+        const [item, text] = [textOf(100, turn), textOf(3_000, turn)];
+        if (turn === 6) expected.text = text;
+        else expected.items.push(item);
+        const event = turn === 6 ? { type: 'SET', text } : { type: 'ADD', item };
+        expect((await fleet.named(cart, name).request(event, options)).context).toEqual(expected);
+        await sleep((turn % 3) * 5 * SECOND);
+      }
+    };
+    const all = Promise.all(['a', 'b', 'c', 'd'].map(shop));
+    await trouble({ forMs: 80 * SECOND });
+    await settled(all);
+    const saved = events('task.saved').flatMap(({ values = [] }) => values);
+    expect(saved.filter((each) => 'bytes' in each).length).toBeGreaterThan(10);
+  },
+);

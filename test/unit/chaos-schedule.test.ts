@@ -42,11 +42,12 @@ test.each([1, 2, 3])('a quarter of the time is calm, and the servers keep a majo
 
 test('every fault occurs within five minutes, and link faults are omitted without proxies', () => {
   const all = new Set(verbsIn(rounds(1, 5)));
-  expect(all.size).toBe(19);
+  expect(all.size).toBe(21);
   const linkless = new Set(verbsIn(rounds(1, 5, false)));
   expect([...all].filter((verb) => !linkless.has(verb)).sort()).toEqual([
     'cut off server',
     'cut servers',
     'fill disk',
+    'starve server',
   ]);
 });
