@@ -33,5 +33,24 @@ export function unreadableSuite(makeWorld: MakeWorld): void {
       });
       expect(await outcomeOf((done) => reader.values.describe(done))).toMatchObject({ first: 1, last: 3 });
     });
+
+    it('lets a purge remove a damaged value, and no later one', async () => {
+      const world = await makeWorld();
+      onTestFinished(() => world.stop());
+      const outcomeOf = <T>(ask: (done: (outcome: T) => void) => void) => world.settle(new Promise<T>(ask));
+      const writer = await openLedger(world, await world.ledger('a'));
+      const id = 'first1';
+      const text = `the damaged message ${world.random.id()}`;
+      await outcomeOf((done) => writer.values.create({ id, bytesMax: 33_554_432 }, done));
+      // The last ones are in a later block of nats-server than the damaged one.
+      for (const each of ['first', text, ...Array.from({ length: 40 }, () => 'x'.repeat(250_000))])
+        await outcomeOf((done) => writer.values.write({ id, data: bytes(each) }, done));
+      await world.damageMessages(text);
+
+      const { values } = await openLedger(world, await world.ledger('b'));
+      expect(await outcomeOf((done) => values.read({ id, sequence: 2 }, done))).toEqual({ kind: 'missing' });
+      expect(await outcomeOf((done) => values.purge({ id, upTo: 40 }, done))).toEqual({ kind: 'purged' });
+      expect(await outcomeOf((done) => values.describe(done))).toMatchObject({ first: 41, last: 42 });
+    });
   });
 }

@@ -9,6 +9,7 @@ import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
 import { probingSettings } from '../support/patient-settings.ts';
 import { startRawServer, type RawServer } from '../support/raw-server.ts';
+import { until } from '../support/until.ts';
 
 const agents: Agent[] = [];
 const fleets: Fleet[] = [];
@@ -76,6 +77,8 @@ test('a leader whose server goes into lame duck mode hands over at once, and one
   const client = await connectFleet({ servers: staying.url, fleet });
   fleets.push(client);
   expect(await client.status()).toMatchObject({ leader: 'ada', term: 1 });
+  // Otherwise nobody is ready to take over, and the leader is elected again once it has another server.
+  await until(async () => (await client.agent('bob')).isStandby);
   const lost = new Promise((resolve) => {
     client.onEvent('leader.lost', resolve);
   });

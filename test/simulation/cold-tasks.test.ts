@@ -295,7 +295,7 @@ describe('without a usable stream', () => {
   });
 
   test('an accepted loss fails a cold task when it wakes', async () => {
-    const { talked, cool, shelf, checks, ask } = await coldFleet();
+    const { fleet, talked, cool, shelf, checks, ask } = await coldFleet();
     const task = await talked(4);
     await cool();
     checks.isDamaged = true;
@@ -304,6 +304,7 @@ describe('without a usable stream', () => {
     await task.send('end');
     const error = { code: 'LEDGER_BROKEN', message: expect.stringContaining('was lost') };
     expect(await task.outcome()).toMatchObject({ status: 'failed', error });
+    expect((await fleet.explain(task.id)).status).toBe('failed');
   });
 
   test('a damaged part holds its task alone, and `verify` names it', async () => {

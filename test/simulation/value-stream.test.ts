@@ -47,6 +47,18 @@ describe('collection', () => {
     });
   });
 
+  test('purges again what a replica has kept of an earlier purge', async () => {
+    const { fleet, pass, shelf } = await valueFleet();
+    const task = await fleet.submit({ type: 'length', payload: textOf(50_000), keepMs: SECOND });
+    await task.result();
+    const kept = new Map(shelf.contents!.messages);
+    await pass(MINUTE);
+    expect(shelf.bytes).toBe(0);
+    shelf.restore({ ...shelf.contents!, messages: kept });
+    await pass(MINUTE);
+    expect(shelf.bytes).toBe(0);
+  });
+
   test('a leader whose release is not stored purges nothing', async () => {
     const { fleet, shelf, ledger, pass } = await valueFleet({
       settings: { endedTasksMs: SECOND, valueGraceMs: 1, snapshotLookMs: 200 },

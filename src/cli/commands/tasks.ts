@@ -145,13 +145,27 @@ function rowOf(task: TaskView, hasRuns: boolean): Cell[] {
   return [id, type, ...run, status, clipped(target ?? '', 32), priority, agent, attempt, ...times, outcome];
 }
 
+/** Null if its loss has been accepted. The task can still be shown, and its error tells of the loss. */
+async function workflowUnlessLost(
+  fleet: Connected['fleet'],
+  id: string,
+  isWhole: boolean,
+): Promise<Workflow | null> {
+  try {
+    return await fleet.workflow(id, isWhole ? {} : { preview: OUTLINE_PREVIEW_LENGTH });
+  } catch (error) {
+    if (error instanceof ConclaveError && error.code === 'LEDGER_BROKEN') return null;
+    throw error;
+  }
+}
+
 async function show({ fleet, shared, print }: Connected, id: string): Promise<void> {
   const task = await fleet.task(id, { previews: !shared.isJson });
-  if (task.waiting === undefined) {
+  const workflow = task.waiting === undefined ? null : await workflowUnlessLost(fleet, id, shared.isJson);
+  if (workflow === null) {
     print(task, () => taskText(task));
     return;
   }
-  const workflow = await fleet.workflow(id, shared.isJson ? {} : { preview: OUTLINE_PREVIEW_LENGTH });
   const descendants = shared.isJson ? new Map<string, Workflow>() : await descendantsOf(fleet, workflow);
   const why = task.status === 'suspended' && !shared.isJson ? await fleet.explain(id) : null;
   const isInstance = !shared.isJson && workflow.saved.some(({ kind }) => kind === recordKinds.machine);

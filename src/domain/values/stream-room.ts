@@ -50,7 +50,10 @@ export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
 }
 
 /** The bytes that a writer may add: before the live bytes have their share, and before the stream is full. */
-export function roomOf(writer: StreamWriter, load: StreamLoad): { readonly live: number; readonly fill: number } {
+export function roomOf(
+  writer: StreamWriter,
+  load: StreamLoad,
+): { readonly live: number; readonly fill: number } {
   const { bytes, bytesMax, liveBytes, recordBytes } = load;
   const share = streamShares[writer] * bytesMax;
   // Even in a tiny stream, compaction must be able to copy a record, or nothing behind that could ever be removed.

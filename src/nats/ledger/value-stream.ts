@@ -1,6 +1,6 @@
 /**
  * The value stream on JetStream. Its id is the last token of its only subject. Writes go to that subject and purges filter by it, so
- * neither can reach a stream that was created later, however late they arrive.
+ * neither can reach a stream that was created later, however late they arrive. The one exception is a purge of damaged messages.
  */
 import { MIB } from '../../domain/capacity/ledger-size.ts';
 import type {
@@ -144,7 +144,14 @@ export class NatsValueStream implements ValueStream {
   *#purge({ id, upTo }: { id: string; upTo: number }): Coroutine<ValuePurgeOutcome> {
     // The server takes a `seq` of 1 for no limit at all.
     if (upTo < 1) return { kind: 'purged' };
-    const outcome = yield* this.#call('PURGE', { filter: this.#options.subjects.values(id), seq: upTo + 1 });
+    const seq = upTo + 1;
+    const filtered = yield* this.#call('PURGE', { filter: this.#options.subjects.values(id), seq });
+    // A filtered purge reads the subjects in each block. It skips a damaged block and reports success, so only the bounds tell.
+    const after = yield* this.#describe();
+    if (after.kind === 'unavailable') return after;
+    const isLeft = after.kind === 'found' && after.id === id && after.first <= upTo && upTo <= after.last;
+    // Without a filter, the server removes whole blocks unread. Only the check of the id above protects a later stream from that request.
+    const outcome = isLeft ? yield* this.#call('PURGE', { seq }) : filtered;
     return outcome.kind === 'answer' ? { kind: 'purged' } : { kind: 'unavailable', reason: whyNot(outcome) };
   }
 

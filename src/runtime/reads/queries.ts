@@ -139,7 +139,7 @@ export class Queries {
     const task = keptOrLatest(state, id as TaskId);
     if (task === undefined) return null;
     // The text of an ended task counts its attempts.
-    return explanationOf(state, task.endedAt === null ? task : this.cold.whole(task), this.#source, {
+    return explanationOf(state, task.endedAt === null ? task : this.cold.shown(task).task, this.#source, {
       stateOf: (member) => this.#see(member).state,
       catalog: () => this.#catalogNow(),
     });

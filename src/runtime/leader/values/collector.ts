@@ -110,13 +110,20 @@ export class Collector {
 
   /** A deposed leader has applied releases that were never stored, but it never gets past the `commit` of such a release. */
   *#purge(): Coroutine<void> {
-    const upTo = purgeableUpTo(this.#leader.context());
+    const upTo = purgeableUpTo(this.#leader.context()) ?? this.#leftBehind();
     if (upTo === null) return;
     yield* this.#keeper.purge(upTo);
     yield* this.#keeper.commit((context) => {
       if (context.state.valueStream !== null) context.emit({ type: 'values.purged', upTo });
     });
     yield* this.#keeper.inspect();
+  }
+
+  /** The end of the messages that an earlier purge should have removed, if any are left. A damaged replica may have missed it. */
+  #leftBehind(): number | null {
+    const { released = 0, releases = [] } = this.#leader.state.valueStream ?? {};
+    const { first = 0 } = this.#keeper.facts ?? {};
+    return releases.length === 0 && first > 0 && first <= released ? released : null;
   }
 
   /** Returns false if there was nothing to do. */

@@ -82,7 +82,10 @@ export class EarlyDrops {
   #warn(warning: 'willDrop' | 'hasDropped', bytesMax: number, text: string): void {
     const { clock, log, subjects } = this.#leader.options;
     this.#warnedAt[warning] = clock.now();
-    const remedy = `enlarge it to twice the live bytes with \`nats stream edit ${subjects.valueStream} --max-bytes\`, or keep fewer ended tasks`;
-    log.warn({ liveBytes: this.#leader.state.liveValueBytes, bytesMax }, `${text}; ${remedy}`);
+    const remedy = `enlarge it to twice the live bytes plus six times the churn, which is what is written within valueGraceMs and not kept, with \`nats stream edit ${subjects.valueStream} --max-bytes\`, or keep fewer ended tasks`;
+    log.warn(
+      { liveBytes: this.#leader.state.liveValueBytes, churnBytes: this.#keeper.usage.steadyChurn, bytesMax },
+      `${text}; ${remedy}`,
+    );
   }
 }
