@@ -98,7 +98,7 @@ describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
     await page.getByRole('checkbox', { name: 'Select all 2' }).check();
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByRole('alertdialog').getByRole('button', { name: 'Delete 2 tasks' }).click();
-    await expect.poll(() => call('tasks?task_type=draft')).toMatchObject({ total: 0 });
+    await expect.poll(() => call('tasks?type=draft')).toMatchObject({ total: 0 });
   });
 
   test('deletes an ended run after asking', async () => {

@@ -233,6 +233,7 @@ describe('API5, function level', () => {
     requestSnapshotByName: 'read and operate',
     cancelTasks: 'operate',
     retryTasks: 'operate',
+    deleteTasks: 'operate',
     propose: 'operate',
     castBallot: 'operate',
     setSchedule: 'operate',

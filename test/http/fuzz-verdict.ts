@@ -32,7 +32,7 @@ const saidInWords = new Set([
   'kinds',
 ]);
 /** Operations that select tasks by ids or by a filter. */
-const choosing = new Set(['cancelTasks', 'retryTasks']);
+const choosing = new Set(['cancelTasks', 'retryTasks', 'deleteTasks']);
 
 /** `segments` holds the path parameters as they appear in the URL. */
 export function verdictOf(

@@ -92,6 +92,7 @@ function bodiesFor(id: string, route: RouteOptions, { name }: Planted): readonly
     // A misspelled name would be answered with the nearest known one.
     cancelTasks: [{ task_type: 'wait' }, { agent: 'adb' }],
     retryTasks: [{ task_type: 'fail' }, { code: 'TIMED_OUX' }],
+    deleteTasks: [{ task_type: 'fail' }, { agent: 'adb' }],
   };
   const examples = (route.schema?.body as { readonly examples?: readonly unknown[] } | undefined)
     ?.examples ?? [undefined];

@@ -17,6 +17,8 @@ interface Fate {
   readonly mend: (setup: Setup) => Promise<unknown>;
   /** The first reason of every status. */
   readonly says: RegExp;
+  /** A further reason that is true as well. */
+  readonly alsoSays?: RegExp;
   /** Also check the logs, which takes a few seconds because they omit brief faults. */
   readonly isLogged?: true;
 }
@@ -67,6 +69,7 @@ const fates: readonly Fate[] = [
     strike: async (setup) => resized(setup, (await setup.streams.info(stream)).state.bytes + 10),
     mend: (setup) => resized(setup, 1_073_741_824),
     says: /^the ledger cannot be used: it is \d+ % full/,
+    alsoSays: /is misconfigured: max_bytes is \d+ and must be/,
   },
 ];
 
@@ -81,7 +84,7 @@ function listening(): { readonly log: Log; readonly said: readonly string[] } {
 
 test.concurrent.for(fates)(
   'an idle fleet names the cause when $what, and recovers afterwards',
-  async ({ strike, mend, says, isLogged = false }, { expect, onTestFinished }) => {
+  async ({ strike, mend, says, alsoSays, isLogged = false }, { expect, onTestFinished }) => {
     const server = await startRawServer(whole);
     onTestFinished(() => server.stop());
     const [ofAgent, ofHttp] = [listening(), listening()];
@@ -105,7 +108,8 @@ test.concurrent.for(fates)(
     await strike({ server, streams });
     await until(areAll((reasons) => reasons.length > 0));
     // A full ledger also calls for a snapshot, which fails a moment later.
-    const isConsequence = (reason: string): boolean => reason.startsWith('snapshots cannot be saved');
+    const isConsequence = (reason: string): boolean =>
+      alsoSays?.test(reason) === true || reason.startsWith('snapshots cannot be saved');
     for (const reasons of await shown())
       expect(reasons.filter((reason) => !isConsequence(reason))).toEqual([expect.stringMatching(says)]);
     if (isLogged) await until(() => ofAgent.said.length > 0 && ofHttp.said.length > 0);

@@ -1,6 +1,6 @@
 /** Placement by the version of a task type, `startVersion`, and rollbacks. */
 import { describe, expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
+import { formatFor } from '../../src/domain/base/format-table.ts';
 import { defineTask, DoNotRetry, type AssignedTask } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -207,7 +207,7 @@ describe('startVersion', () => {
     await pass(3_000);
     await task.send('go');
     expect(await task.result()).toEqual({ version: 2, startVersion: 1 });
-    expect((await fleet.status()).format?.current).toBe(FORMAT_LATEST);
+    expect((await fleet.status()).format?.current).toBe(formatFor.versions);
   });
 
   test.each([
