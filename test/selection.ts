@@ -30,7 +30,11 @@ export const onRealServer: Readonly<Record<string, string>> = {
 const overviews = ['test/tidy.test.ts', 'test/unit/costs-doc.test.ts'];
 
 /** These are quick only once an earlier release has been built, which a fresh clone has yet to do. */
-const needSetUp = new Set(['test/compat/older-leader-versions.test.ts', 'test/compat/output-0-3.test.ts']);
+const needSetUp = new Set([
+  'test/compat/older-leader-delete.test.ts',
+  'test/compat/older-leader-versions.test.ts',
+  'test/compat/output-0-3.test.ts',
+]);
 
 /** By path from the repository's root. */
 export function recordedTimes(): Map<string, FileTime> {
