@@ -56,7 +56,10 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal/journal.ts',
     find: 'saved !== undefined || !this.isAstray',
     replace: 'true',
-    tests: of('workflows/failures', 'of an unlisted class fails a replay that takes a different path %s'),
+    tests: of(
+      'workflows/failures',
+      'of a class that was renamed fails a replay that takes a different path %s',
+    ),
   },
   {
     rule: 'workflows, order',

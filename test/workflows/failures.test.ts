@@ -274,31 +274,35 @@ describe('a stored error', () => {
   };
   const declined = () => new Declined('no funds', { cause: new TypeError('inner') });
 
-  test('keeps its class, fields and cause, whether it was thrown or returned', async () => {
-    const { outcome } = await stage({
-      work: async (_, { step, sleep }) => {
-        const thrown = await step('a', () => Promise.reject(declined()), { errors: [Declined] }).catch(
-          (error: unknown) => error as Declined,
-        );
-        const returned = await step('b', () => ({ error: declined() }), { errors: [Declined] });
-        await sleep('later', 1_000);
-        return [facts(thrown), facts(returned.error as Declined)];
-      },
-    });
-    expect((await outcome('work')).result).toEqual([expected, expected]);
-  });
+  test.each([{ errors: [Declined] }, {}])(
+    'keeps its class, fields and cause, whether it was thrown or returned, with %o',
+    async (options) => {
+      const { outcome } = await stage({
+        work: async (_, { step, sleep }) => {
+          const thrown = await step('a', () => Promise.reject(declined()), options).catch(
+            (error: unknown) => error as Declined,
+          );
+          const returned = await step('b', () => ({ error: declined() }), options);
+          await sleep('later', 1_000);
+          return [facts(thrown), facts(returned.error as Declined)];
+        },
+      });
+      expect((await outcome('work')).result).toEqual([expected, expected]);
+    },
+  );
 
   test.each(['at once', 'after a wait'])(
-    'of an unlisted class fails a replay that takes a different path %s',
+    'of a class that was renamed fails a replay that takes a different path %s',
     async (when) => {
       const ran: string[] = [];
       const { outcome } = await stage({
-        work: async (_, { step, sleep }) => {
+        work: async ({ attempt }, { step, sleep }) => {
           const error = await step('card', () => Promise.reject(declined())).catch(
             (thrown: unknown) => thrown,
           );
           if (when === 'after a wait') await step('note', () => 1);
-          const name = error instanceof Declined ? 'wallet' : 'alert';
+          const name =
+            error instanceof (attempt === 1 ? Declined : class Renamed extends Error {}) ? 'wallet' : 'alert';
           await step(name, () => ran.push(name));
           await sleep('later', 1_000);
         },

@@ -30,7 +30,7 @@ interface Expectation {
   readonly step: string;
   readonly next: string | undefined;
   /** The class that the first run saw and the replay does not. */
-  readonly lostClass: string | null;
+  readonly lostClass: () => string | null;
 }
 
 /** Bounds the search through causes. */
@@ -103,14 +103,15 @@ export class Failures {
     for (const { id } of this.#justBegun.splice(0)) this.#begun.add(id);
     this.#expectations = this.#expectations.filter(
       ({ next, lostClass }) =>
-        (next !== undefined && !this.#begun.has(next)) || (lostClass !== null && hasUnasked),
+        (next !== undefined && !this.#begun.has(next)) || (lostClass() !== null && hasUnasked),
     );
     return this.#expectations.length > 0;
   }
 
   /** The error for a replay that `isAstray`. */
   astray(): ConclaveError {
-    const { step = '', next, lostClass = null } = this.#expectations[0] ?? {};
+    const { step = '', next } = this.#expectations[0] ?? {};
+    const lostClass = this.#expectations[0]?.lostClass() ?? null;
     const first = next === undefined ? '' : `, which went on with ${next.slice(next.indexOf(':') + 1)}`;
     const remedy = `list the error's class in the step's errors${lostClass === null ? '' : `, as in { errors: [${lostClass}] }`}`;
     return new ConclaveError(

@@ -11,7 +11,7 @@ import type { FailureRecord, Failures } from './failures.ts';
 import type { History, RecordedEnd } from './history.ts';
 import type { Operation, Settlement } from './operation.ts';
 import type { Recorder } from './recorder.ts';
-import { lostClassOf } from '../errors/stored-error.ts';
+import { unmatchedClassOf } from '../errors/stored-error.ts';
 
 /** What the journal notes of an end that the handler is given. */
 export type GivenEnd = { readonly [Field in 'order' | 'mark' | 'message']?: JournalEntry[Field] | undefined };
@@ -102,12 +102,12 @@ export class Replay {
   }
 
   #give(operation: Operation, saved: SavedValue, outcome: Settlement): void {
-    const { name, behaviour } = operation;
+    const { name } = operation;
     const { journal } = saved;
     if ('error' in outcome && journal !== undefined && journal.mark !== 'withdrawn')
       this.#journal.failures.replayed(name, outcome.error);
     if (saved.kind === recordKinds.failure) {
-      const { error, next } = saved.value as FailureRecord;
+      const { next } = saved.value as FailureRecord;
       // Other code may rightly ask for other steps.
       const isSameCode =
         this.#journal.attempt.version === this.#journal.attempt.startVersion &&
@@ -116,7 +116,7 @@ export class Replay {
       this.#journal.failures.expect({
         step: name,
         next,
-        lostClass: isSameCode ? lostClassOf(error, behaviour.errors) : null,
+        lostClass: () => (isSameCode && 'error' in outcome ? unmatchedClassOf(outcome.error) : null),
       });
     }
     this.#journal.give(operation, outcome, journal ?? {});

@@ -19,7 +19,7 @@ import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
 import type { StepOptions, TryInfo } from '../steps.ts';
-import { isError, restored, storedError, withoutClasses } from '../errors/stored-error.ts';
+import { isError, restored, storedInResult, withoutClasses } from '../errors/stored-error.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;
@@ -199,9 +199,9 @@ async function succeeded(
   const found = { hasErrors: false };
   const convert = (value: object): unknown => {
     if (!isError(value)) return undefined;
-    if (!journal.recorder.prefer()) return withoutClasses(storedError(value));
+    if (!journal.recorder.prefer()) return withoutClasses(storedInResult(value));
     found.hasErrors = true;
-    return storedError(value);
+    return storedInResult(value);
   };
   let stored: unknown;
   try {

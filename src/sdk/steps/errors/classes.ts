@@ -1,0 +1,102 @@
+/**
+ * Gives a restored error its class. Only the names of its classes are stored, and a name cannot be looked up: the class becomes known
+ * when the user lists it in `errors`, or tests the error with `instanceof`. Until then, an empty class of the same name stands in for it.
+ */
+import { processWide } from '../../tasks/process-wide.ts';
+
+/** For each restored error that lacks a class: takes the class with this prototype if it is a missing one, and says whether it did. */
+type Matchers = WeakMap<object, (prototype: object) => boolean>;
+
+const unmatched = new WeakMap<object, string>();
+
+/**
+ * The name of the class that the thrown error had and this restored one lacks. Null if none was lost, and once an `instanceof` has
+ * matched a class, which shows that the names in this build are those that were stored.
+ */
+export function unmatchedClassOf(error: unknown): string | null {
+  return unmatched.get(error as object) ?? null;
+}
+
+/** The prototypes from this one up to, but without, that of `Object`. */
+export function prototypesFrom(prototype: object | null): object[] {
+  const parent = prototype === null ? null : (Object.getPrototypeOf(prototype) as object | null);
+  return prototype === null || parent === null ? [] : [prototype, ...prototypesFrom(parent)];
+}
+
+/** The most specific first. */
+export function classNamesFrom(prototype: object | null): string[] {
+  return prototypesFrom(prototype).map((each) => each.constructor.name);
+}
+
+/** `known` is the prototype of the class `names[missing]`. The more specific classes before it are not known yet. */
+export function giveClass(error: Error, names: readonly string[], known: object, missing: number): void {
+  setClass(error, known, names.slice(0, missing));
+  if (missing === 0) return;
+  unmatched.set(error, names[0] ?? '');
+  let stillMissing = missing;
+  processWide('errorMatchers', extendInstanceof).set(error, (prototype) => {
+    const asked = classNamesFrom(prototype);
+    const level = names.length - asked.length;
+    if (level < 0 || level >= stillMissing) return false;
+    // Nothing tells one anonymous class from another.
+    if (asked[0] === '' || asked.some((name, i) => name !== names[level + i])) return false;
+    stillMissing = level;
+    unmatched.delete(error);
+    setClass(error, prototype, names.slice(0, level));
+    return true;
+  });
+}
+
+/**
+ * Every class that extends `Error` inherits this method. It changes the answer only for a restored error that lacks a class, and is
+ * installed when the process first has one. If `Error` is frozen, no class ever matches.
+ */
+function extendInstanceof(): Matchers {
+  const matchers: Matchers = new WeakMap();
+  const ordinary = Error[Symbol.hasInstance];
+  defineHidden(Error, Symbol.hasInstance, function (this: { prototype?: object }, value: object): boolean {
+    if (ordinary.call(this, value)) return true;
+    return this.prototype !== undefined && matchers.get(value)?.(this.prototype) === true;
+  });
+  return matchers;
+}
+
+function setClass(error: Error, known: object, missing: readonly string[]): void {
+  Reflect.setPrototypeOf(error, missing.reduceRight(standIn, known));
+  guardConversions(error, known);
+}
+
+/** It keeps `constructor.name`, and so the names of an error that is stored again. */
+function standIn(parent: object, name: string): object {
+  const named = Object.defineProperty(class extends Error {}, 'name', { value: name });
+  return Object.setPrototypeOf(named.prototype, parent) as object;
+}
+
+const fallbacks = new Map<PropertyKey, (error: Error) => unknown>([
+  ['toString', (error) => Error.prototype.toString.call(error)],
+  ['toJSON', (error) => Object.assign({ name: error.name, message: error.message }, error)],
+  [Symbol.for('nodejs.util.inspect.custom'), (error) => error.stack],
+]);
+
+/** No constructor has run, so a method that reads a private field throws. Those that loggers call must not. */
+function guardConversions(error: Error, known: object): void {
+  for (const [key, fallback] of fallbacks) {
+    const isCustom = prototypesFrom(known).some(
+      (each) => each !== Error.prototype && Object.hasOwn(each, key),
+    );
+    if (!isCustom || Object.hasOwn(error, key)) continue;
+    defineHidden(error, key, (...args: unknown[]): unknown => {
+      try {
+        const method = Reflect.get(Object.getPrototypeOf(error) as object, key, error) as () => unknown;
+        return Reflect.apply(method, error, args) as unknown;
+      } catch {
+        return fallback(error);
+      }
+    });
+  }
+}
+
+/** Defines a field that is not enumerable. Does nothing to a frozen object. */
+export function defineHidden(holder: object, key: PropertyKey, value: unknown): void {
+  Reflect.defineProperty(holder, key, { value, enumerable: false, writable: true, configurable: true });
+}

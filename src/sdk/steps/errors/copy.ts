@@ -1,0 +1,229 @@
+/** Copies a thrown value to plain data of a bounded size, with marks for what JSON lacks. */
+import { isRecord } from '../../../domain/base/fields.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { isPlainObject } from '../../../wire/encoding/plain.ts';
+import { classNamesFrom, prototypesFrom } from './classes.ts';
+import { CLASSES, isStoredMethod, MARKS, type FieldMark, type FieldPath, type MarkedKind } from './marks.ts';
+
+/** What is kept of one thrown value: characters of plain fields, of all else, of one string and of a stack, and levels of fields. */
+const LENGTH_MAX = 32_768;
+const EXTRA_LENGTH_MAX = 16_384;
+const TEXT_LENGTH_MAX = 8_192;
+const STACK_LENGTH_MAX = 2_048;
+const DEPTH_MAX = 8;
+/** Charged for each value, which bounds their number. */
+const VALUE_LENGTH = 8;
+
+/** Libraries keep credentials out of logs by putting them in hidden fields and class instances. They stay out of the ledger too. */
+const confidential =
+  /^(_.*|req|request|config|options|client|auth)$|authorization|cookie|password|secret|credential|api.?key|token$/i;
+const fetchResponseFields = ['status', 'statusText', 'ok', 'url', 'redirected', 'headers'];
+const nodeResponseFields = ['statusCode', 'statusMessage', 'status', 'ok', 'url', 'headers', 'body'];
+const zodMethods: readonly unknown[] = ['flatten', 'format'];
+/** Stands for the value of a getter that throws. Like every symbol, it is not copied. */
+const unreadable = Symbol('unreadable');
+
+/** Also true for an error from another realm. */
+export function isError(value: object): value is Error {
+  return value instanceof Error || tagOf(value) === 'Error';
+}
+
+/** `isResult`: dates, sets, maps and big integers become what they become anywhere in a step's result. */
+export function copyOfThrown(thrown: unknown, isResult: boolean): unknown {
+  const copy = new Copy(isResult);
+  const stored = copy.of(thrown, []);
+  return isRecord(stored) && copy.marks.length > 0 ? { ...stored, [MARKS]: copy.marks } : stored;
+}
+
+class Copy {
+  readonly marks: FieldMark[] = [];
+  readonly #isResult: boolean;
+  readonly #holders = new Set<unknown>();
+  /** Hidden fields, getters and class instances have room of their own, so that they never displace a plain field. */
+  readonly #extraRoom = { left: EXTRA_LENGTH_MAX };
+  #room = { left: LENGTH_MAX };
+
+  constructor(isResult: boolean) {
+    this.#isResult = isResult;
+  }
+
+  of(value: unknown, path: FieldPath): unknown {
+    if ((this.#room.left -= VALUE_LENGTH) < 0) return undefined;
+    if (typeof value === 'string') return this.#text(value, TEXT_LENGTH_MAX);
+    if (typeof value === 'boolean' || value === null || Number.isFinite(value)) return value;
+    if (typeof value === 'number' || typeof value === 'bigint') return this.#number(value, path);
+    if (value === undefined || path.length > DEPTH_MAX || this.#holders.has(value)) return undefined;
+    this.#holders.add(value);
+    try {
+      if (typeof value === 'object') return this.#object(value, path);
+      return isStoredMethod(value) ? this.#resultOf(value as () => unknown, path) : undefined;
+    } catch {
+      // A proxy or a `toJSON` threw.
+      return undefined;
+    } finally {
+      this.#holders.delete(value);
+    }
+  }
+
+  #text(text: string, lengthMax: number): string {
+    const kept = firstCharacters(text, lengthMax);
+    this.#room.left -= kept.length;
+    return wellFormed(kept);
+  }
+
+  #number(value: number | bigint, path: FieldPath): unknown {
+    if (this.#isResult) return Number.isSafeInteger(Number(value)) ? Number(value) : undefined;
+    return this.#marked(typeof value === 'bigint' ? 'bigint' : 'number', path, this.of(String(value), path));
+  }
+
+  #object(value: object, path: FieldPath): unknown {
+    if (Array.isArray(value))
+      return value
+        .slice(0, Math.max(0, this.#room.left) / VALUE_LENGTH)
+        .map((each, i) => this.of(each, [...path, i]) ?? null);
+    if (value instanceof Date) return this.#converted('Date', path, value.toISOString());
+    if (isError(value) || zodTraitsOf(value) !== null) return this.#error(value, path);
+    if (isPlainObject(value)) return this.#fields(value, Object.keys(value), path);
+    if (path.length === 0 && tagOf(value) !== 'Response') {
+      const own = Object.keys(value);
+      return { ...this.#fields(value, own, path), ...this.#hidden(value, own, path) };
+    }
+    if (path.some((key) => confidential.test(String(key)))) return undefined;
+    return this.#extra(() => this.#instance(value, path));
+  }
+
+  #instance(value: object, path: FieldPath): unknown {
+    const tag = tagOf(value);
+    const entries = value as Iterable<[string, unknown]>;
+    if (tag === 'Response') return this.#marked(tag, path, this.#fields(value, fetchResponseFields, path));
+    if (tag === 'Headers') return this.#marked(tag, path, this.of(Object.fromEntries(entries), path));
+    if (tag === 'URL') return this.#converted(tag, path, (value as URL).href);
+    if (tag === 'Map' && this.#isResult) return this.of(Object.fromEntries(entries), path);
+    if (tag === 'Set' || tag === 'Map') return this.#converted(tag, path, [...entries]);
+    // A getter may have made this promise just now, and nobody else would handle its rejection.
+    if (value instanceof Promise) void Promise.prototype.then.call(value, null, () => undefined);
+    // Of sockets, streams and other emitters, only an HTTP response has data.
+    if ('emit' in value)
+      return 'statusCode' in value ? this.#fields(value, nodeResponseFields, path) : undefined;
+    if (ArrayBuffer.isView(value)) return undefined;
+    if ('toJSON' in value) return this.of((value as { toJSON(): unknown }).toJSON(), path);
+    return tag === 'Object' ? this.#fields(value, Object.keys(value), path) : undefined;
+  }
+
+  #error(error: object, path: FieldPath): unknown {
+    // Short fields first, so that a large response does not use up the room.
+    const isShort = (key: string): boolean => typeof fieldOf(error, key) !== 'object';
+    const own = Object.keys(error).filter((key) => key !== 'stack');
+    const keys = [...new Set(['name', 'message', 'code', ...own.filter(isShort), 'cause', 'errors', ...own])];
+    const stack = fieldOf(error, 'stack');
+    for (const symbol of Object.getOwnPropertySymbols(error)) {
+      const key = Symbol.keyFor(symbol);
+      if (key !== undefined && fieldOf(error, symbol) === true) this.#mark('symbol', [...path, key]);
+    }
+    const traits = zodTraitsOf(error);
+    if (traits !== null) {
+      this.#mark('Set', [...path, '_zod', 'traits']);
+      this.#mark('hidden', [...path, '_zod']);
+    }
+    return {
+      ...this.#fields(error, keys, path),
+      ...(typeof stack === 'string' && { stack: this.#text(stack, STACK_LENGTH_MAX) }),
+      ...this.#hidden(error, [...keys, 'stack'], path),
+      ...(traits !== null && { _zod: { traits } }),
+      [CLASSES]: classNamesFrom(Object.getPrototypeOf(error) as object | null),
+    };
+  }
+
+  /** Fields that are not enumerable, and the getters and constants of the classes. */
+  #hidden(error: object, copied: readonly string[], path: FieldPath): object {
+    const holders = prototypesFrom(error).filter((each) => each !== DOMException.prototype);
+    const keys = new Set(holders.flatMap((each) => Object.getOwnPropertyNames(each)));
+    const isZod = zodTraitsOf(error) !== null;
+    const fields: [string, unknown][] = [];
+    for (const key of keys) {
+      if (copied.includes(key) || confidential.test(key) || key.length >= this.#extraRoom.left) continue;
+      const [value, at] = [fieldOf(error, key), [...path, key]];
+      const copy = this.#extra(() =>
+        isZod && zodMethods.includes(key) ? this.#resultOf(value as () => unknown, at) : this.of(value, at),
+      );
+      if (copy !== undefined) fields.push([wellFormed(key), copy]);
+      // A getter that gave undefined must not run on the restored error either, which has no private fields.
+      if (copy !== undefined || value === undefined) this.#mark('hidden', at);
+    }
+    return Object.fromEntries(fields);
+  }
+
+  #fields(value: object, keys: readonly string[], path: FieldPath): object {
+    const fields: [string, unknown][] = [];
+    for (const key of keys) {
+      if (key.length >= this.#room.left) continue;
+      if (this.#room === this.#extraRoom && confidential.test(key) && !isInResultOfZod(path)) continue;
+      const copy = this.of(fieldOf(value, key), [...path, key]);
+      if (copy !== undefined) fields.push([this.#text(key, TEXT_LENGTH_MAX), copy]);
+    }
+    return Object.fromEntries(fields);
+  }
+
+  #resultOf(method: () => unknown, path: FieldPath): unknown {
+    try {
+      return this.#marked('method', path, this.of(method(), path));
+    } catch {
+      return undefined;
+    }
+  }
+
+  #extra(copy: () => unknown): unknown {
+    const before = this.#room;
+    this.#room = this.#extraRoom;
+    try {
+      return copy();
+    } finally {
+      this.#room = before;
+    }
+  }
+
+  #converted(kind: MarkedKind, path: FieldPath, json: unknown): unknown {
+    const copy = this.of(json, path);
+    return this.#isResult ? copy : this.#marked(kind, path, copy);
+  }
+
+  #marked(kind: MarkedKind, path: FieldPath, copy: unknown): unknown {
+    if (copy !== undefined) this.#mark(kind, path);
+    return copy;
+  }
+
+  /** Marks may overdraw the room a little, so that the value which used it up still gets its own. */
+  #mark(kind: FieldMark[0], path: FieldPath): void {
+    this.#extraRoom.left -= VALUE_LENGTH + path.join().length;
+    if (this.#extraRoom.left > -TEXT_LENGTH_MAX)
+      this.marks.push([kind, ...path.map((key) => (typeof key === 'string' ? wellFormed(key) : key))]);
+  }
+}
+
+/** Zod 4 answers `instanceof` from these names, without the prototype. So its methods never come back, and their results are stored. */
+function zodTraitsOf(value: object): string[] | null {
+  const internals = fieldOf(value, '_zod');
+  const traits = isRecord(internals) ? internals['traits'] : null;
+  return traits instanceof Set && traits.has('$ZodError') ? [...traits].map(String) : null;
+}
+
+/** There, a key such as `password` holds the messages about that field, and not its value. */
+function isInResultOfZod(path: FieldPath): boolean {
+  return path.some((key) => zodMethods.includes(key));
+}
+
+function fieldOf(holder: object, key: PropertyKey): unknown {
+  try {
+    return Reflect.get(holder, key);
+  } catch {
+    return unreadable;
+  }
+}
+
+function tagOf(value: object): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
+function wellFormed(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, '\uFFFD');
+}

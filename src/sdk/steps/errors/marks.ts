@@ -1,0 +1,77 @@
+/** What JSON cannot say about the fields of a stored error. A reader that ignores the marks still finds plain data in every field. */
+import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
+import { defineHidden } from './classes.ts';
+
+/** The field of a stored error that lists the names of its classes, the most specific first. */
+export const CLASSES = '$classes';
+/** The field of the outermost stored object that lists its marks. Those of a value come before those of its holder. */
+export const MARKS = '$marks';
+
+export type FieldPath = readonly (string | number)[];
+export type MarkedKind = keyof typeof revivers;
+/** `hidden`: the field is not enumerable. `symbol`: the field `Symbol.for(key)` is true, which is how libraries recognise their errors. */
+export type FieldMark = readonly [kind: MarkedKind | 'hidden' | 'symbol', ...path: FieldPath];
+
+const revivers = {
+  Date: (text: string) => new Date(text),
+  URL: (text: string) => new URL(text),
+  bigint: (text: string) => BigInt(text),
+  number: (text: string) => Number(text),
+  Set: (items: unknown[]) => new Set(items),
+  Map: (entries: [unknown, unknown][]) => new Map(entries),
+  Headers: (fields: Record<string, string>) => new Headers(fields),
+  Response: responseWith,
+  method: methodReturning,
+} satisfies Record<string, (stored: never) => unknown>;
+
+/** The constructor takes no `url`, and refuses some statuses. */
+function responseWith(fields: ResponseInit): Response {
+  const response = new Response(null);
+  for (const [key, value] of Object.entries(fields)) defineHidden(response, key, value);
+  return response;
+}
+
+const storedMethods = new WeakSet<object>();
+
+/** Stands for a method whose result, without a callback, was stored. */
+export function methodReturning(result: unknown): (argument?: unknown) => unknown {
+  const method = (argument?: unknown): unknown => {
+    if (typeof argument !== 'function') return structuredClone(result);
+    throw new DoNotRetry('a method of a stored error takes no callback; read its fields, such as issues');
+  };
+  storedMethods.add(method);
+  return method;
+}
+
+export function isStoredMethod(value: unknown): boolean {
+  return storedMethods.has(value as object);
+}
+
+/** Changes `value` in place, and returns it or what replaces it. */
+export function withMarksApplied(value: object, marks: readonly FieldMark[]): unknown {
+  const root = { value };
+  for (const mark of marks) {
+    try {
+      apply(root, mark);
+    } catch {
+      // The value was cut short for lack of room, and stays plain data.
+    }
+  }
+  return root.value;
+}
+
+function apply(root: object, [kind, ...inner]: FieldMark): void {
+  const path = ['value', ...inner];
+  const key = path.pop() ?? '';
+  const holder = path.reduce<unknown>(ownField, root) as object;
+  const stored = ownField(holder, key);
+  if (kind === 'symbol') defineHidden(holder, Symbol.for(String(key)), true);
+  else if (kind === 'hidden') defineHidden(holder, key, stored);
+  else if (stored !== undefined && Object.hasOwn(revivers, kind))
+    Object.defineProperty(holder, key, { value: revivers[kind](stored as never) });
+}
+
+/** A path never leads into a prototype. */
+function ownField(holder: unknown, key: string | number): unknown {
+  return Object.getOwnPropertyDescriptor(holder, key)?.value;
+}
