@@ -10,8 +10,8 @@ export const instanceMessages: readonly Mutant[] = [
     rule,
     breaks: 'a message overtakes delayed ones',
     file: decisions,
-    find: 'state.backlogs.size > 0 && state.backlogs.has(',
-    replace: 'state.backlogs.size < 0 && state.backlogs.has(',
+    find: 'backlog !== undefined && !mayPass',
+    replace: 'false',
     tests: of(
       'machines/messages',
       'a message that starts an instance does not overtake those that wait for it',

@@ -5,6 +5,33 @@ const differential = of('workflows/differential', 'seed %i gives what plain asyn
 
 export const steps: readonly Mutant[] = [
   {
+    rule: 'workflows, trees and retries',
+    breaks: 'a parent cleans up before its grandchild has',
+    file: 'src/domain/workflows/stops.ts',
+    find: 'if (below > 0 || (',
+    replace: 'if ((',
+    tests: of('workflows/cancelled-trees', 'cleans up from the inside out, through %s'),
+  },
+  {
+    rule: 'workflows, trees and retries',
+    breaks: 'a child that was submitted during the cancellation runs on',
+    file: 'src/domain/workflows/apply-relations.ts',
+    find: "parent.cancellable === 'awaited' &&",
+    replace: 'false &&',
+    tests: of(
+      'workflows/cancelled-trees',
+      'stops a child that was submitted before the attempt heard of the cancellation',
+    ),
+  },
+  {
+    rule: 'workflows, trees and retries',
+    breaks: 'a step that is new in each attempt makes the retries endless',
+    file: 'src/domain/workflows/apply-workflow.ts',
+    find: 'event.keepsFailures !== true',
+    replace: 'true',
+    tests: of('workflows/retries', 'retries end although %s'),
+  },
+  {
     rule: 'waiting, saving',
     breaks: 'a saved step runs again',
     file: 'src/sdk/steps/journal/journal.ts',

@@ -57,7 +57,7 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, messages',
     breaks: 'a mailbox has no limit',
     file: 'src/domain/tasks/decide-send.ts',
-    find: 'sent + count <= UNREAD_MAX &&',
+    find: 'sent + count <= share * UNREAD_MAX &&',
     replace: '',
     tests: of('unit/workflow-decisions', 'a mailbox takes 1,000 messages or 1 MiB'),
   },
@@ -72,7 +72,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, children',
     breaks: 'the end of a cancelled child is taken for that of its successor',
-    file: 'src/domain/workflows/apply-relations.ts',
+    file: 'src/domain/workflows/apply-workflow.ts',
     find: 'child?.id !== id',
     replace: 'child === undefined',
     tests: of(

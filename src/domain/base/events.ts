@@ -88,7 +88,7 @@ export interface Parent {
   /** 1 for the child of a task that has no parent. */
   readonly level: number;
   /** It is not cancelled when its parent begins to clean up. Format 4. */
-  readonly cancellable?: false;
+  readonly cancellable?: false | 'awaited';
   /** It is an actor of a statechart. Format 4. */
   readonly actor?: ActorRole;
 }
@@ -150,7 +150,7 @@ export type AttemptEnd = (typeof attemptEnds)[number];
  * - `alone`: the agent died while running nothing else.
  * - `beside`: the agent died while running other attempts too.
  * - `forgotten`: the agent is alive but does not know the attempt.
- * - `excused`: the agent was removed or turned out to be alive, or the task was later retried manually.
+ * - `excused`: the agent was draining, was removed or turned out to be alive, or the task was later retried manually.
  */
 export type Loss = (typeof losses)[number];
 
@@ -261,6 +261,8 @@ interface EventFields extends FeatureEventFields {
     /** If `end` is `lost`. Default: `alone`. Format 3. */
     readonly loss?: Loss;
     readonly blame?: Blame;
+    /** The whole error as its agent has encoded it. Only the parent's mailbox keeps it. Format 5. */
+    readonly thrown?: string;
   };
   'task.cancelling': OfTask & Asked;
   'task.cancelled': OfTask &

@@ -86,7 +86,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   else if (isEnded(task)) {
     restartWindowsOf(state, event.id);
     if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);
-    if (hasRelations(task)) relateEnded(state, task);
+    if (hasRelations(task)) relateEnded(state, task, event.type === 'task.failed' ? event.thrown : undefined);
   }
   if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
   if (isEnded(task) === wasEnded) return;

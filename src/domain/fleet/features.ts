@@ -18,6 +18,7 @@ import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../wor
 import { valuesFeature } from '../values/values-feature.ts';
 import { erasureFeature } from '../retention/erasure-feature.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
+import { stopsFeature } from '../workflows/stops.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -53,6 +54,7 @@ const features = Object.values({
   values: valuesFeature,
   erasure: erasureFeature,
   cold: coldFeature,
+  stops: stopsFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

@@ -15,6 +15,7 @@ import { messagesModel } from '../messages/messages-model.ts';
 import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
+import { stopsModel } from '../workflows/stops-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -30,6 +31,7 @@ const models = {
   values: valuesModel,
   erasure: erasureModel,
   cold: coldModel,
+  stops: stopsModel,
 };
 
 export type FeatureName = keyof typeof models;

@@ -28,6 +28,7 @@ import { isCompressible } from '../base/bytes.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { StoredTask } from './task-table.ts';
+import { abortDeadlineOf, stopOf } from '../workflows/stops.ts';
 
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
@@ -116,9 +117,14 @@ export class Timers {
       case 'segments.recalled':
         this.#watchTask(this.#state.tasks.get(event.id));
         break;
+      case 'task.cleanupStarted':
+        this.#watchStopsBelow(event.id);
+        this.#watchChanged(event);
+        break;
       case 'task.failed':
       case 'task.completed':
       case 'task.cancelled':
+        this.#watchStopsBelow(event.id);
         this.#set(event.id, dropTimerOf(this.#state, this.#state.tasks.get(event.id)));
         for (const source of timerSources)
           this.#watchRecord(source, source.changedByEnd?.(this.#state, event.id) ?? null);
@@ -177,11 +183,27 @@ export class Timers {
       const due = this.#state.tasks.get(timer.id);
       return due === undefined ? null : orExpiry(this.#state, due, null);
     }
+    if (timer.kind === 'task.expiry') return this.#postponedCleanup(timer.id, now);
     // The slots may all hang later: check again until the task is assigned or has ended.
     const task = timer.kind === 'task.hungRetry' ? this.#state.tasks.get(timer.id) : undefined;
     return task === undefined
       ? null
       : orExpiry(this.#state, task, { ...timer, at: now + HUNG_RETRY_WAIT_MS });
+  }
+
+  /** The deadline of a cleanup moves while its descendants stop, without an event of the task itself. */
+  #postponedCleanup(id: TaskId, now: number): Timer | null {
+    const task = this.#state.tasks.get(id);
+    if (task === undefined || (cleanupDeadlineOf(task, now) ?? now) <= now) return null;
+    return orExpiry(this.#state, task, timerOf(task, this.#state), now);
+  }
+
+  /** A child that was being cancelled already gets a deadline when its parent begins to wait for it, and no event. */
+  #watchStopsBelow(id: TaskId): void {
+    if ((stopOf(this.#state, id)?.below ?? 0) === 0) return;
+    for (const { held } of this.#state.members.values())
+      for (const each of held)
+        if (stopOf(this.#state, each)?.parent?.id === id) this.#watchTask(this.#state.tasks.get(each));
   }
 
   /** Recomputes the timer of each record that the event changed. */
@@ -237,8 +259,8 @@ export class Timers {
 }
 
 /** The task's expiry or the deadline of its cleanup, unless `timer` comes before it. */
-function orExpiry(state: FleetState, task: Task, timer: Timer | null): Timer | null {
-  const at = expiryOf(state, task) ?? cleanupDeadlineOf(task);
+function orExpiry(state: FleetState, task: Task, timer: Timer | null, now = state.at): Timer | null {
+  const at = expiryOf(state, task) ?? cleanupDeadlineOf(task, now) ?? abortDeadlineOf(state, task);
   return at === null || (timer !== null && timer.at < at)
     ? timer
     : { kind: 'task.expiry', at, id: task.spec.id };

@@ -127,7 +127,8 @@ export function decideDeath(context: DecisionContext, member: Member, reason: st
     startAccepted(context, task);
     context.mayBreak?.();
   }
-  const loss = excuse ?? lossAtDeathOf(context.state, member);
+  // A process that has announced its leave is usually killed by whatever asked it to leave, and not by its tasks.
+  const loss = excuse ?? (member.status === 'draining' ? 'excused' : lossAtDeathOf(context.state, member));
   for (const task of heldBy(context, member)) {
     lose(context, task, { reason: `agent ${member.id} ${reason}`, loss });
     context.mayBreak?.();

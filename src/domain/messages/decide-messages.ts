@@ -8,6 +8,7 @@ import { formatFor } from '../base/format-table.ts';
 import {
   deliveriesOf,
   emitMessage,
+  isAwaited,
   mailboxLimitOf,
   neededVersionOf,
   type AddressedMessage,
@@ -90,7 +91,15 @@ export function sendFromInstance(context: DecisionContext, sender: Task, outgoin
   const { state, at } = context;
   const message = messageOf(state, sender, outgoing, at);
   const route = routeOf(state, message, at);
-  const isBehind = state.backlogs.size > 0 && state.backlogs.has(backlogKeyOf(state, outgoing.to));
+  const backlog =
+    state.backlogs.size === 0 ? undefined : state.backlogs.get(backlogKeyOf(state, outgoing.to));
+  // The message that the recipient waits for passes those of other senders, which wait for it in turn.
+  const mayPass =
+    backlog !== undefined &&
+    route.kind === 'store' &&
+    isAwaited(route.task, outgoing.type) &&
+    backlog.messages.every(({ id }) => id !== message.id);
+  const isBehind = backlog !== undefined && !mayPass;
   if (route.kind === 'drop') drop(context, message, route.cause);
   else if (route.kind === 'holder') {
     if (canDelay(context)) delay(context, message, 'holder');

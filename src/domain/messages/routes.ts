@@ -25,7 +25,9 @@ export function routeOf(state: FleetState, message: DelayedMessage<DecidedValue>
   if (task !== undefined) {
     if (!takesMessages(state, task)) return { kind: 'drop', cause: 'ended' };
     // A message that is larger than a mailbox would otherwise wait for ever.
-    const fits = (task.durable?.sent ?? 0) === 0 || hasRoomFor(task, 1, valueBytes(data) + valueBytes(start));
+    const fits =
+      (task.durable?.sent ?? 0) === 0 ||
+      hasRoomFor({ task, type: message.messageType, count: 1, bytes: valueBytes(data) + valueBytes(start) });
     return { kind: fits ? 'store' : 'room', task };
   }
   if ('id' in to) return { kind: 'drop', cause: 'ended' };

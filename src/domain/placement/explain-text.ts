@@ -44,6 +44,8 @@ export function explanationText(facts: Facts): string {
   const deadline = cleanupDeadlineOf(facts.task);
   if (deadline !== null) {
     const cause = facts.task.durable?.cleanup?.expiry === undefined ? 'was cancelled' : 'has expired';
+    if (facts.task.durable?.cleanup?.countsFrom === null)
+      return `${cause}, and its cleanupMs counts once its cancelled descendants have ended: it ${statusText(facts)}`;
     return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
   }
   const expiry = expiryOf(facts.state, facts.task);

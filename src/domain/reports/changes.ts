@@ -57,7 +57,7 @@ export interface ChildRequest {
   /** No priority was given. */
   readonly inheritsPriority: boolean;
   readonly actor?: ActorRole;
-  readonly cancellable?: false;
+  readonly cancellable?: false | 'awaited';
 }
 
 export interface ReportedMessage extends OutgoingMessage {
@@ -88,6 +88,7 @@ export interface TaskChanges {
   readonly chart?: ReportedChart;
   readonly successor?: { readonly payload: RequestValue };
   readonly cleanupMs?: number;
+  readonly keepsFailures?: true;
   readonly isCancelSeen?: true;
   /** Number of the latest message that the attempt has fetched. */
   readonly shown?: number;
@@ -169,6 +170,8 @@ const laterFields = [
 
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
   const { values, shown, children, votes, sends } = changes;
+  if (children.some(({ cancellable }) => cancellable === 'awaited'))
+    return requireFormat(context, formatFor.awaitedChildren, 'a child that a cleanup waits for');
   const later = laterFields.find(({ field }) => changes[field] !== undefined);
   if (later !== undefined) return requireFormat(context, later.format, `a report with ${later.field}`);
   if ([...children, ...votes].some(({ cancellable }) => cancellable === false))

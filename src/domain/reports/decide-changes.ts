@@ -59,6 +59,9 @@ export function emitChanges(
     moves: keptMoves(context, task, changes),
     cleanupMs: changes.cleanupMs === task.durable?.cleanupMs ? undefined : changes.cleanupMs,
     shown: shownOf(task, changes),
+    keepsFailures:
+      changes.keepsFailures &&
+      (requireFormat(context, formatFor.keptFailures, 'keepsFailures') === null || undefined),
   });
   if (Object.keys(fields).length > 0)
     context.emit(Object.assign({ type: 'task.saved', id, attempt: task.attempt } as const, fields));

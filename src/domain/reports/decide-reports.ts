@@ -38,6 +38,7 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
       readonly isFinal: boolean;
       readonly retryLater?: Deferral;
       readonly blame?: Blame;
+      readonly thrown?: string;
     }
   | { readonly kind: 'returned'; readonly needsVersion?: number }
   | { readonly kind: 'late'; readonly step: string }
@@ -93,7 +94,7 @@ function record(
     case 'suspended':
       return suspend(context, task, report);
     case 'failed': {
-      const { error, retryLater, blame } = report;
+      const { error, retryLater, blame, thrown } = report;
       const isFinal = report.isFinal || blame?.isStored === true;
       if (leaveToOtherCode(context, task, error)) return null;
       const failure =
@@ -101,7 +102,7 @@ function record(
       const isLast = isFinal || task.durable?.cleanup !== undefined;
       if (failure === null) return null;
       const isKept = blame !== undefined && requireFormat(context, formatFor.blame, 'blame') === null;
-      fail(context, task, { end: 'failed', isFinal: isLast, ...failure, ...(isKept && { blame }) });
+      fail(context, task, { end: 'failed', isFinal: isLast, thrown, ...failure, ...(isKept && { blame }) });
       return null;
     }
     case 'returned':

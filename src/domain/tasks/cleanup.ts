@@ -27,16 +27,20 @@ export function beginCleanup(context: DecisionContext, task: Task, cause: Cleanu
   if (task.status === 'scheduled' && roomWaitOf(task) !== 'held') context.emit({ type: 'task.due', id });
 }
 
-/** Ledger time by which the task's cleanup ends, or null if it is not cleaning up. */
-export function cleanupDeadlineOf({ durable, endedAt }: Task): number | null {
+/**
+ * Ledger time by which the task's cleanup ends, or null if it is not cleaning up. While the task waits for its descendants, this is
+ * the deadline that it would get if they ended at `now`.
+ */
+export function cleanupDeadlineOf({ durable, endedAt }: Task, now = 0): number | null {
   if (durable?.cleanup === undefined || endedAt !== null) return null;
-  return durable.cleanup.at + (durable.cleanupMs ?? 0);
+  const { at, countsFrom = at } = durable.cleanup;
+  return (countsFrom ?? Math.max(at, now)) + (durable.cleanupMs ?? 0);
 }
 
 /** Ends the task if its cleanup has taken too long, and says whether it did. */
 export function endCleanupIfDue(context: DecisionContext, task: Task): boolean {
   const { cleanup, cleanupMs = 0 } = task.durable ?? {};
-  if (cleanup === undefined || (cleanupDeadlineOf(task) ?? Infinity) > context.at) return false;
+  if (cleanup === undefined || (cleanupDeadlineOf(task, context.at) ?? Infinity) > context.at) return false;
   const error = { message: `its cleanup did not end within ${duration(cleanupMs)} (cleanupMs)` };
   const lingers = isActive(task);
   endCleanup(context, task, cleanup, { end: lingers ? 'timedOut' : null, error, lingers });

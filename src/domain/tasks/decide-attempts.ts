@@ -9,6 +9,7 @@ import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
 import { isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { endCancelled } from './end-task.ts';
 import { endFailed } from './cleanup.ts';
+import { requireFormat } from '../formats/format.ts';
 
 /** Records that the latest attempt started at `begunAt` (ledger time), but no earlier than it was sent. */
 export function start(context: DecisionContext, task: Task, begunAt: number): void {
@@ -33,7 +34,14 @@ export function startAccepted(context: DecisionContext, task: Task): void {
 export function fail(
   context: DecisionContext,
   task: Task,
-  how: { end: 'failed' | 'timedOut'; error: TaskError; isFinal: boolean; delayMs?: number; blame?: Blame },
+  how: {
+    end: 'failed' | 'timedOut';
+    error: TaskError;
+    isFinal: boolean;
+    delayMs?: number;
+    blame?: Blame;
+    thrown?: string | undefined;
+  },
 ): void {
   const { at } = context;
   const lingers = how.end === 'timedOut';
@@ -41,7 +49,18 @@ export function fail(
   const { id, maxRetries } = task.spec;
   const blamed = how.blame === undefined ? {} : { blame: how.blame };
   if (how.isFinal || failures > maxRetries) {
-    endFailed(context, task, { end: how.end, error: how.error, lingers, ...blamed });
+    const { thrown } = how;
+    const isPassedOn =
+      thrown !== undefined &&
+      task.durable?.cleanup === undefined &&
+      requireFormat(context, formatFor.childErrors, "a child's error") === null;
+    endFailed(context, task, {
+      end: how.end,
+      error: how.error,
+      lingers,
+      ...blamed,
+      ...(isPassedOn && { thrown }),
+    });
     return;
   }
   const delay = how.delayMs ?? backoffOf(context, task.spec, failures);

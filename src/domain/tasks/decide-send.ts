@@ -187,8 +187,8 @@ function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]):
 
 /** Why a mailbox cannot take its delivery, or null. */
 export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
-  for (const { task, count, bytes } of deliveries) {
-    if (hasRoomFor(task, count, bytes)) continue;
+  for (const { task, type, count, bytes } of deliveries) {
+    if (hasRoomFor({ task, type, count, bytes })) continue;
     const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
     const who = task === null ? 'the new task' : `task ${task.spec.id}`;
     return `${who} has ${sent} unread messages of ${sentBytes} bytes, and the limit is ${UNREAD_MAX} messages or ${UNREAD_BYTES_MAX} bytes; send again when it has read some`;
@@ -196,9 +196,27 @@ export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
   return null;
 }
 
-export function hasRoomFor(task: Task | null, count: number, bytes: number): boolean {
+/** A message that the task waits for may exceed the limit, since nothing else would make the task read the others. */
+export function hasRoomFor({ task, type, count, bytes }: Delivery): boolean {
   const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
-  return sent + count <= UNREAD_MAX && sentBytes + bytes <= UNREAD_BYTES_MAX;
+  const fits = (share: number): boolean =>
+    sent + count <= share * UNREAD_MAX && sentBytes + bytes <= share * UNREAD_BYTES_MAX;
+  if (fits(1)) return true;
+  if (task === null || count > 1 || bytes > UNREAD_BYTES_MAX) return false;
+  // The leader does not know what a running attempt waits for. Its guesses leave room for what a suspended task is known to.
+  return isAwaited(task, type) ? fits(2) : fits(1.5) && task.status === 'running' && isNewType(task, type);
+}
+
+/** Whether the task is suspended until a message of this very type comes, and has none. */
+export function isAwaited(task: Task, type: string | null): boolean {
+  const { messages = 'any' } = task.durable?.wake ?? {};
+  return messages !== 'any' && type !== null && messages.includes(type) && isNewType(task, type);
+}
+
+function isNewType({ durable }: Task, type: string | null): boolean {
+  for (const each of durable?.mailbox.values() ?? [])
+    if (each.kind === 'sent' && each.type === type) return false;
+  return type !== null;
 }
 
 /** Stores a message that `deliveriesOf` has accepted. Returns null if its recipient has ended since. */

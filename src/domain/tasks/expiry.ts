@@ -12,6 +12,8 @@ import { latestStartOf } from './late-starts.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { beginCleanup, endCleanupIfDue } from './cleanup.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
+import { abortDeadlineOf } from '../workflows/stops.ts';
+import { endCancelled } from './end-task.ts';
 
 /** The code of the task's error. It is not an `ErrorCode`, which clients of 0.2.0 would not know. */
 export const EXPIRED = 'EXPIRED';
@@ -42,6 +44,10 @@ export function ownExpiryOf(task: Task): number | null {
 export function expireIfDue(context: DecisionContext, task: Task | undefined): boolean {
   if (task === undefined) return false;
   if (task.durable?.cleanup !== undefined) return endCleanupIfDue(context, task);
+  if ((abortDeadlineOf(context.state, task) ?? Infinity) <= context.at) {
+    endCancelled(context, task, { lingers: true, reason: 'its handler did not stop, and held up a cleanup' });
+    return true;
+  }
   if ((expiryOf(context.state, task) ?? Infinity) > context.at) return false;
   const { id, proposal, options, tick } = task.spec;
   const what =

@@ -10,18 +10,16 @@ import { truncated } from '../../lib/cut-text.ts';
 import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
-import { abandonChildren, addChild, changeWorkflow, deliver } from './apply-workflow.ts';
+import { abandonChildren, addChild, changeWorkflow, tellOwner, type ToldEnd } from './apply-workflow.ts';
 import { ballotsWithin } from './ask-ballots.ts';
-import { workflowBoundsIn, IN_MEMORY_BYTES_MAX } from '../base/workflow-bounds.ts';
+import { workflowBoundsIn, IN_MEMORY_BYTES_MAX, INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
 import {
   addMessage,
   messagesToPassOn,
   removeMessage,
-  setChild,
   taskBytesOf,
   type ChildMessage,
   type WorkflowState,
-  type VoteMessage,
 } from './workflow-state.ts';
 import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
 import { given } from '../base/fields.ts';
@@ -34,6 +32,7 @@ import {
 } from '../base/stored-value.ts';
 import { fullBytes } from '../base/stored-bytes.ts';
 import { dropChain } from './chains.ts';
+import { awaitChild, noteStopped } from './stops.ts';
 
 /** Length of a child's error message if its parent has no room for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
@@ -52,8 +51,9 @@ export function restartedSpec(state: FleetState, spec: TaskSpec): TaskSpec {
 /** Call when the task has been added to the state. */
 export function relateNew(state: FleetState, task: Task, event: EventOf<'task.submitted'>): void {
   const { id, type, parent, options } = task.spec;
-  if (parent !== undefined)
-    changeWorkflow(state, present(state.tasks.get(parent.id), 'parent ', parent.id), (durable) => {
+  if (parent !== undefined) {
+    const owner = present(state.tasks.get(parent.id), 'parent ', parent.id);
+    changeWorkflow(state, owner, (durable) => {
       addChild(durable, {
         key: parent.key,
         kind: 'child',
@@ -62,6 +62,10 @@ export function relateNew(state: FleetState, task: Task, event: EventOf<'task.su
         ...given({ cancellable: parent.cancellable }),
       });
     });
+    // The parent's attempt had not heard of the cancellation yet.
+    if (parent.cancellable === 'awaited' && owner.durable?.cleanup !== undefined)
+      awaitChild(state, owner, { id, key: parent.key });
+  }
   if (options?.name === undefined) return;
   const key = nameKeyOf(type, options.name);
   const record = state.names.get(key);
@@ -78,12 +82,10 @@ export function relateNew(state: FleetState, task: Task, event: EventOf<'task.su
 }
 
 /** Call when the task has ended and is in its retention queue. */
-export function relateEnded(state: FleetState, task: Task): void {
+export function relateEnded(state: FleetState, task: Task, thrown?: string): void {
   const { id, parent } = task.spec;
-  if (parent !== undefined) {
-    state.orphans.delete(id);
-    tellParent(state, task);
-  }
+  if (parent !== undefined) state.orphans.delete(id);
+  if (!noteStopped(state, task)) tellParent(state, task, thrown);
   // A failed task may be retried, and then still wants its children.
   if (task.status !== 'failed') abandonChildren(state, task);
   const record = nameRecordOf(state, task.spec);
@@ -96,10 +98,10 @@ export function relateEnded(state: FleetState, task: Task): void {
 }
 
 /** Puts the end of this task into its parent's mailbox. */
-export function tellParent(state: FleetState, task: Task): void {
+export function tellParent(state: FleetState, task: Task, thrown?: string): void {
   const { id, parent } = task.spec;
   if (parent !== undefined)
-    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable, state.format));
+    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable, state.format, thrown));
 }
 
 /** Call before the task is dropped. */
@@ -126,31 +128,12 @@ export function relateDecided(state: FleetState, { id, outcome }: EventOf<'propo
   });
 }
 
-type End<Message> = Omit<Message, 'number' | 'at' | 'key'>;
-
-/** Tells nothing if the owner gave the child up, or has been told before: a failed child that is retried ends twice. */
-function tellOwner(
-  state: FleetState,
-  ownerId: Task['spec']['id'],
-  key: string,
-  id: string,
-  endOf: (durable: WorkflowState) => End<ChildMessage> | End<VoteMessage>,
-): void {
-  const owner = state.tasks.get(ownerId);
-  const child = owner?.durable?.children.get(key);
-  if (owner === undefined || child?.id !== id || child.status !== 'open') return;
-  changeWorkflow(state, owner, (durable) => {
-    const message = { ...endOf(durable), number: durable.numbered + 1, at: state.at, key };
-    setChild(durable, { ...child, status: message.status, message: message.number });
-    deliver(state, ownerId, durable, message);
-  });
-}
-
 function endOfChild(
   { spec, status, result, error, durable }: Task,
   parent: WorkflowState,
   format: number,
-): End<ChildMessage> {
+  reported: string | undefined,
+): ToldEnd<ChildMessage> {
   const { id } = spec;
   const end = { kind: 'child', id, status: status as EndStatus } as const;
   const { bytes } = workflowBoundsIn(format);
@@ -162,7 +145,8 @@ function endOfChild(
       ? value.bytes + moreBytes <= totalRoom
       : valueBytes(value satisfies JsonText | Stub | NoValue) + moreBytes <= room;
   if (error !== null) {
-    const thrown = runningRoleOf(spec) === undefined ? undefined : durable?.saved.get(ACTOR_ERROR)?.value;
+    const thrown =
+      runningRoleOf(spec) === undefined ? asResult(reported, parent) : durable?.saved.get(ACTOR_ERROR)?.value;
     const fits = thrown !== undefined && hasRoomFor(thrown, valueBytes(error));
     return { ...end, error: errorWithin(error, room), ...(fits && { result: thrown }) };
   }
@@ -174,6 +158,11 @@ function endOfChild(
       : `${IN_MEMORY_BYTES_MAX} bytes outside the value stream`;
   const message = `the result of task ${id} would take its parent past ${limit}; ${LARGE_VALUE_HINT}`;
   return { ...end, status: 'failed', error: { message, code: 'TOO_LARGE' } };
+}
+
+/** In a wide fan-out that fails, only the first errors are kept whole. */
+function asResult(thrown: string | undefined, { endBytes }: WorkflowState): JsonText | undefined {
+  return thrown === undefined || endBytes > INLINE_RESULTS_BYTES_MAX ? undefined : JSON.stringify(thrown);
 }
 
 function errorWithin({ message, name, code, causes }: TaskError, room: number): TaskError {

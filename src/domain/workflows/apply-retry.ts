@@ -98,6 +98,7 @@ export function renewEnds(state: FleetState, task: Task): void {
 function renewEnd(state: FleetState, owner: Task, child: Child): void {
   if (
     child.status !== 'failed' ||
+    (child.cancellable === 'awaited' && owner.durable?.cleanup !== undefined) ||
     state.format < formatFor.repairs ||
     (isEnded(owner) && owner.status !== 'failed')
   )

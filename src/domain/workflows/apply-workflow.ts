@@ -17,6 +17,8 @@ import {
   wakes,
   wakingMessage,
   type Child,
+  type ChildMessage,
+  type VoteMessage,
   type WorkflowState,
   type StoredMessage,
 } from './workflow-state.ts';
@@ -53,6 +55,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       // A new step is progress, so steps do not share one count of retries.
       if (
         state.format >= formatFor.retriesPerStep &&
+        event.keepsFailures !== true &&
         value.kind === 'step' &&
         durable.saved.get(value.name)?.kind !== 'step'
       )
@@ -175,5 +178,27 @@ export function giveUp(state: FleetState, durable: WorkflowState, child: Child):
   setChild(durable, ended);
   retireChild(durable, ended);
   const task = state.tasks.get(child.id as TaskId);
-  if (task === undefined || !isStopping(task)) state.orphans.add(child.id);
+  // An awaited child stays open after its end, until its descendants have ended too.
+  if (task === undefined ? child.kind === 'vote' : !isStopping(task) && !isEnded(task))
+    state.orphans.add(child.id);
+}
+
+export type ToldEnd<Message> = Omit<Message, 'number' | 'at' | 'key'>;
+
+/** Tells nothing if the owner gave the child up, or has been told before: a failed child that is retried ends twice. */
+export function tellOwner(
+  state: FleetState,
+  ownerId: Task['spec']['id'],
+  key: string,
+  id: string,
+  endOf: (durable: WorkflowState) => ToldEnd<ChildMessage> | ToldEnd<VoteMessage>,
+): void {
+  const owner = state.tasks.get(ownerId);
+  const child = owner?.durable?.children.get(key);
+  if (owner === undefined || child?.id !== id || child.status !== 'open') return;
+  changeWorkflow(state, owner, (durable) => {
+    const message = { ...endOf(durable), number: durable.numbered + 1, at: state.at, key };
+    setChild(durable, { ...child, status: message.status, message: message.number });
+    deliver(state, ownerId, durable, message);
+  });
 }

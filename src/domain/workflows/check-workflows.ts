@@ -14,6 +14,7 @@ import {
   type WorkflowState,
 } from './workflow-state.ts';
 import { lacksItsName, nameRecordOf } from './names.ts';
+import { stopOf } from './stops.ts';
 
 export function checkWorkflow(state: FleetState, task: Task, check: InvariantCheck): void {
   const { spec, status, durable } = task;
@@ -80,6 +81,7 @@ function usesText(large: WorkflowState['large']): string {
 
 function isOpenChildOf(state: FleetState, { spec }: Task, { kind, id }: Child): boolean {
   if (kind === 'vote') return state.voteOwners.get(id as ProposalId)?.task === spec.id;
+  if (stopOf(state, id as TaskId)?.parent?.id === spec.id) return true;
   const child = state.tasks.get(id as TaskId);
   return child?.spec.parent?.id === spec.id && !isEnded(child);
 }

@@ -7,6 +7,7 @@ import type { EventOf } from '../base/events.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
+import { stopChildren } from './stops.ts';
 
 export const lifetimeFeature: Feature<'lifetime'> = {
   apply: {
@@ -37,7 +38,7 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   });
   task.changed = state.sequence;
   state.orphans.delete(id);
-  abandonDescendants(state, task, ({ cancellable }) => cancellable !== false);
+  stopChildren(state, task);
   if (task.status === 'suspended') state.waking.add(id);
 }
 

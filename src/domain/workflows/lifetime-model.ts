@@ -18,6 +18,8 @@ export interface Cleanup extends CleanupCause {
   readonly sequence: number;
   /** The latest attempt at that time. Later ones learn of it from their assignment. */
   readonly attempt: number;
+  /** Ledger time from which `cleanupMs` counts, or null while cancelled descendants have yet to end. Default `at`. Format 5. */
+  readonly countsFrom?: number | null;
 }
 
 /** Neither changes the task's status. */

@@ -86,8 +86,8 @@ export interface Child {
   readonly status: 'open' | ChildMessage['status'] | ProposalOutcome;
   /** Number of the message that reports its end, or null if there is none. */
   readonly message: number | null;
-  /** It is not cancelled when the task begins to clean up. Format 4. */
-  readonly cancellable?: false;
+  /** When the task begins to clean up, `false` spares it (format 4), and `awaited` keeps it open until it has stopped (format 5). */
+  readonly cancellable?: false | 'awaited';
 }
 
 /** Totals that follow from the collections. */

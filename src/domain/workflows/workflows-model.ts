@@ -126,6 +126,8 @@ export interface WorkflowEvents {
     readonly started?: readonly { readonly key: string; readonly id: TaskId }[];
     /** Format 4. */
     readonly cleanupMs?: number;
+    /** Its new steps leave the count of failures as it is. Format 5. */
+    readonly keepsFailures?: true;
     readonly note?: string;
     readonly states?: readonly string[];
     /** Format 4. */

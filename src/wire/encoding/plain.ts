@@ -171,6 +171,9 @@ class Copy {
   }
 
   #instance(given: object): unknown {
+    // By its tag: it may come from another realm, and data with a `then` method is still data.
+    if (Object.prototype.toString.call(given) === '[object Promise]')
+      return this.#refuse('is a Promise: add the missing await, or Promise.all for a list');
     const converted = convertInstance(given);
     if (converted === null)
       return this.#refuse(`is a ${classOf(given)}: send plain data, or give it a toJSON method`);

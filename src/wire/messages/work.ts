@@ -18,6 +18,7 @@ import type { JsonText } from '../../domain/base/stored-value.ts';
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
 export const STACK_MAX = 2_048;
+export const THROWN_BYTES_MAX = 65_536;
 const errorFields = { name: Type.Optional(Text(255)), code: Type.Optional(Text(255)) };
 const CauseSchema = Closed({ message: Text(1_024), ...errorFields });
 const ErrorSchema = Closed({
@@ -64,6 +65,8 @@ const OneReportSchema = Type.Union([
     isFinal: Type.Boolean(),
     retryLater: Type.Optional(RetryLaterSchema),
     blame: Type.Optional(BlameSchema),
+    /** A child's whole error, which its parent gets as the `result` of the failure. Only if the fleet can reach format 5. */
+    thrown: Type.Optional(Text(THROWN_BYTES_MAX)),
     output,
   }),
   // `needsVersion`: the task was not run, and must go to an agent with at least this version. Only if the fleet can reach format 4.

@@ -56,6 +56,8 @@ export const versionFields = {
 
 /** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
 const cancellable = Type.Optional(Type.Literal(false));
+/** `awaited`: the child is cancelled then, and a message reports its end once its descendants have ended too. Format 5. */
+const childCancellable = Type.Optional(Type.Union([Type.Literal(false), Type.Literal('awaited')]));
 /** The child is an actor of a statechart: see `ActorRole`. Format 4. */
 const actor = Type.Optional(Type.Enum([...actorRoles]));
 /** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
@@ -116,7 +118,9 @@ export const ChangesSchema = Closed({
   /** Keys of children to cancel and votes to withdraw, before `children` start. No message reports these ends, and an unread one is removed. */
   cancel: Type.Optional(Type.Array(Label)),
   /** A key is unique among the task's open children and votes. */
-  children: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cancellable, actor }))),
+  children: Type.Optional(
+    Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cancellable: childCancellable, actor })),
+  ),
   /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
   stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
@@ -147,6 +151,8 @@ export const ChangesSchema = Closed({
   cleanupMs: Type.Optional(Type.Integer({ minimum: 1, maximum: YEAR_MS })),
   /** Only with a suspension: the attempt knows of the cancellation. Without it, a task that is cleaning up is woken at once. */
   isCancelSeen: Type.Optional(Type.Literal(true)),
+  /** The attempt has not got past the place of the last failure, so these steps give no retries back. Only after `failed` in the assignment. */
+  keepsFailures: Type.Optional(Type.Literal(true)),
   /** Where the task stands, such as "waits for 20 children of scan". */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
   /** The active leaf states of a statechart, as dotted paths. */
@@ -288,6 +294,8 @@ export const WorkflowInputSchema = Type.Object({
   /** How often the task was retried with `from` or `fresh`. Default 0. */
   generation: Type.Optional(Count),
   cancellation: Type.Optional(CancellationSchema),
+  /** The task has used retries since it last made progress. `step` is the one that its latest failure was blamed on. */
+  failed: Type.Optional(Type.Object({ step: Type.Optional(Label) })),
   /** The pages leave out the saved values. An agent that lacks them fetches all pages from the cursor `0`. Only with the feature `cache`. */
   cached: Type.Optional(CachedSchema),
   ...pageFields,

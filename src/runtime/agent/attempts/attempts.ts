@@ -33,6 +33,7 @@ import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../../wire/messages/workflows.ts';
 import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload } from '../payloads/large-values.ts';
+import { thrownForParent } from '../errors/thrown-for-parent.ts';
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;
@@ -312,14 +313,17 @@ export class Attempts {
       : this.#failed(running, thrown, isFinal(thrown));
   }
 
-  #failed({ id, attempt }: RunningAttempt, thrown: unknown, isFinal: boolean): AgentReport {
+  #failed(running: RunningAttempt, thrown: unknown, isFinal: boolean): AgentReport {
+    const { id, attempt } = running;
     const needsVersion = versionNeededBy(thrown);
     if (needsVersion !== null) return { kind: 'returned', id, attempt, needsVersion };
     const error = taskErrorOf(thrown);
     this.#options.log.debug({ task: id, attempt, err: error }, 'the handler failed');
     const report = { kind: 'failed', id, attempt, error, isFinal } as const;
     const retryLater = deferralOf(thrown);
-    return retryLater === null ? report : { ...report, retryLater };
+    if (retryLater !== null) return { ...report, retryLater };
+    const whole = thrownForParent(running, thrown, this.#options.changesBytesMax / 4);
+    return whole === undefined ? report : { ...report, thrown: whole };
   }
 
   #completed(running: RunningAttempt, result: unknown): AgentReport {

@@ -281,7 +281,8 @@ function fitting(reports: readonly AgentReport[], bytesMax: number): number {
     bytes += bytesInMessage.report;
     if ('output' in report) bytes += encode(report.output, 'msgpack').length;
     if (report.kind === 'completed') bytes += Buffer.byteLength(report.result as string | Uint8Array);
-    if (report.kind === 'failed') bytes += encode([report.error, report.retryLater], 'msgpack').length;
+    if (report.kind === 'failed')
+      bytes += encode([report.error, report.retryLater, report.thrown], 'msgpack').length;
     if (report.kind === 'wrote') bytes += Buffer.byteLength(report.text);
     if ('changes' in report) bytes += changesBytesOf(report.changes);
     if (count > 0 && bytes > bytesMax) break;

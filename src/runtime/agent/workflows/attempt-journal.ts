@@ -25,6 +25,7 @@ import { forever, type JournalControl, type RunningAttempt } from '../attempts/r
 import type { Shortage } from '../reports/shortage.ts';
 import { storeOutput } from '../attempts/handler-output.ts';
 import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
+import { FailingPlace } from './failing-place.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -75,6 +76,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly changesBytesMax: number;
   isReplaying = false;
   isEnding = false;
+  failingPlace: FailingPlace | null = null;
   supervisor: Supervisor | null = null;
   writer: WorkflowAttempt['writer'] = null;
   runningSteps: WorkflowAttempt['runningSteps'] = null;
@@ -118,7 +120,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       bytesMax: host.changesBytesMax,
       saved: this.saved,
       bounds: workflowBoundsIn(this.reachableFormat),
-      send: (commit, changes, output) => {
+      send: (commit, queued, output) => {
+        const changes = this.failingPlace?.marked(queued) ?? queued;
         storeOutput(host, running);
         host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) });
       },
@@ -132,6 +135,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   load(input: WorkflowInput, run: () => void): void {
     const onDone = (isComplete: boolean): void => {
       this.isReplaying = this.#input.hasSteps;
+      if (input.failed !== undefined && this.reachableFormat >= formatFor.keptFailures)
+        this.failingPlace = new FailingPlace(input.failed.step, this.saved);
       if (isComplete) run();
       else void this.handBack();
     };

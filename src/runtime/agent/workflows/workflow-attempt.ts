@@ -130,6 +130,8 @@ export interface WorkflowAttempt {
    * tried again, so readers discard its output. A try that never gets `saved` runs again in the next attempt.
    */
   tryEnded(token: object, end: TryEnd): void;
+  /** Null unless the task has used retries. It must be told of every step that the handler asks for. */
+  readonly failingPlace: { asked(step: string): void } | null;
   /** Returns the names of the steps that are running, for heartbeats. */
   runningSteps: (() => readonly { readonly name: string; readonly startedAt: number }[]) | null;
 }

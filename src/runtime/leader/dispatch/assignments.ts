@@ -83,9 +83,15 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     now,
     shown,
     ...page,
-    ...given({ generation, cancellation, cached }),
+    ...given({ generation, cancellation, cached, failed: failedAt(task) }),
   };
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
+}
+
+function failedAt({ failures, attempts }: Task): { step?: string } | undefined {
+  if (failures === 0) return undefined;
+  const last = attempts.findLast(({ end }) => end === 'failed' || end === 'timedOut' || end === 'lost');
+  return given({ step: last?.blame?.step });
 }
 
 /** What the agent has kept from the previous attempt, if it ran that too. */

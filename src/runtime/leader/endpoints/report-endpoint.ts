@@ -144,6 +144,7 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
   // A deferral may add a pause, or the reason why it was not granted.
   const bytes =
     encode([error, each.blame ?? null], 'msgpack').length +
+    Buffer.byteLength(each.thrown ?? '') +
     (each.retryLater === undefined ? 0 : bytesInEntry.deferral);
   return { report: each, bytes };
 }

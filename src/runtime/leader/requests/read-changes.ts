@@ -111,6 +111,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       chart: changes.chart,
       shown: changes.shown,
       stop: changes.stop,
+      keepsFailures: changes.keepsFailures,
     }),
   };
 }

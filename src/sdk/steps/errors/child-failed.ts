@@ -16,9 +16,13 @@ export class ChildFailed extends DoNotRetry {
   readonly code: string | undefined;
 
   /** @internal */
-  constructor(step: string, { id, status, error }: Exclude<ChildOutcome, { status: 'completed' }>) {
+  constructor(
+    step: string,
+    { id, status, error }: Exclude<ChildOutcome, { status: 'completed' }>,
+    cause?: Error,
+  ) {
     const end = status === 'failed' ? `failed: ${errorText(error)}` : 'was cancelled';
-    super(`child ${id} of ${step} ${end}`, error === undefined ? undefined : { cause: error });
+    super(`child ${id} of ${step} ${end}`, error === undefined ? undefined : { cause: cause ?? error });
     this.id = id;
     this.status = status;
     this.code = error?.code;

@@ -3,6 +3,7 @@
  * when the user lists it in `errors`, or tests the error with `instanceof`. Until then, an empty class of the same name stands in for it.
  */
 import { processWide } from '../../tasks/process-wide.ts';
+import { classNamesFrom, defineHidden, prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
 
 /** For each restored error that lacks a class: takes the class with this prototype if it is a missing one, and says whether it did. */
 type Matchers = WeakMap<object, (prototype: object) => boolean>;
@@ -15,17 +16,6 @@ const unmatched = new WeakMap<object, string>();
  */
 export function unmatchedClassOf(error: unknown): string | null {
   return unmatched.get(error as object) ?? null;
-}
-
-/** The prototypes from this one up to, but without, that of `Object`. */
-export function prototypesFrom(prototype: object | null): object[] {
-  const parent = prototype === null ? null : (Object.getPrototypeOf(prototype) as object | null);
-  return prototype === null || parent === null ? [] : [prototype, ...prototypesFrom(parent)];
-}
-
-/** The most specific first. */
-export function classNamesFrom(prototype: object | null): string[] {
-  return prototypesFrom(prototype).map((each) => each.constructor.name);
 }
 
 /** `known` is the prototype of the class `names[missing]`. The more specific classes before it are not known yet. */
@@ -94,9 +84,4 @@ function guardConversions(error: Error, known: object): void {
       }
     });
   }
-}
-
-/** Defines a field that is not enumerable. Does nothing to a frozen object. */
-export function defineHidden(holder: object, key: PropertyKey, value: unknown): void {
-  Reflect.defineProperty(holder, key, { value, enumerable: false, writable: true, configurable: true });
 }

@@ -5,12 +5,13 @@ import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import { Cancelled } from './cancelled.ts';
 import { ChildFailed } from './child-failed.ts';
 import type { ErrorClass } from '../steps.ts';
-import { giveClass, prototypesFrom } from './classes.ts';
-import { copyOfThrown } from './copy.ts';
-import { CLASSES, MARKS, withMarksApplied, type FieldMark } from './marks.ts';
+import { giveClass } from './classes.ts';
+import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
+import { copyOfThrown } from '../../../runtime/agent/errors/copy.ts';
+import { CLASSES, MARKS, withMarksApplied, type FieldMark } from '../../../runtime/agent/errors/marks.ts';
 
 export { unmatchedClassOf } from './classes.ts';
-export { isError } from './copy.ts';
+export { isError } from '../../../runtime/agent/errors/copy.ts';
 
 /** Fields that an error has without listing them. */
 const hidden: ReadonlySet<string> = new Set(['message', 'stack', 'cause', 'errors']);

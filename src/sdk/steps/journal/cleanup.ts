@@ -15,10 +15,12 @@ export class GracefulCancel {
   }
 
   /** Ledger time of the cancellation, if it concerns this operation. An inner step follows its outer one. */
-  timeFor({ behaviour, scope, seen }: Operation): number | null {
+  timeFor({ behaviour, scope, seen, wait }: Operation): number | null {
     const { cancellation } = this.#attempt;
     if (cancellation === null || behaviour.cancellable === false || scope !== null) return null;
-    return seen < (this.#thrownOrder ?? Infinity) ? cancellation.at : null;
+    return seen < (this.#thrownOrder ?? Infinity)
+      ? Math.max(cancellation.at, wait?.stoppedAt?.() ?? 0)
+      : null;
   }
 
   error(): Cancelled {

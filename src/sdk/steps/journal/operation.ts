@@ -56,6 +56,8 @@ export interface OpenWait {
   readonly keys?: () => readonly string[];
   /** Ledger time of the message that ends it, or null if the attempt has none yet. */
   readonly arrivedAt?: () => number | null;
+  /** A cancellation ends it no earlier than this ledger time, which is infinite while its cancelled children have yet to end. */
+  readonly stoppedAt?: () => number;
   /** The record of its beginning, which is not written if it ends at once. */
   readonly beginning?: Pick<Value, 'value' | 'tookMs'>;
   /** The pause between two tries of a step. Its end is nothing that the handler sees. */

@@ -10,7 +10,10 @@ import { bytesOf, isLarge, partName, partOf } from './parts.ts';
 import type { ChildOutcome } from '../steps.ts';
 
 export type ChildEnd = MessageOf<'child'>;
-export type ChildFailure = Exclude<ChildOutcome, { status: 'completed' }>;
+export type ChildFailure = Exclude<ChildOutcome, { status: 'completed' }> & {
+  /** The child's stored error, as JSON text. */
+  readonly thrown?: string;
+};
 
 /** A large result is in a part of its own, which follows the part that lists its outcome. */
 type Listed =
@@ -28,6 +31,8 @@ export interface SavedCall {
   readonly failure?: ChildFailure;
   /** See `call.ts`. */
   readonly digests?: string;
+  /** All its children were submitted as `awaited`, so the leader reports their ends after a cancellation too. */
+  readonly awaitsChildren?: true;
 }
 
 /** Below the limit of one value, however large an entry may be. */
@@ -35,6 +40,7 @@ const PART_BYTES_MAX = 131_072;
 
 export class CallRecord {
   readonly count: number;
+  readonly awaitsChildren: true | undefined;
   submitted: number;
   digests: string | undefined;
   /** The outcomes that are saved. */
@@ -49,6 +55,7 @@ export class CallRecord {
     this.#name = name;
     this.#since = saved.since;
     this.#parts = saved.parts ?? 0;
+    this.awaitsChildren = saved.awaitsChildren;
     this.count = saved.count;
     this.submitted = saved.submitted;
     this.digests = saved.digests;
@@ -62,9 +69,9 @@ export class CallRecord {
   }
 
   value(more: Partial<SavedCall> = {}): SavedCall {
-    const { count, submitted, digests } = this;
+    const { count, submitted, digests, awaitsChildren } = this;
     const parts = this.#parts === 0 ? {} : { parts: this.#parts };
-    return { since: this.#since, count, submitted, ...parts, ...more, ...given({ digests }) };
+    return { since: this.#since, count, submitted, ...parts, ...more, ...given({ digests, awaitsChildren }) };
   }
 
   /** Whether these outcomes fit into the record itself. Returns their size, or null. */

@@ -29,6 +29,8 @@ import * as schemas from './schemas.ts';
 import type { ChildOptions, ChildOutcome } from '../steps.ts';
 import { waitFields } from './waits.ts';
 import { createHash } from 'node:crypto';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { childErrorOf } from '../errors/child-error.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 
@@ -73,13 +75,13 @@ async function replayed(call: Call, saved: SavedValue, operation: Operation): Pr
   if (change !== null) throw change;
   if (value.failure !== undefined) {
     if (call.settled === true) throw changed(`call ${name} threw, and is now made with settled`);
-    return { error: new ChildFailed(name, value.failure) };
+    return { error: childFailed(name, value.failure) };
   }
   const unread = endsOf(call, record);
   journal.ending.readAtCompletion(numbersOf(unread));
   const outcomes = [...record.outcomes, ...unread.map(outcomeOf)];
-  const failure = failureIn(call, outcomes);
-  if (failure !== undefined) return { error: new ChildFailed(name, failure) };
+  const failure = failureIn(call, outcomes, unread);
+  if (failure !== undefined) return { error: childFailed(name, failure) };
   return schemas.replayedInput(journal, operation, saved, answerOf(call, outcomes));
 }
 
@@ -89,17 +91,22 @@ async function run(call: Call, operation: Operation): Promise<End> {
   const record = new CallRecord(
     journal,
     name,
-    saved ?? { since: operation.startedAt, count: tasks.length, submitted: 0 },
+    saved ?? {
+      since: operation.startedAt,
+      count: tasks.length,
+      submitted: 0,
+      ...(mayAwait(call) && { awaitsChildren: true }),
+    },
   );
   const problem = saved === undefined ? excessOf(call) : changeOf(call, record);
   if (problem !== null) return journal.fail(problem, operation);
   // Check the whole list before any of it runs.
-  const all = saved === undefined ? await childrenOf(call, indexes(0, record.count)) : null;
+  const all = saved === undefined ? await childrenOf(call, record, indexes(0, record.count)) : null;
   if (all !== null && journal.isOrdered) record.digests = digestsOf(tasks);
   for (;;) {
     if (record.submitted > 0 && record.submitted < record.count) await storeRound(call, operation, record);
     const due = journal.cancelledAt(operation) === null ? dueOf(call, record) : [];
-    const children = all === null ? await childrenOf(call, due) : due.map((i) => all[i] as Child);
+    const children = all === null ? await childrenOf(call, record, due) : due.map((i) => all[i] as Child);
     // Another call may have taken the room while the schemas were awaited.
     const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
     if (journal.open.has(operation))
@@ -108,6 +115,13 @@ async function run(call: Call, operation: Operation): Promise<End> {
     const ends = endsOf(call, record);
     if (record.outcomes.length + ends.length === record.count) return finished(call, operation, record, ends);
   }
+}
+
+/** A call that begins after the cancellation is part of the cleanup, and its children are not cancelled. */
+function mayAwait({ journal: { attempt, definition }, cancellable }: Call): boolean {
+  const canBeCancelled =
+    definition.cleanupMs !== undefined && cancellable !== false && attempt.cancellation === null;
+  return canBeCancelled && attempt.reachableFormat >= formatFor.awaitedChildren;
 }
 
 /** Saves the outcomes so far, so that the leader does not keep the ends of every round as messages. */
@@ -188,7 +202,17 @@ function waitOf(call: Call, operation: Operation, record: CallRecord): OpenWait 
       ? at
       : null;
   };
-  return { note: `waits at ${call.name} for ${childrenText(call.tasks)}`, keys: () => keys, arrivedAt };
+  const stoppedAt = (): number =>
+    keys.reduce(
+      (latest, key) => Math.max(latest, open.has(key) ? Infinity : (children.get(key)?.at ?? 0)),
+      0,
+    );
+  return {
+    note: `waits at ${call.name} for ${childrenText(call.tasks)}`,
+    keys: () => keys,
+    arrivedAt,
+    ...(record.awaitsChildren && { stoppedAt }),
+  };
 }
 
 /** The unread ends that follow the saved outcomes without a gap. */
@@ -211,12 +235,12 @@ async function finished(
   const { journal, name } = call;
   // The handler may change its results before the record is stored.
   const outcomes = structuredClone([...record.outcomes, ...ends.map(outcomeOf)]);
-  const failure = failureIn(call, outcomes);
+  const failure = failureIn(call, outcomes, ends);
   const changes = { read: numbersOf(ends) };
   if (failure !== undefined && journal.isOrdered) {
     const value = record.value({ failure: structuredClone(failure) });
     return {
-      outcome: { error: new ChildFailed(name, failure) },
+      outcome: { error: childFailed(name, failure) },
       record: { value },
       changes,
       stored: 'ifHandled',
@@ -225,7 +249,7 @@ async function finished(
   const outcome =
     failure === undefined
       ? await schemas.outcomeOf(answerOf(call, outcomes))
-      : { error: new ChildFailed(name, failure) };
+      : { error: childFailed(name, failure) };
   const marks = {
     ...('error' in outcome && { mark: 'refused' as const }),
     ...(!journal.isOrdered && { isEarlier: true as const }),
@@ -262,8 +286,19 @@ async function storeOrLeaveUnread(
   }
 }
 
-function failureIn({ settled }: Call, outcomes: readonly ChildOutcome[]): ChildFailure | undefined {
-  return settled === true ? undefined : outcomes.find((each) => each.status !== 'completed');
+function failureIn(
+  { settled }: Call,
+  outcomes: readonly ChildOutcome[],
+  ends: readonly ChildEnd[],
+): ChildFailure | undefined {
+  const failure = settled === true ? undefined : outcomes.find((each) => each.status !== 'completed');
+  if (failure === undefined) return undefined;
+  const thrown = ends.find(({ id }) => id === failure.id)?.result;
+  return typeof thrown === 'string' ? { ...failure, thrown } : failure;
+}
+
+function childFailed(name: string, failure: ChildFailure): ChildFailed {
+  return new ChildFailed(name, failure, failure.error && childErrorOf(failure.error, failure.thrown));
 }
 
 /** What the handler gets. Throws `INVALID`. */
@@ -283,13 +318,14 @@ async function answerOf(
 }
 
 /** Copies all tasks first, because the handler may change them while a schema is awaited. Throws `INVALID`. */
-async function childrenOf(call: Call, places: readonly number[]): Promise<Child[]> {
+async function childrenOf(call: Call, record: CallRecord, places: readonly number[]): Promise<Child[]> {
   const fieldOf = (i: number): string => (call.isList ? `tasks.${i}` : 'task');
   const copies = places.map((i) => ({ i, task: messageOf(call.tasks[i] as TaskInput, fieldOf(i)) }));
   for (const { i, task } of copies) await checkPayload(call.tasks[i], task, fieldOf(i));
   const exempt =
     call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};
-  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt }));
+  const awaited = record.awaitsChildren && ({ cancellable: 'awaited' } as const);
+  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt, ...awaited }));
 }
 
 function keyOf({ name, tasks }: Call, index: number): string {

@@ -48,6 +48,7 @@ export function step(
   fn: Step['fn'],
   given?: StepOptions,
 ): Promise<unknown> {
+  journal.attempt.failingPlace?.asked(name);
   return journal.begin(name, 'step', () => {
     if (typeof fn !== 'function')
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");

@@ -2,7 +2,7 @@
 import { isRecord } from '../../../domain/base/fields.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { isPlainObject } from '../../../wire/encoding/plain.ts';
-import { classNamesFrom, prototypesFrom } from './classes.ts';
+import { classNamesFrom, prototypesFrom } from './prototypes.ts';
 import { CLASSES, isStoredMethod, MARKS, type FieldMark, type FieldPath, type MarkedKind } from './marks.ts';
 
 /** What is kept of one thrown value: characters of plain fields, of all else, of one string and of a stack, and levels of fields. */

@@ -1,6 +1,6 @@
 /** What JSON cannot say about the fields of a stored error. A reader that ignores the marks still finds plain data in every field. */
-import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
-import { defineHidden } from './classes.ts';
+import { DoNotRetry } from '../attempts/do-not-retry.ts';
+import { defineHidden } from './prototypes.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */
 export const CLASSES = '$classes';

@@ -1,0 +1,114 @@
+/**
+ * Cancels a tree of tasks from the inside out. When a task begins to clean up, its `awaited` children are cancelled but stay open in
+ * its state. It is told of such a child's end only when every descendant that was cancelled with that child has ended too.
+ *
+ * A task in between that has no `cleanupMs` ends before its own children do, and retention may then drop it. So the tree is kept apart
+ * from the tasks, in `state.stops`. A record is removed when its task has ended and no record is left below it.
+ */
+import { present } from '../../lib/assert.ts';
+import type { Feature } from '../base/feature.ts';
+import { chainOf, type TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { changeWorkflow, tellOwner } from './apply-workflow.ts';
+import { latestOf } from './chains.ts';
+import { abandonDescendants } from './descendants.ts';
+import type { TreeStop } from './stops-model.ts';
+import { isStopping, type Child } from './workflow-state.ts';
+
+/** A handler without `cleanupMs` may ignore its signal. It is waited for as long as its ancestor's `cleanupMs`, and at least this long. */
+const ABORT_WAIT_MS_MIN = 10_000;
+
+export function stopOf({ stops }: FleetState, id: TaskId): TreeStop | undefined {
+  return stops.size === 0 ? undefined : stops.get(chainOf(id));
+}
+
+/** Ledger time at which a cancelled handler that holds up an ancestor's cleanup is left behind, or null. */
+export function abortDeadlineOf(state: FleetState, { spec, status }: Task): number | null {
+  return status === 'cancelling' ? (stopOf(state, spec.id)?.until ?? null) : null;
+}
+
+/** Call when the task has begun to clean up. Leaves its cancellable children and votes for the leader to cancel. */
+export function stopChildren(state: FleetState, task: Task): void {
+  const isAwaitedItself = stopOf(state, task.spec.id) !== undefined;
+  for (const child of openChildTasksOf(task))
+    if (child.cancellable === 'awaited' || (isAwaitedItself && child.cancellable !== false))
+      awaitChild(state, task, child);
+  abandonDescendants(
+    state,
+    task,
+    ({ cancellable, status }) => cancellable !== false && (cancellable !== 'awaited' || status !== 'open'),
+  );
+}
+
+/** Has the child cancelled, and the parent's record wait for it. */
+export function awaitChild(state: FleetState, parent: Task, child: Pick<Child, 'id' | 'key'>): void {
+  const id = child.id as TaskId;
+  const own = stopOf(state, id);
+  if (own?.parent !== undefined) return;
+  const above = stopOf(state, parent.spec.id) ?? { id: parent.spec.id, below: 0, until: state.at };
+  const waitMs = Math.max(parent.durable?.cleanupMs ?? 0, ABORT_WAIT_MS_MIN);
+  const until = Math.max(above.until, state.at + waitMs);
+  keep(state, { ...above, below: above.below + 1 });
+  keep(state, { id, below: own?.below ?? 0, until, parent: { id: parent.spec.id, key: child.key } });
+  if (!isStopping(present(state.tasks.get(id), 'child ', id))) state.orphans.add(id);
+  if (above.below === 0) countCleanupFrom(state, parent, null);
+}
+
+/** Call when the task has ended, before its children are given up. Returns whether its parent learns of that from here. */
+export function noteStopped(state: FleetState, task: Task): boolean {
+  const { id } = task.spec;
+  const stop = stopOf(state, id);
+  if (stop === undefined) return false;
+  if (stop.parent !== undefined) {
+    for (const child of openChildTasksOf(task)) awaitChild(state, task, child);
+    // It may have failed just before it was cancelled, which would leave its children open.
+    abandonDescendants(state, task);
+  }
+  settle(state, { ...present(stopOf(state, id), 'stop of task ', id), id, hasEnded: true });
+  return stop.parent !== undefined;
+}
+
+function settle(state: FleetState, stop: TreeStop): void {
+  const { id, parent, below, hasEnded } = stop;
+  if (below > 0 || (parent !== undefined && hasEnded !== true)) {
+    keep(state, stop);
+    return;
+  }
+  state.stops.delete(chainOf(id));
+  if (parent === undefined) return;
+  tellOwner(state, parent.id, parent.key, id, () => ({ kind: 'child', id, status: 'cancelled' }));
+  const above = present(stopOf(state, parent.id), 'stop of task ', parent.id);
+  if (above.below === 1) countCleanupFrom(state, state.tasks.get(parent.id), state.at);
+  settle(state, { ...above, below: above.below - 1 });
+}
+
+function countCleanupFrom(state: FleetState, task: Task | undefined, countsFrom: number | null): void {
+  const cleanup = task?.durable?.cleanup;
+  if (task === undefined || cleanup === undefined || isEnded(task)) return;
+  changeWorkflow(state, task, (durable) => {
+    durable.cleanup = { ...cleanup, countsFrom };
+  });
+}
+
+function keep({ stops }: FleetState, stop: TreeStop): void {
+  stops.set(chainOf(stop.id), stop);
+}
+
+function openChildTasksOf({ durable }: Task): Child[] {
+  return [...(durable?.children.values() ?? [])].filter(
+    ({ kind, status }) => kind === 'child' && status === 'open',
+  );
+}
+
+export const stopsFeature: Feature<'stops'> = {
+  apply: {},
+  checkState: (state, check) => {
+    const counts = new Map<number, number>();
+    for (const { parent } of state.stops.values())
+      if (parent !== undefined) counts.set(chainOf(parent.id), (counts.get(chainOf(parent.id)) ?? 0) + 1);
+    for (const [chain, { id, below }] of state.stops) {
+      check(below === (counts.get(chain) ?? 0), `the cancelled tasks below task ${id} are miscounted`);
+      check(below > 0 || latestOf(state, id)?.endedAt === null, `task ${id} has ended, and is still awaited`);
+    }
+  },
+};

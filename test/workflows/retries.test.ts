@@ -1,0 +1,75 @@
+/** What uses a task's retries, what gives them back, and what is kept of the errors. */
+import { expect, test } from 'vitest';
+import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+
+const fail = (message = '503') => Promise.reject(new Error(message));
+const logIn =
+  (next) =>
+  ({ attempt }, { step }) =>
+    step(`log in ${attempt}`, () => 1).then(() => next(step, attempt));
+
+test.each([
+  ['a new step precedes the failing one', logIn((step) => step('upload', () => fail()))],
+  ['the failing step is new too', logIn((step, attempt) => step(`upload ${attempt}`, () => fail()))],
+  ['a new step precedes an error outside steps', logIn(() => fail())],
+  ['a new step precedes a timeout', logIn((step) => step('hang', () => new Promise(() => undefined)))],
+  [
+    'new steps end beside the failing one',
+    ({ attempt }, { step }) =>
+      Promise.all([
+        step('upload', () => fail()),
+        ...Array.from({ length: attempt }, (_, i) => step(`poll ${i}`, () => i)),
+      ]),
+  ],
+])('retries end although %s', async (_name, work) => {
+  const { fleet, pass } = await stage({ work });
+  const { id } = await fleet.submit({ type: 'work', maxRetries: 2, runTimeoutMs: 1_000 });
+  await pass(MINUTE);
+  expect(await fleet.task(id)).toMatchObject({ status: 'failed', attempt: 3 });
+});
+
+test.each(['in a step', 'between steps'])('retries come back past each failure %s', async (where) => {
+  const { outcome } = await stage({
+    work: logIn(async (step, attempt) => {
+      for (let i = 1; i <= 5; i += 1) {
+        await step(`page ${i}`, () => (i === attempt && where === 'in a step' ? fail() : i));
+        if (i === attempt) await fail();
+      }
+    }),
+  });
+  expect(await outcome('work', { maxRetries: 1 })).toMatchObject({ status: 'completed', attempt: 6 });
+});
+
+test('an agent that is killed while it leaves uses no retry', async () => {
+  const { fleet, pass, agentOf, hostOf, worker } = await stage({
+    work: ({ attempt }, { step }) =>
+      step('slow', () => (attempt > 1 ? 'done' : new Promise(() => undefined))),
+  });
+  const task = await fleet.submit({ type: 'work', maxRetries: 0 });
+  await pass(1_000);
+  void agentOf('ada').leave();
+  await pass(1_000);
+  hostOf('ada').crash();
+  await worker('bob');
+  expect(await task.result()).toBe('done');
+});
+
+test("the cause of ChildFailed is the child's error in every attempt, and its outcome in a result", async () => {
+  class Declined extends Error {
+    code = 'card';
+    balance = { cents: 5 };
+  }
+  const seen = [];
+  const { outcome } = await stage({
+    charge: () => Promise.reject(new Declined('no funds')),
+    pay: (_, { call }) => call('charge', { type: 'charge', maxRetries: 0 }),
+    order: async (_, { call, sleep }) => {
+      const { cause } = await call('pay', { type: 'pay' }).catch((error: unknown) => error.cause);
+      seen.push([cause instanceof Declined, cause.balance]);
+      await sleep('later', HOUR);
+      return cause;
+    },
+  });
+  expect((await outcome('order')).result).toEqual({ name: 'Declined', message: 'no funds', code: 'card' });
+  expect(seen).toEqual(Array(2).fill([true, { cents: 5 }]));
+});
