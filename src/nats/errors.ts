@@ -18,6 +18,7 @@ export type JetStreamFault =
   | 'noResources'
   | 'noStorage'
   | 'noPeers'
+  | 'peerOffline'
   | 'noTier'
   | 'streamTooLarge'
   | 'tooManyStreams'
@@ -57,9 +58,11 @@ export interface JetStreamError {
 
 export function faultOf(error: JetStreamError): JetStreamFault {
   const fault = faults[error.err_code] ?? 'other';
-  // A cluster reports its servers' storage limits only in the text of a placement error. An offline server may have room.
-  const isFull = fault === 'noPeers' && /^(?!.*offline).*insufficient storage/.test(error.description);
-  return isFull ? 'noStorage' : fault;
+  if (fault !== 'noPeers') return fault;
+  // Only the text of a placement error says why servers were passed over. An offline server may have room, so it is tested first. One that
+  // has not been heard since the cluster's restart is a "miscellaneous issue".
+  if (/offline|miscellaneous/.test(error.description)) return 'peerOffline';
+  return error.description.includes('insufficient storage') ? 'noStorage' : fault;
 }
 
 /** Human-readable text for logs and reasons. Not meant to be parsed. */
@@ -73,11 +76,14 @@ export function reasonOf(error: unknown): string {
 export const ACCOUNT_FULL_REMEDY =
   "raise the account's JetStream limits, or delete some of its other streams";
 
+const PLACEMENT_REMEDY =
+  'check that enough servers run for the replicas, and that they match ledgerPlacement (--ledger-cluster, --ledger-tag)';
+
 const remedies: Partial<Record<JetStreamFault, string>> = {
   noJetStream: 'add `jetstream: enabled` to the account in the configuration of the NATS server',
   accountFull: ACCOUNT_FULL_REMEDY,
-  noPeers:
-    'check that enough servers run for the replicas, and that they match ledgerPlacement (--ledger-cluster, --ledger-tag)',
+  noPeers: PLACEMENT_REMEDY,
+  peerOffline: PLACEMENT_REMEDY,
   tooManyConsumers:
     "raise the account's max_consumers, or lower settings.standbysMax: each standby and each HTTP server needs a consumer",
 };

@@ -16,6 +16,13 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     replace: "isFault(info, 'streamMissing')) continue;",
     tests: of('unit/stream-check', 'a stream that is not described keeps its fault'),
   },
+  {
+    breaks: 'a large value is refused for good while a server is offline',
+    file: 'src/nats/ledger/value-stream.ts',
+    find: "new Set(['peerOffline', ",
+    replace: 'new Set([',
+    tests: of('unit/value-stream-creation', 'a creation that meets "%s" is %s'),
+  },
 ];
 
 export const streams: readonly Mutant[] = rows.map((row) => ({ rule: 'streams', ...row }));

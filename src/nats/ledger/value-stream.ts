@@ -13,6 +13,7 @@ import type {
 } from '../../ports.ts';
 import { answerTo, run, type Coroutine } from '../../coroutine.ts';
 import type { Subjects } from '../../wire/subjects.ts';
+import type { JetStreamFault } from '../errors.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { limitsOf } from '../streams/account.ts';
 import {
@@ -40,6 +41,8 @@ const ACCOUNT_TIMEOUT_MS = 1_000;
 const FREE_SHARE = 1 / 4;
 /** A fifth of a smaller stream would hold no value above the default inline size. */
 const STREAM_BYTES_MIN = 2 * MIB;
+/** A refused creation fails tasks for good, so the outage of a server must not count as one. A server with a full disk turns JetStream off. */
+const transientFaults: ReadonlySet<JetStreamFault> = new Set(['peerOffline', 'noJetStream', 'other']);
 
 export interface NatsValueStreamOptions {
   readonly request: SendRequest;
@@ -117,7 +120,7 @@ export class NatsValueStream implements ValueStream {
       );
       if (isFault(created, 'noStorage') || isFault(created, 'streamTooLarge')) continue;
       if (isFault(created, 'streamExists')) return this.#found(yield* this.#call('INFO'));
-      const isLasting = created.kind === 'fault' && created.fault !== 'other';
+      const isLasting = created.kind === 'fault' && !transientFaults.has(created.fault);
       if (created.kind === 'answer' || !(isLasting || isForbidden())) return this.#found(created);
       return { kind: 'refused', reason: whyNot(created) };
     }
