@@ -6,6 +6,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Settings } from '../../src/index.ts';
 import { launchAgent, type AgentProcess, type Copy, type Start } from '../support/agent-process.ts';
@@ -64,8 +65,8 @@ export class AgentSupervisor {
     );
     const [first = '', ...others] = options.places.keys();
     // The first agent creates the ledger and leads.
-    await supervisor.#launch(first)?.joined;
-    await Promise.all(others.map(async (id) => supervisor.#launch(id)?.joined));
+    await supervisor.#join(first);
+    await Promise.all(others.map((id) => supervisor.#join(id)));
     return supervisor;
   }
 
@@ -139,15 +140,29 @@ export class AgentSupervisor {
     this.#members.set(id, { id, place, proxies, urls, priority, output, ...rest });
   }
 
+  /** On a busy machine an agent's first connection can time out. It is then restarted, like any agent that exits. */
+  async #join(id: string): Promise<void> {
+    this.#launch(id);
+    for (;;) {
+      const agent = this.#member(id).process;
+      try {
+        return await agent?.joined;
+      } catch (error) {
+        if (agent?.problem()?.code !== 'NO_NATS') throw error;
+        await delay(RESTART_MS);
+      }
+    }
+  }
+
   #member(id: string): Member {
     const member = this.#members.get(id);
     if (member === undefined) throw new Error(`there is no agent ${id}`);
     return member;
   }
 
-  #launch(id: string): AgentProcess | null {
+  #launch(id: string): void {
     const member = this.#member(id);
-    if (member.isDown || this.#isOver) return null;
+    if (member.isDown || this.#isOver) return;
     const { fleet, settings, onStart } = this.#options;
     const { urls: servers, priority, wallSkewMs, output, place } = member;
     const about = { servers, fleet, id, priority, slots: SLOTS, replicas: 3, settings, wallSkewMs } as const;
@@ -169,7 +184,6 @@ export class AgentSupervisor {
         if (member.process === agent) this.#launch(id);
       }, RESTART_MS);
     });
-    return agent;
   }
 }
 

@@ -2,6 +2,7 @@
  * A fleet of real processes under faults of every kind. `make test-long` runs a short form under a fixed seed;
  * `make chaos MINUTES=n` runs a long one under a seed that it draws and prints. `SEED=n` repeats a schedule.
  */
+import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { binary } from '../support/nats-server.ts';
 import { launch } from './launch.ts';
@@ -16,6 +17,14 @@ const isLong = asked > 0;
 const minutes = isLong ? asked : 1.25;
 const seed = process.env['SEED'] || (isLong ? String(Date.now() % 1_000_000) : SHORT_SEED);
 const tasksPerSecond = Number(process.env['TASKS_PER_SECOND'] ?? (isLong ? 500 : 100));
+
+test('a run that ends without a report says why', async () => {
+  const options = { seed, minutes, tasksPerSecond, snapshotEntries: 2_000, binary: '/no/such/server' };
+  const text = await launch(options).then(textOf, String);
+  const folder = /its evidence is in (.+)$/.exec(text)?.[1];
+  if (folder !== undefined) rmSync(folder, { recursive: true });
+  expect(text).toMatch(/exit code 1.*\/no\/such\/server/s);
+});
 
 test(
   'a fleet loses no acknowledged write under mixed faults, and recovers unaided',

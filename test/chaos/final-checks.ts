@@ -1,6 +1,6 @@
 /**
  * The checks after the last fault: there is a leader, all work ends, all states agree, and every server's replica of the ledger
- * matches. A step that stops making progress is a finding, and the remaining checks still run.
+ * matches. A step that fails or stops making progress is a finding, and the remaining checks still run.
  */
 import { verifyLedger, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -9,6 +9,7 @@ import type { AgentSupervisor } from './agent-supervisor.ts';
 import type { Audit } from './audit.ts';
 import { Finding, type Check } from './finding.ts';
 import type { Load } from './load.ts';
+import { persistently } from './persistently.ts';
 import type { Recorder } from './recorder.ts';
 import { readReplicas } from './replicas.ts';
 
@@ -36,7 +37,12 @@ const POLL_MS = 100;
 /** Ends the agents. */
 export async function settle(options: FinalChecksOptions): Promise<FinalChecks> {
   const { load, recorder, audit, supervisor, fleet, servers, say } = options;
-  const unrest = new Finding('final steps that timed out');
+  const unrest = new Finding('final steps that failed or timed out');
+  let latestError = '';
+  const noteError = (error: unknown): void => {
+    if (String(error) !== latestError) say(String(error));
+    latestError = String(error);
+  };
   // Only what the load asked for counts, because the tasks of the schedule would look like progress for ever.
   const answered = (): number =>
     Object.values(load.figures.calls).reduce((sum, calls) => sum + calls.answered, 0);
@@ -45,9 +51,13 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
     run: () => Promise<unknown>,
     progress = (): number => 0,
   ): Promise<number | null> => {
-    const ms = await timed(run, progress);
-    say(`${what}: ${ms === null ? 'not in time' : `${(ms / 1_000).toFixed(1)} s`}`);
-    if (ms === null) unrest.note(what);
+    latestError = '';
+    const ms = await timed(run, progress).catch((error: unknown) => {
+      noteError(error);
+      return null;
+    });
+    say(`${what}: ${ms === null ? 'failed' : `${(ms / 1_000).toFixed(1)} s`}`);
+    if (ms === null) unrest.note(`${what}: ${latestError || 'not in time'}`);
     return ms;
   };
   const leaderAfterMs = await step('a request is acknowledged', () => load.untilAcknowledged(), answered);
@@ -64,9 +74,14 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
   await supervisor.end();
   let replicas: Awaited<ReturnType<typeof readReplicas>> = [];
   await step('the ledger is read on each server', async () => {
-    replicas = await readReplicas(servers, `CONCLAVE_${fleet.name}`);
+    replicas = await readReplicas(servers, `CONCLAVE_${fleet.name}`, noteError);
   });
-  const verified = await verifyLedger({ servers, fleet: fleet.name, log: silentLog });
+  let problems: readonly string[] = [];
+  // `verifyLedger` asks once, and any of the three streams may still be electing its leader.
+  await step('the ledger is verified', async () => {
+    const options = { servers, fleet: fleet.name, log: silentLog };
+    ({ problems } = await persistently(() => verifyLedger(options), noteError));
+  });
   const rest = [answeredMs, endedMs, sameMs];
   return {
     leaderAfterMs,
@@ -79,8 +94,8 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
       ...replicas.slice(0, 1).map((copy) => compareWithRead(copy, recorder.hashes)),
       {
         name: 'problems that `conclave verify` finds',
-        found: verified.problems.length,
-        evidence: verified.problems.slice(0, 10),
+        found: problems.length,
+        evidence: problems.slice(0, 10),
       },
     ],
   };

@@ -5,11 +5,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { lastLinesIn } from './evidence.ts';
 import { findIsolation } from './isolation.ts';
 import { problemsOf, type Report } from './report.ts';
 import type { RunOptions } from './run.ts';
 
 const program = fileURLToPath(new URL('./run.ts', import.meta.url));
+const STDERR_CHARACTERS = 6_000;
 
 export type LaunchOptions = Omit<RunOptions, 'loopbackBecause' | 'folder'>;
 
@@ -24,18 +26,32 @@ export async function launch(options: LaunchOptions): Promise<Report> {
     execPath,
     execArgv: [...words, '--import', new URL('../support/typescript.mjs', import.meta.url).href],
     env: { CONCLAVE_TEST_LOG: 'info', ...process.env, NODE_EXTRA_CA_CERTS: undefined },
+    stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
   });
-  // A run that fails prints its own error.
-  const ended = once(child, 'exit');
+  let stderr = '';
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    stderr = (stderr + text).slice(-STDERR_CHARACTERS);
+  });
+  const reports: Report[] = [];
+  child.on('message', (message: Report) => reports.push(message));
   const end = (): void => void child.kill('SIGKILL');
   process.once('exit', end);
-  const heard = once(child, 'message') as Promise<[Report]>;
-  const [report] = await Promise.race([heard, ended.then(() => [null] as const)]);
-  await ended;
+  // Unlike `exit`, this event comes after the last message and the last output.
+  await once(child, 'close');
   process.off('exit', end);
-  if (report === null) throw new Error(`the run ended before it was over; its evidence is in ${folder}`);
+  const [report] = reports;
+  if (report === undefined) {
+    const how = child.signalCode ?? `exit code ${child.exitCode}`;
+    throw new Error(
+      `the run ended without a report (${how}): ${stderr.trim()}\n${lastLinesIn(folder)}\nits evidence is in ${folder}`,
+    );
+  }
+  process.stderr.write(stderr);
   if (problemsOf(report).length === 0 && process.env['KEEP_LOGS'] === undefined)
     rmSync(folder, { recursive: true, force: true });
-  else process.stdout.write(`the logs, the errors, the history and the stores are in ${folder}\n`);
+  else
+    process.stdout.write(
+      `${lastLinesIn(folder)}\nthe logs, the errors, the history and the stores are in ${folder}\n`,
+    );
   return report;
 }

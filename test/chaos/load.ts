@@ -8,6 +8,7 @@ import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../src/index.ts';
 import type { PublicEvent } from './audit.ts';
+import { persistently } from './persistently.ts';
 import { NOTES } from './workflows.ts';
 
 export interface LoadOptions {
@@ -123,17 +124,7 @@ export function startLoad({
     const { id, status, result } = await counted(calls.outcomes, 1, handle.outcome());
     tell({ kind: 'ended', id, status, result: result ?? null });
   };
-  const persistently = async <T>(call: () => Promise<T>): Promise<T> => {
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        if (!(error instanceof ConclaveError) || !error.isRetryable) throw error;
-        refuse(error);
-        await delay(TURN_MS);
-      }
-    }
-  };
+  const retried = <T>(call: () => Promise<T>): Promise<T> => persistently(call, refuse);
   const submit = async (tasks: number): Promise<void> => {
     const marks = Array.from({ length: tasks }, () => mark++);
     outstanding += tasks;
@@ -165,9 +156,7 @@ export function startLoad({
   const askOne = async (type = 'echo', payload = {}): Promise<TaskHandle> => {
     const given = mark++;
     const input = { type, payload: { mark: given, ...payload }, idempotencyKey: `after-${given}` };
-    const handle = await persistently(() =>
-      counted(calls.tasks, 1, fleet.submit({ ...input, maxRetries: 20 })),
-    );
+    const handle = await retried(() => counted(calls.tasks, 1, fleet.submit({ ...input, maxRetries: 20 })));
     tell({ kind: 'accepted', mark: given, id: handle.id });
     track(follow(handle));
     return handle;
@@ -175,7 +164,7 @@ export function startLoad({
   const mayCancel = async (handle: TaskHandle): Promise<void> => {
     if (random.next() >= CANCELLED_SHARE) return;
     await delay(random.below(400));
-    await persistently(() => handle.cancel()).catch((error: unknown) => {
+    await retried(() => handle.cancel()).catch((error: unknown) => {
       if (!['ALREADY_ENDED', 'NOT_FOUND'].includes((error as ConclaveError).code)) throw error;
     });
   };
@@ -187,7 +176,7 @@ export function startLoad({
       const handle = await askOne('workflow', { sleepMs: 500, isSaga });
       if (isSaga) await mayCancel(handle);
       for (const number of isSaga ? [] : NOTES)
-        await persistently(() => handle.send({ type: 'note', number }, { idempotencyKey: `note-${number}` }));
+        await retried(() => handle.send({ type: 'note', number }, { idempotencyKey: `note-${number}` }));
     } finally {
       outstanding -= 1;
     }
@@ -197,7 +186,7 @@ export function startLoad({
       .update(random.id())
       .digest('hex');
     const handle = await askOne('workflow', { sleepMs: ARCHIVE_SLEEP_MS, file });
-    await persistently(() => handle.send({ file }, { idempotencyKey: 'file' }));
+    await retried(() => handle.send({ file }, { idempotencyKey: 'file' }));
   };
   let archivedAt = -Infinity;
   const turn = (sinceMs: number): void => {
@@ -240,7 +229,7 @@ export function startLoad({
     stop: async () => {
       clearInterval(timer);
       stoppedAt ??= performance.now();
-      await persistently(() => fleet.schedule(SCHEDULE, null));
+      await retried(() => fleet.schedule(SCHEDULE, null));
       while (pending.size > 0) await Promise.all(pending);
     },
   };

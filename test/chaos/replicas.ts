@@ -39,15 +39,16 @@ const API_MS = 5_000;
 /** The number of concurrent reads. */
 const WINDOW = 64;
 
-/** The stream must not be written meanwhile. */
+/** The stream must not be written meanwhile. `onRetry` gets each error after which a replica is read again. */
 export async function readReplicas(
   servers: readonly string[],
   stream: string,
+  onRetry: (error: unknown) => void = () => undefined,
 ): Promise<readonly ReplicaCopy[]> {
-  const nc = await connect({ servers: [...servers] });
+  const nc = await connect({ servers: [...servers], waitOnFirstConnect: true });
   try {
     const copies: ReplicaCopy[] = [];
-    for (const server of serverNames) copies.push(await readReplica(nc, stream, server));
+    for (const server of serverNames) copies.push(await readReplica(nc, stream, server, onRetry));
     return copies;
   } finally {
     await nc.close();
@@ -55,7 +56,12 @@ export async function readReplicas(
 }
 
 /** Retries if the leader changed during the read. */
-async function readReplica(nc: NatsConnection, stream: string, server: ServerName): Promise<ReplicaCopy> {
+async function readReplica(
+  nc: NatsConnection,
+  stream: string,
+  server: ServerName,
+  onRetry: (error: unknown) => void,
+): Promise<ReplicaCopy> {
   for (;;) {
     try {
       const info = await untilLedBy(nc, stream, server);
@@ -64,8 +70,9 @@ async function readReplica(nc: NatsConnection, stream: string, server: ServerNam
       const after = await infoOf(nc, stream);
       if (after.cluster?.leader === server && after.state.last_seq === last)
         return { server, first, last, slots };
-    } catch {
+    } catch (error) {
       // Requests go unanswered during a leader change.
+      onRetry(`server ${server}: ${String(error)}`);
       await pause();
     }
   }

@@ -22,6 +22,7 @@ import { prepareLoopback, prepareNamespaces, type Place } from './network.ts';
 import { setLimitsAndSchedule, startLoad } from './load.ts';
 import { judge } from './availability.ts';
 import { injectFaults } from './nemesis.ts';
+import { persistently } from './persistently.ts';
 import { startRecorder } from './recorder.ts';
 import { Recovery } from './recovery.ts';
 import { problemsOf, type Report } from './report.ts';
@@ -119,23 +120,23 @@ async function run({
   });
   say('all agents have joined');
 
-  const recorder = await startRecorder(servers.urls, FLEET, audit, (sequence, entry) =>
-    evidence.noteEntry(sequence, entry),
+  const noteError = (error: unknown): void => evidence.noteError(error);
+  const recorder = await persistently(
+    () => startRecorder(servers.urls, FLEET, audit, (sequence, entry) => evidence.noteEntry(sequence, entry)),
+    noteError,
   );
-  const fleet = await connectFleet({
-    servers: servers.urls,
-    fleet: FLEET,
-    timeoutMs: 60_000,
-    log: silentLog,
-  });
-  await setLimitsAndSchedule(fleet, tasksPerSecond);
+  const fleet = await persistently(
+    () => connectFleet({ servers: servers.urls, fleet: FLEET, timeoutMs: 60_000, log: silentLog }),
+    noteError,
+  );
+  await persistently(() => setLimitsAndSchedule(fleet, tasksPerSecond), noteError);
   const load = startLoad({
     fleet,
     random: random.fork('load'),
     tasksPerSecond,
     proposalsPerSecond: PROPOSALS_PER_SECOND,
     tell: (told) => audit.told(told),
-    onRefusal: (error) => evidence.noteError(error),
+    onRefusal: noteError,
   });
   const recovery = new Recovery({
     untilAcknowledged: () => load.untilAcknowledged(),

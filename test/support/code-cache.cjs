@@ -30,8 +30,10 @@ Module.prototype._compile = function (code, file, ...rest) {
 function save() {
   for (const [kept, script] of unsaved) {
     mkdirSync(folder, { recursive: true });
-    writeFileSync(`${kept}.${process.pid}`, script.createCachedData());
-    renameSync(`${kept}.${process.pid}`, kept);
+    // Processes in different namespaces can have the same id.
+    const written = `${kept}.${process.pid}.${process.hrtime.bigint()}`;
+    writeFileSync(written, script.createCachedData());
+    renameSync(written, kept);
   }
   unsaved.clear();
 }

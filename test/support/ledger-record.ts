@@ -2,34 +2,59 @@
  * Records every entry of a fleet's ledger, including those purged later, and reads its current snapshots. Start it before the
  * first purge.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Entry } from '../../src/domain/base/events.ts';
 import { restore, type Restored } from '../../src/domain/fleet/snapshot.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { LedgerSource } from '../../src/runtime/reads/past/ledger-source.ts';
 import { decodeTrusted } from '../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
+
+const GAP_PAUSE_MS = 500;
 
 /** Delivers the bytes of every entry from the first, in order. The stream must exist. */
 export async function watchLedger(
   servers: string | readonly string[],
   fleet: string,
   hear: (sequence: number, data: Uint8Array) => void,
-): Promise<NatsPorts> {
+): Promise<Pick<NatsPorts, 'ledger' | 'close'>> {
   const address = { servers, role: 'test', id: 'record' };
   const ports = await openNatsPorts({ ...address, fleet, mayCreate: false, log: silentLog });
+  const source = new LedgerSource(ports.ledger);
   let next = 1;
+  let isClosed = false;
   const follow = (): void => {
-    ports.ledger.follow(next, {
+    if (isClosed) return;
+    const following = ports.ledger.follow(next, {
       entry: (sequence, data) => {
-        next = sequence + 1;
-        hear(sequence, data);
+        if (sequence === next) {
+          next += 1;
+          hear(sequence, data);
+        } else {
+          following.close();
+          void followAfterGap();
+        }
       },
       stopped: follow,
     });
   };
+  // A consumer also skips the entries that a damaged replica cannot read. Only purged ones are given up.
+  const followAfterGap = async (): Promise<void> => {
+    const { first } = await source.ends().catch(() => ({ first: next }));
+    if (first > next) next = first;
+    else await delay(GAP_PAUSE_MS);
+    follow();
+  };
   follow();
-  return ports;
+  return {
+    ledger: ports.ledger,
+    close: () => {
+      isClosed = true;
+      return ports.close();
+    },
+  };
 }
 
 export interface LedgerRecord {

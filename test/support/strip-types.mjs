@@ -2,10 +2,9 @@
  * A module hook that turns types into blanks, so that every line and column stays where it is. Every test process loads some thousand
  * sources, so the results are kept under the digest of their source. `npm ci` empties that cache, also when it changes the compiler.
  */
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { threadId } from 'node:worker_threads';
 
 const folder = join(import.meta.dirname, '../../node_modules/.cache/stripped-types');
 
@@ -16,8 +15,8 @@ export async function load(url, context, next) {
   if (!existsSync(kept)) {
     const { transformSync } = await import('@swc/wasm-typescript');
     const { code } = transformSync(source.toString(), { mode: 'strip-only', filename: url });
-    // Another process must never read half a file.
-    const written = `${kept}.${process.pid}.${threadId}`;
+    // Another process must never read half a file. A process id is no unique name, because some tests have a namespace of their own.
+    const written = `${kept}.${randomUUID()}`;
     mkdirSync(folder, { recursive: true });
     writeFileSync(written, code);
     renameSync(written, kept);
