@@ -213,6 +213,14 @@ test('fleet.retry', async () => {
   expect((await task.outcome()).attempt).toBe(2);
 });
 
+test('fleet.planRetry', async () => {
+  const task = await fleet.submit(scan, { path: '/gone' }, { maxRetries: 0 });
+  await task.outcome();
+  const { repeats } = await fleet.planRetry(task.id, { fresh: true });
+  expect(repeats).toEqual([]);
+  await fleet.delete(task.id);
+});
+
 test('fleet.retryMany', async () => {
   const { count } = await fleet.retryMany({ type: 'scan', status: 'failed' });
   expect(count).toBe(3);

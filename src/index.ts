@@ -118,6 +118,7 @@ export type { Scope, TokenEntry } from './http/access/tokens.ts';
 export type { TaskChoice } from './domain/tasks/filters.ts';
 export type { TaskOptionValues } from './domain/tasks/options.ts';
 export { RetryLater, type RetryLaterOptions } from './runtime/agent/attempts/retry-later.ts';
+export type { RetryPlan } from './domain/tasks/decide-retry.ts';
 export { ChildFailed } from './sdk/steps/errors/child-failed.ts';
 export { Cancelled } from './sdk/steps/errors/cancelled.ts';
 export type { Continuation } from './sdk/steps/continuation.ts';

@@ -18,6 +18,7 @@ import { listAgents, sendAdminCommand, triggerElection } from './fleet/admin.ts'
 import { FleetSession, type FleetOptions } from './fleet/session.ts';
 import { submitMany, submitOne, submitToEach } from './fleet/submit.ts';
 import {
+  planRetry,
   cancelTask,
   deleteTask,
   changeTasks,
@@ -75,6 +76,7 @@ import {
   type StatechartFilter,
 } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
+import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
 
 /** Operations that have no `Fleet` method of their own name. */
 type WithoutMethod =
@@ -273,10 +275,15 @@ export class Fleet {
   /**
    * Runs a failed task again with a fresh retry budget, together with the failed children that it waits for. It keeps its saved
    * values, messages and children, unless `options` say otherwise. Throws `NOT_FOUND`, `INVALID` for an unknown step, or `CONFLICT`
-   * if the task has not failed, was not approved, has lost its name, or was ended by a stored failure, which needs `from` or `fresh`.
+   * if the task has not failed, was not approved, has lost its name, or was ended by a stored failure, which needs `only`, `from` or `fresh`.
    */
   retry(id: string, options: RetryOptions = {}): Promise<void> {
     return retryTask(this.#session, id, options);
+  }
+
+  /** The dry run of `retry`: lists the saved steps that it would repeat, and changes nothing. Throws as `retry` does. */
+  planRetry(id: string, options: RetryOptions = {}): Promise<RetryPlan> {
+    return planRetry(this.#session, id, options);
   }
 
   /** Runs the selected failed tasks again, in batches like `cancelMany`. Skips and counts those that `retry` refuses, and children whose parent no longer waits for them. */

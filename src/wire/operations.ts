@@ -27,6 +27,7 @@ import {
   CancelSchema,
   OneTaskSchema,
   OutcomesSchema,
+  RetryPlanSchema,
   RetrySchema,
   TasksSchema,
 } from './messages/tasks.ts';
@@ -139,7 +140,11 @@ const withOwnSubject = {
   },
   retry: {
     asks: RetrySchema,
-    answers: Type.Object({ id: Id, warnings: Type.Optional(Type.Array(Type.String())) }),
+    answers: Type.Object({
+      id: Id,
+      plan: Type.Optional(RetryPlanSchema),
+      warnings: Type.Optional(Type.Array(Type.String())),
+    }),
   },
   outcomes: {
     asks: OutcomesSchema,

@@ -1,5 +1,5 @@
 /** Workflows and machines for agents of 0.3.0 and of the working tree. Steps and actions return the version that ran them. */
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -63,6 +63,50 @@ const workflows = {
   },
 };
 
+/** Each effect is a line in the file that the payload names. */
+const effectsOf =
+  ({ payload }, { step }) =>
+  (name, result = () => name, options = {}) =>
+    step(name, (info) => (appendFileSync(payload, `${name}\n`), result(info)), options);
+
+class Declined extends Error {}
+const decline = () => Promise.reject(new Declined('no funds'));
+
+/** They use what 0.3.0 lacks. Each round of an order is replayed by every later agent. */
+const journaled = () => [
+  defineTask('order', { cleanupMs: DAY_MS }).handle(async (task, context) => {
+    const { call, receive, sleep, step } = context;
+    const effect = effectsOf(task, context);
+    const rounds = async () => {
+      for (let i = 0; ; i += 1) {
+        const paid = await effect(`card ${i}`, decline, { errors: [Declined] }).catch((error) =>
+          effect(error instanceof Declined ? `wallet ${i}` : `alert ${i}`),
+        );
+        await step(`pack ${i}`, () => Promise.all([effect(`box ${i}`), effect(`label ${i}`)]));
+        await step(`flaky ${i}`, ({ attempt }) => (attempt === 1 ? decline() : null), {
+          retries: 1,
+          backoff: { firstMs: 1 },
+        });
+        const winner = await Promise.race([
+          sleep(`limit ${i}`, DAY_MS),
+          call(`quote ${i}`, { type: 'echo', payload: 'quote' }),
+        ]);
+        await receive(`next ${i}`, { type: `next ${i}` });
+        await effect(`${winner} by ${paid}`);
+      }
+    };
+    await Promise.allSettled([call('rent', { type: 'rental', payload: task.payload }), rounds()]);
+    await effect('refund');
+    await receive('refunded', { type: 'refunded' });
+    await effect('close');
+  }),
+  defineTask('rental', { cleanupMs: DAY_MS }).handle(async (task, context) => {
+    const effect = effectsOf(task, context);
+    await effect('create');
+    await context.sleep('use', DAY_MS).finally(() => effect('destroy'));
+  }),
+];
+
 const noted = assign({ versions: ({ context }) => [...context.versions, VERSION] });
 const machine = (type, config) =>
   defineMachine(
@@ -96,6 +140,7 @@ const machines = [
 export const tasks = Object.fromEntries(
   [
     ...Object.entries(workflows).map(([type, run]) => defineTask(type).handle(run)),
+    ...(VERSION === '0.3.0' ? [] : journaled()),
     ...machines.map((each) => each.handle()),
   ].map(({ type, handler }) => [type, handler]),
 );

@@ -1,5 +1,5 @@
 /** Real processes of releases 0.3.0 and 0.4.0 beside those of the working tree, with open workflows and machines. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -111,7 +111,7 @@ async function fleetNamed(fleet: string, earlier = release, settings: Record<str
 
   const untilFormat = (format: number) =>
     expect.poll(async () => (await client.status()).format?.current).toBe(format);
-  return { old, address, client, start, openWork, untilFormat };
+  return { old, oldClient, folder, address, client, start, openWork, untilFormat };
 }
 
 describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
@@ -200,6 +200,80 @@ describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
 });
 
 describe.skipIf(previous === null)('a fleet with agents of 0.4.0', () => {
+  test('is replaced process by process, rolled back and upgraded: no attempt fails, and no effect repeats', async () => {
+    const { old, oldClient, folder, address, client, start, untilFormat } = await fleetNamed(
+      'orders',
+      previous,
+    );
+    const agents = new Map<string, Running>();
+    for (const id of ['a', 'b']) agents.set(id, await start(id, { version: PREVIOUS }));
+    await untilFormat(4);
+
+    let orders = 0;
+    const openOrder = async (agent: string) => {
+      const file = join(folder, `order ${(orders += 1)}`);
+      const task = await oldClient.submit({
+        type: 'order',
+        payload: file,
+        maxRetries: 0,
+        requiredCapabilities: [agent],
+      });
+      const expected = ['create'];
+      let round = 0;
+      const reaches = async (type: string | null, ...effects: string[]) => {
+        expected.push(...effects);
+        await expect
+          .poll(() => oldClient.workflow(task.id))
+          .toMatchObject(type === null ? { status: 'cancelled' } : { wake: { messages: [type] } });
+        await expect
+          .poll(() => readFileSync(file, 'utf8').trim().split('\n').sort())
+          .toEqual(expected.sort());
+      };
+      const reachesRound = () =>
+        reaches(`next ${round}`, ...['card', 'wallet', 'box', 'label'].map((name) => `${name} ${round}`));
+      await reachesRound();
+      return {
+        advance: async () => {
+          await task.send({ type: `next ${round}` });
+          expected.push(`quote by wallet ${round}`);
+          round += 1;
+          await reachesRound();
+        },
+        cancel: () => task.cancel().then(() => reaches('refunded', 'destroy', 'refund')),
+        close: () => task.send({ type: 'refunded' }).then(() => reaches(null, 'close')),
+      };
+    };
+
+    const lasting = [await openOrder('a'), await openOrder('b')];
+    const replaceAll = async (to: Deployment, format: number) => {
+      for (const id of ['a', 'b']) {
+        const [open, cleaning] = await Promise.all([openOrder(id), openOrder(id)]);
+        await cleaning.cancel();
+        // A step that is killed between its effect and its save may rightly run again.
+        await expect
+          .poll(async () => (await client.status()).tasks.byStatus)
+          .toMatchObject({ pending: 0, assigned: 0, running: 0 });
+        agents.get(id)?.signal(id === 'a' ? 'SIGKILL' : 'SIGTERM');
+        await agents.get(id)?.ended;
+        agents.set(id, await start(id, to));
+        await expect
+          .poll(() => client.agent(id))
+          .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
+        await untilFormat(id === 'b' ? format : 4);
+        await Promise.all([open, ...lasting].map((each) => each.advance()));
+        await open.cancel();
+        await Promise.all([open.close(), cleaning.close()]);
+      }
+    };
+
+    await replaceAll({ version: NEW, formatMax: 4 }, 4);
+    expect(await old.verifyLedger(address)).toMatchObject({ problems: [] });
+    await replaceAll({ version: PREVIOUS }, 4);
+    await replaceAll({ version: NEW }, FORMAT_LATEST);
+    for (const order of lasting) await order.cancel().then(order.close);
+    expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
+  });
+
   test('wakes a cold workflow and a cold machine after an upgrade, a rollback and a raised format', async () => {
     // The ledger is not purged, because the test reads in it which tasks are cold.
     const coldAtOnce = {

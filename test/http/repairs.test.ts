@@ -21,6 +21,8 @@ async function start() {
     },
     tolerant: (_task, { call }) => call('pay', { type: 'pay', maxRetries: 0 }).catch(() => null),
     pay: down,
+    flaky: (_task, { step }) =>
+      step('pay', ({ attempt }) => (attempt === 1 ? down() : 1), { retries: 1, backoff: { firstMs: 1 } }),
   };
   const here = await site({ agents: [{ id: 'ada', slots: 8, tasks }] });
   const fleet = here.agents[0]?.fleet as Fleet;
@@ -54,6 +56,32 @@ test('a task that failed on a stored failure shows the step, and can be retried 
   expect((await run('retry', second)).stderr).toContain('stored failure of step ship');
   await run('retry', second, '--from', 'charge');
   expect(await fleet.handle(second).result()).toBe(4);
+});
+
+test('a retry has a dry run, and can repeat only the failed step', async () => {
+  const { call, fleet, run, ended } = await start();
+  const id = await ended('saga');
+  const retry = async (json: object) => (await call(`${root}/tasks/${id}/retry`, { json })).body;
+  expect(await retry({ from: 'charge', dry_run: true })).toMatchObject({
+    status: 'failed',
+    plan: { repeats: ['charge', 'ship', 'refund'], total: 3 },
+  });
+  expect((await run('retry', id, '--from', 'ship', '--dry-run')).stdout).toContain(
+    'would repeat ship, refund;',
+  );
+  expect((await fleet.task(id)).attempt).toBe(1);
+  expect((await run('retry', id, '--only', 'ship')).stderr).toMatch(/stays done.*refund/);
+  await fleet.handle(id).outcome();
+  expect(await retry({ only: 'ship', dry_run: true })).toMatchObject({ plan: { repeats: ['ship'] } });
+});
+
+test("the errors of a step's earlier tries are shown", async () => {
+  const { call, run, ended } = await start();
+  const id = await ended('flaky');
+  expect((await call(`${root}/tasks/${id}/workflow?consistent=true`)).body).toMatchObject({
+    saved: [{ errors: [{ at: expect.any(Number), message: 'down' }] }],
+  });
+  expect((await run('task', id)).stdout).toMatch(/earlier try of.*\npay .* down/i);
 });
 
 test('a bulk retry skips a child whose parent has ended, and retrying the child alone warns', async () => {

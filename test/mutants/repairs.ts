@@ -5,6 +5,14 @@ const decisions = (name: string) => of('unit/retry-decisions', name);
 
 export const repairs: readonly Mutant[] = [
   {
+    rule: 'repairs, only',
+    breaks: 'only repeats a step that has completed',
+    file: 'src/domain/tasks/decide-retry.ts',
+    find: 'failed.includes(only)',
+    replace: 'true',
+    tests: of('simulation/repair-steps', 'only repeats one failed step of a pool of %i, with its key (%o)'),
+  },
+  {
     rule: 'waiting, repairs',
     breaks: 'a parent never gets the result of its retried child',
     file: 'src/domain/workflows/apply-retry.ts',

@@ -149,3 +149,49 @@ test("skip drops the event on which a machine failed, but nothing if a timer's a
   await pass(MINUTE);
   expect((await instance.snapshot()).context).toEqual({ n: 3 });
 });
+
+test.each([
+  [1, {}],
+  [3, {}],
+  [3, { coldAfterMs: 1, warmBytes: 1 }],
+])('only repeats one failed step of a pool of %i, with its key (%o)', async (width, settings) => {
+  let isDown = true;
+  const keys = [];
+  const pay =
+    (payee) =>
+    async ({ key }) => {
+      keys.push(key);
+      await sleep(payee === 1 ? 50 : 900 - 100 * payee);
+      if (payee === 1 && isDown) throw new Error('503');
+      return 'receipt '.repeat(200);
+    };
+  const { fleet, outcome, sleep, pass } = await stage(
+    {
+      payouts: async (_, { step }) => {
+        const [payees, errors] = [[0, 1, 2, 3, 4, 5].values(), [] as Error[]];
+        const work = async () => {
+          for (const payee of payees)
+            await step(`pay-${payee}`, pay(payee)).catch((error: unknown) => errors.push(error));
+        };
+        await Promise.all(Array.from({ length: width }, work));
+        if (errors.length > 0) throw new AggregateError(errors);
+      },
+    },
+    { settings },
+  );
+  const { id } = await outcome('payouts');
+  isDown = false;
+  await pass(MINUTE);
+  await expect(fleet.retry(id)).rejects.toThrow(/step pay-1.*`only`/);
+  expect(await fleet.planRetry(id, { only: 'pay-1' })).toMatchObject({
+    repeats: ['pay-1'],
+    warnings: [expect.stringContaining('pay-5')],
+  });
+  expect(await fleet.planRetry(id, { from: 'pay-1' })).toMatchObject({ total: width === 1 ? 5 : 6 });
+  await expect(fleet.retry(id, { only: 'pay-2' })).rejects.toThrow(/have failed: pay-1$/);
+  await expect(fleet.retry(id, { only: 'pay-1', fresh: true })).rejects.toThrow(/only must not/);
+  await pass(MINUTE);
+  await fleet.retry(id, { only: 'pay-1' });
+  expect(await fleet.handle(id).outcome()).toMatchObject({ status: 'completed', attempt: 2 });
+  expect(keys.slice(6)).toEqual([`${id}/pay-1`]);
+});

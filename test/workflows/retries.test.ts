@@ -73,3 +73,20 @@ test("the cause of ChildFailed is the child's error in every attempt, and its ou
   expect((await outcome('order')).result).toEqual({ name: 'Declined', message: 'no funds', code: 'card' });
   expect(seen).toEqual(Array(2).fill([true, { cents: 5 }]));
 });
+
+test.each(['step', 'failure'])(
+  'the record of a %s has the latest ten errors of earlier tries',
+  async (kind) => {
+    const charge = ({ attempt }) => (attempt === 13 && kind === 'step' ? 'done' : fail(`try ${attempt}`));
+    const { outcome, fleet } = await stage({
+      work: (_, { step }) =>
+        step('charge', charge, { retries: 12, backoff: { firstMs: 100, maxMs: HOUR } }).catch(() => null),
+    });
+    const { saved } = await fleet.workflow((await outcome('work')).id);
+    const { errors, startedAt } = saved.find((each) => each.kind === kind);
+    expect(errors.map(({ message }) => message)).toEqual(
+      Array.from({ length: 10 }, (_, i) => `try ${i + 3}`),
+    );
+    expect(errors.every(({ at }, i) => at > (errors[i - 1]?.at ?? startedAt))).toBe(true);
+  },
+);

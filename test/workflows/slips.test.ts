@@ -1,6 +1,8 @@
 /** Mistakes that must be loud, and waits that must not last for ever. */
 import { expect, test } from 'vitest';
 import { stage } from '../simulation/support/workflow-stage.ts';
+import { z } from 'zod';
+import { defineTask } from '../../src/index.ts';
 
 test.each([
   ['result.user', (user) => ({ user })],
@@ -42,3 +44,31 @@ test.each(['suspended', 'running'])(
     expect(await task.outcome()).toMatchObject({ result: { type: 'release' }, unread: 1_000 });
   },
 );
+
+const members = ['paid', 'closed'].map((type) => z.object({ type: z.literal(type), by: z.string() }));
+
+test.each([members[0], z.union(members), z.discriminatedUnion('type', members)])(
+  'a receive warns of the type that schema %# rules out',
+  async (messages) => {
+    const { outcome, fleet } = await stage([
+      defineTask('order', { messages }).handle(async (_, { sleep, receive }) => {
+        await sleep('first', 5_000);
+        await receive('payment', { type: ['paid', 'payed'], timeoutMs: 5_000 });
+      }),
+    ]);
+    const pieces = [];
+    for await (const piece of fleet.handle((await outcome('order')).id).output()) pieces.push(piece);
+    expect(JSON.stringify(pieces).match(/waits for the type \w+/g)).toEqual(['waits for the type payed']);
+  },
+);
+
+test('explain shows an attempt that waits for a limiter outside its steps', async () => {
+  let turn = Promise.resolve();
+  const { fleet, pass } = await stage({
+    work: (_, { step }) => (turn = turn.then(() => step('hold', () => new Promise(() => undefined)))),
+  });
+  const [first, second] = [await fleet.submit({ type: 'work' }), await fleet.submit({ type: 'work' })];
+  await pass(10_000);
+  expect((await fleet.explain(first.id)).text).toContain('in step hold');
+  expect((await fleet.explain(second.id)).text).toContain('in no step');
+});

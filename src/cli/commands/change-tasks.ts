@@ -4,13 +4,14 @@ import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { invalidField } from '../../domain/base/errors.ts';
-import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
+import type { BulkOptions, BulkResult, RetryPlan, TaskSelection } from '../../index.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { confirm, printWarnings, remark } from '../output/terminal.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf, recordId } from '../input/values.ts';
 import type { TaskView } from '../../wire/views/views.ts';
+import { namesAndRest } from '../../lib/name-list.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
@@ -19,6 +20,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly force?: true;
   readonly fresh?: true;
   readonly from?: string;
+  readonly only?: string;
   readonly skip?: true;
 }
 
@@ -61,9 +63,15 @@ export function addRetry(program: Command): void {
     program,
     'retry',
     'retry one failed task, or all that match a filter',
-    async ({ fleet, print, shared }, id, { fresh, from, skip }) => {
+    async ({ fleet, print, shared }, id, { fresh, from, only, skip, dryRun }) => {
+      if (dryRun === true) {
+        const plan = await fleet.planRetry(id, { fresh, from, only, skip });
+        printWarnings(shared.isJson, plan.warnings);
+        print({ id, ...plan }, () => planText(id, plan));
+        return;
+      }
       const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
-      await fleet.retry(id, { fresh, from, skip, onWarning });
+      await fleet.retry(id, { fresh, from, only, skip, onWarning });
       print({ id }, () => `task ${id} is queued for retry`);
     },
   )
@@ -72,7 +80,14 @@ export function addRetry(program: Command): void {
       '--from <step>',
       'with an id: forget this step and all that ended after it; also of a suspended task',
     )
+    .option('--only <step>', 'with an id: run this failed step again, and keep all others')
     .option('--skip', 'with an id: drop the message that made it fail');
+}
+
+function planText(id: string, { repeats, total, descendants }: RetryPlan): string {
+  const steps = total === 0 ? 'no saved step' : namesAndRest(repeats, total, repeats.length);
+  const below = descendants === 0 ? '' : `, and retry ${tasksOf(descendants)} below it`;
+  return `this retry of task ${id} would repeat ${steps}${below}; nothing was changed`;
 }
 
 export function addDelete(program: Command): void {
@@ -103,10 +118,13 @@ function addChange(
       'skip tasks that changed after this ledger entry',
       integer('before', { min: 0 }),
     )
-    .option('--dry-run', 'only count the matching tasks')
+    .option(
+      '--dry-run',
+      `only count the matching tasks${change === 'retry' ? '; with an id: list the steps that would be repeated' : ''}`,
+    )
     .option('--yes', 'do not ask for confirmation')
     .action(async (id: string | undefined, options: Options, command: Command) => {
-      checkChoice(id, options);
+      checkChoice(change, id, options);
       await withFleet(command, (connected) =>
         id === undefined ? changeMany(connected, change, options) : changeOne(connected, id, options),
       );
@@ -114,11 +132,13 @@ function addChange(
 }
 
 /** Requires either a task id or a filter, before connecting. Throws `INVALID`. */
-function checkChoice(id: string | undefined, options: object): void {
-  const first = [...filters, 'before', 'dryRun'].find((key) => key in options);
+function checkChoice(change: BulkChange, id: string | undefined, options: object): void {
+  const first = [...filters, 'before', ...(change === 'retry' ? [] : ['dryRun'])].find(
+    (key) => key in options,
+  );
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
-  const single = ['force', 'fresh', 'from', 'skip'].find((key) => key in options);
+  const single = ['force', 'fresh', 'from', 'only', 'skip'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
   if (id === undefined && !filters.some((key) => key in options))

@@ -34,9 +34,12 @@ const CONTEXT_WIDTH = 400;
 /** One block for each list that is not empty. */
 export function workflowText(task: TaskView, family: Family, now: number): Printable[] {
   const { workflow } = family;
-  return [stepsText(task, workflow, now), treeText(family), messagesText(workflow, now)].filter(
-    (block) => block.length > 0,
-  );
+  return [
+    stepsText(task, workflow, now),
+    triesText(workflow, now),
+    treeText(family),
+    messagesText(workflow, now),
+  ].filter((block) => block.length > 0);
 }
 
 /** The descendants that a task waits for, down to the one that holds it up. */
@@ -84,6 +87,25 @@ function stepsText(task: TaskView, { saved }: Workflow, now: number): Printable[
     ]);
   const table = tableOf(['step', 'kind', 'state', 'started', 'took', 'result'], rows);
   return [table, ...omitted(steps.length - rows.length, 'earlier')];
+}
+
+function triesText({ saved }: Workflow, now: number): Printable[] {
+  // A stored failure repeats the errors in the record of its step's tries.
+  const all = saved.flatMap(({ name, kind, errors = [] }) =>
+    kind === 'failure' ? [] : errors.map((each) => ({ name, ...each })),
+  );
+  if (all.length === 0) return [];
+  const rows = all
+    .slice(-STEPS_SHOWN)
+    .map(({ name, at, message }) => [
+      clipped(name, NAME_WIDTH),
+      ago(Math.min(at, now), now),
+      clipped(message, VALUE_WIDTH),
+    ]);
+  return [
+    tableOf(['earlier try of', 'failed', 'error'], rows),
+    ...omitted(all.length - rows.length, 'earlier'),
+  ];
 }
 
 function messagesText(workflow: Workflow, now: number): Printable[] {

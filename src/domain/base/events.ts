@@ -113,6 +113,8 @@ export interface Discards {
   readonly dropped?: readonly number[];
   /** This step, and what ended after it. Format 4. */
   readonly from?: string;
+  /** The latest failure and the tries of this step, and nothing else. Format 5. */
+  readonly only?: string;
 }
 
 export interface ErrorCause {

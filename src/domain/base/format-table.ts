@@ -97,6 +97,8 @@ export const formatTable = [
       awaitedChildren: 'a cleanup that waits for the cancelled descendants',
       childErrors: "the classes and fields of a child's error, for its parent",
       keptFailures: 'a new step that does not reset the count of failures',
+      failedTries: "the errors of a step's earlier tries",
+      singleRepairs: 'a retry of only the failed step',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
     },
   },

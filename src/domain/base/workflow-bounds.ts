@@ -64,3 +64,7 @@ export const SENDS_MAX = 1_000;
 export const UNREAD_STARTS_MAX = 1_000;
 /** A message's idempotency key outlives its window while it is among this many of its open recipient's latest messages. */
 export const KEYED_MESSAGES_KEPT = 10_000;
+
+/** How many errors of a step's earlier tries are kept, and the length of each. */
+export const FAILED_TRIES_KEPT = 10;
+export const TRY_ERROR_LENGTH_MAX = 200;

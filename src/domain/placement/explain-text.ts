@@ -236,6 +236,8 @@ function runText({ run, now, task }: Facts): string {
 
 function stepsText({ runningSteps = null }: Facts): string {
   if (runningSteps === null) return '';
+  if (runningSteps.total === 0)
+    return '; at its last heartbeat it was in no step, so it may be waiting for a limiter, a timer or I/O outside steps';
   return `; it is in ${runningSteps.total === 1 ? 'step' : 'steps'} ${runningStepsText(runningSteps)}`;
 }
 

@@ -47,7 +47,7 @@ export function emitChanges(
     commit,
     values: unlessEmpty(
       loggedValues(
-        changes.values.map((each) => storeSaved(context, each)),
+        changes.values.map((each) => storeSaved(context, withKeptErrors(context, each))),
         changes.edits,
       ),
     ),
@@ -85,6 +85,14 @@ export function emitChanges(
 function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChanges): TaskChanges['moves'] {
   if (moves === undefined || spec.options?.keepHistory === false) return undefined;
   return requireFormat(context, formatFor.history, 'a history') === null ? moves : undefined;
+}
+
+/** Nor is anything refused for the errors of a step's tries. */
+function withKeptErrors(context: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<RequestValue> {
+  if (saved.journal?.errors === undefined || requireFormat(context, formatFor.failedTries, 'errors') === null)
+    return saved;
+  const { errors: _, ...journal } = saved.journal;
+  return { ...saved, journal };
 }
 
 function storeSaved(context: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<LedgerValue> {

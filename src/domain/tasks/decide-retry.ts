@@ -2,9 +2,9 @@
 import { namesAndRest } from '../../lib/name-list.ts';
 import type { ChildMessage, DurableValue } from '../workflows/workflow-state.ts';
 import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
-import { forgottenBy, isForgottenKey, stepNamesOf } from '../workflows/forgetting.ts';
+import { forgottenBy, isForgottenKey, latestFailureOf, stepNamesOf } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
-import { requireFormat } from '../formats/format.ts';
+import { obstacleTo, requireFormat } from '../formats/format.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import { invalid } from '../base/errors.ts';
@@ -13,13 +13,13 @@ import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
-import { waitOf } from '../workflows/step-kinds.ts';
+import { isStepKind, recordKinds, waitOf } from '../workflows/step-kinds.ts';
 import { given } from '../base/fields.ts';
 import { needsRead } from '../base/stored-value.ts';
 
 export type RetryRequest = Omit<Discards, 'dropped'>;
 
-/** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from` or `fresh`. */
+/** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from`, `fresh` or `only`. */
 export interface RetryAdvice {
   readonly allows: 'any' | 'restart' | 'none';
   readonly text: string;
@@ -37,13 +37,13 @@ export function decideRetry(
   const { state } = context;
   const task = state.tasks.get(id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
-  const { from, fresh = false, skip = false } = request;
+  const { from, only, fresh = false, skip = false } = request;
   // An operator who retries a parent and then its child has asked for nothing else.
-  if (isRetriedWithParent(task) && from === undefined && !fresh && !skip)
+  if (isRetriedWithParent(task) && (from ?? only) === undefined && !fresh && !skip)
     return accepted([`task ${id} has already been retried with its parent, and is ${task.status}`]);
-  if (lackedByRetry(task, request) !== null)
-    return refused('LIMIT_REACHED', `task ${id} has just moved to the value stream; retry later`);
-  const refusal = refusalOfRetry(state, task, request);
+  const refusal =
+    refusalOfRetry(state, task, request) ??
+    (only === undefined ? null : requireFormat(context, formatFor.singleRepairs, 'a retry of only one step'));
   if (refusal !== null) return refusal;
   // If the format cannot be raised, the bound stays, and the task expires again with an error that says why.
   if (failedBeforeStart(state, task))
@@ -52,15 +52,7 @@ export function decideRetry(
     const obstacle = requireFormat(context, formatFor.repairs, 'a retry from a step');
     if (obstacle !== null) return from === undefined ? retryInOlderFormat(context, task, request) : obstacle;
   }
-  const discards: Discards = {
-    ...(fresh && { fresh }),
-    ...(from !== undefined && { from }),
-    ...(skip && task.durable !== undefined && { skip, dropped: skippedOf(state, task) }),
-  };
-  const { retried, stuck } = descendantsOf(state, task, discards);
-  const warnings = warningsOf(state, task, stuck);
-  if (discards.dropped?.length === 0 && retried.length === 0)
-    warnings.push(`no message made task ${id} fail, so none was dropped`);
+  const { discards, retried, warnings } = effectsOf(state, task, request);
   // The deepest go first. If the leader is lost between two entries, the task has not changed, and the request can be repeated.
   for (const child of retried) {
     context.emit({ type: 'task.retried', id: child.spec.id, ...context.asked, isWithParent: true });
@@ -70,13 +62,85 @@ export function decideRetry(
   return accepted(warnings);
 }
 
+function effectsOf(
+  state: FleetState,
+  task: Task,
+  { from, only, fresh = false, skip = false }: RetryRequest,
+): { readonly discards: Discards; readonly retried: readonly Task[]; readonly warnings: readonly string[] } {
+  const discards: Discards = {
+    ...(fresh && { fresh }),
+    ...given({ from, only }),
+    ...(skip && task.durable !== undefined && { skip, dropped: skippedOf(state, task) }),
+  };
+  const { retried, stuck } = descendantsOf(state, task, discards);
+  const warnings = warningsOf(state, task, stuck);
+  if (discards.dropped?.length === 0 && retried.length === 0)
+    warnings.push(`no message made task ${task.spec.id} fail, so none was dropped`);
+  const later = only === undefined ? [] : begunAfterFailure(task, only);
+  if (later.length > 0)
+    warnings.push(
+      `what began after the failure stays done, even if it has undone earlier steps: ${namesAndRest(later, later.length, STEPS_LISTED)}`,
+    );
+  return { discards, retried, warnings };
+}
+
+function begunAfterFailure({ durable }: Task, step: string): string[] {
+  if (durable === undefined) return [];
+  const order = latestFailureOf(durable.saved, step)?.journal?.order ?? Infinity;
+  return [...durable.saved.values()]
+    .filter(({ kind, journal }) => isStepKind(kind) && (journal?.after ?? 0) >= order)
+    .map(({ name }) => name);
+}
+
+/** What a retry would do. */
+export interface RetryPlan {
+  /** The saved steps and waits that it would forget, and so repeat. At most the first 100. */
+  readonly repeats: readonly string[];
+  /** How many there are in all. */
+  readonly total: number;
+  /** How many failed descendants it would retry in place. */
+  readonly descendants: number;
+  readonly warnings: readonly string[];
+}
+
+const REPEATS_LISTED = 100;
+
+/** The dry run of `decideRetry`. It emits nothing, and so does not raise the format either. */
+export function planOfRetry(context: DecisionContext, id: TaskId, request: RetryRequest): Verdict<RetryPlan> {
+  const { state } = context;
+  const task = state.tasks.get(id);
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
+  const refusal = refusalOfRetry(state, task, request);
+  if (refusal !== null) return refusal;
+  const format = request.only === undefined ? formatFor.repairs : formatFor.singleRepairs;
+  const obstacle =
+    (request.only ?? request.from) !== undefined && state.format < format
+      ? obstacleTo(context, format)
+      : null;
+  if (obstacle !== null) return refused('CONFLICT', `this retry needs ledger format ${format}: ${obstacle}`);
+  const { discards, retried, warnings } = effectsOf(state, task, request);
+  const saved = task.durable?.saved ?? new Map<string, DurableValue>();
+  const forgotten = discards.fresh === true ? saved : forgottenBy(saved, discards);
+  const repeats = [
+    ...stepNamesOf(
+      new Map([...saved].filter(([name, { kind }]) => forgotten.has(name) && kind !== undefined)),
+    ),
+  ];
+  return accepted({
+    repeats: repeats.slice(0, REPEATS_LISTED),
+    total: repeats.length,
+    descendants: retried.length,
+    warnings,
+  });
+}
+
 /** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
 export function lackedByRetry(
   task: Task,
-  { from, fresh, skip }: RetryRequest,
+  { from, only, fresh, skip }: RetryRequest,
 ): 'core' | DurableValue[] | null {
   const { status, segments, durable, cold } = task;
-  const isRestart = from !== undefined || fresh === true || skip === true;
+  const isRestart = (from ?? only) !== undefined || fresh === true || skip === true;
   if (segments === undefined || !isRestart || (status !== 'failed' && status !== 'suspended')) return null;
   if (cold !== undefined) return 'core';
   if (durable === undefined) return null;
@@ -130,12 +194,21 @@ function obstacleOf(state: FleetState, task: Task): RetryAdvice | null {
   const { isStored, step } = blameOf(task) ?? {};
   if (isStored !== true) return null;
   const failure = step === undefined ? 'a stored failure' : `the stored failure of step ${step}`;
-  const text = `task ${id} was ended by ${failure}, which every replay throws again; retry it with \`from\` and the name of a step, or with \`fresh\``;
+  const alone =
+    task.error?.name === CHILD_FAILED
+      ? ''
+      : 'with `only` and that step to repeat nothing else, unless later steps have undone earlier ones; otherwise ';
+  const text = `task ${id} was ended by ${failure}, which every replay throws again; retry it ${alone}with \`from\` and the name of a step, or with \`fresh\`; a dry run lists what those repeat`;
   return { allows: 'restart', text };
 }
 
-function refusalOfRetry(state: FleetState, task: Task, { from, fresh, skip }: RetryRequest): Refusal | null {
+function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): Refusal | null {
   const { status, spec } = task;
+  const { from, only, fresh, skip } = request;
+  if (lackedByRetry(task, request) !== null)
+    return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
+  if (only !== undefined && (from !== undefined || fresh === true || skip === true))
+    return wrongField('only', 'must not be given with from, fresh or skip');
   if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
   if (status !== 'failed' && (status !== 'suspended' || from === undefined || skip === true))
     return refused(
@@ -145,9 +218,11 @@ function refusalOfRetry(state: FleetState, task: Task, { from, fresh, skip }: Re
   const obstacle = obstacleOf(state, task);
   const isRestart = from !== undefined || fresh === true;
   const dropsCause =
-    skip === true && blameOf(task)?.message !== undefined && task.durable?.cleanup === undefined;
+    (only !== undefined || (skip === true && blameOf(task)?.message !== undefined)) &&
+    task.durable?.cleanup === undefined;
   if (obstacle !== null && (obstacle.allows === 'none' || !(isRestart || dropsCause)))
     return refused('CONFLICT', obstacle.text);
+  if (only !== undefined) return refusalOfOnly(task, only);
   if (from !== undefined) return refusalOfStep(task, from);
   return skip === true && !isRestart ? refusalOfSkip(state, task) : null;
 }
@@ -161,6 +236,26 @@ function refusalOfStep(task: Task, from: string): Refusal | null {
   const known =
     names.size === 0 ? 'it has none' : `its steps are ${namesAndRest([...names], names.size, STEPS_LISTED)}`;
   return wrongField('from', `must name a step of task ${task.spec.id}, not ${from}; ${known}`);
+}
+
+/** Later steps may depend on a result, so only a step that has none can run again by itself. */
+function refusalOfOnly(task: Task, only: string): Refusal | null {
+  const saved = task.durable?.saved ?? new Map<string, DurableValue>();
+  const stored = [...saved.values()].flatMap(({ kind, journal }) =>
+    kind === recordKinds.failure ? (journal?.of ?? []) : [],
+  );
+  const failed = [...new Set(stored.concat(blameOf(task)?.step ?? []))].filter(
+    (name) => !saved.has(name) || saved.get(name)?.kind === recordKinds.try,
+  );
+  if (failed.includes(only)) return null;
+  const known =
+    failed.length === 0
+      ? 'it has none'
+      : `these have failed: ${namesAndRest(failed, failed.length, STEPS_LISTED)}`;
+  return wrongField(
+    'only',
+    `must name a failed step of task ${task.spec.id}, not ${only} (a wait or a completed step needs from); ${known}`,
+  );
 }
 
 function wrongField(field: string, message: string): Refusal {

@@ -5,7 +5,7 @@ import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
-import { SUSPENDED_ATTEMPTS_KEPT } from '../base/workflow-bounds.ts';
+import { FAILED_TRIES_KEPT, SUSPENDED_ATTEMPTS_KEPT } from '../base/workflow-bounds.ts';
 import {
   addMessage,
   emptyWorkflow,
@@ -30,6 +30,7 @@ import { isStub, textIn, type NoValue, type StoredValue } from '../base/stored-v
 import { withEdit } from '../values/base-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
+import { recordKinds } from './step-kinds.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -61,7 +62,10 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       )
         task.failures = 0;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
-      setValue(durable, Object.assign({ at: state.at }, storedValueOf(durable, value)));
+      setValue(
+        durable,
+        Object.assign({ at: state.at }, storedValueOf(durable, value), withEarlierErrors(durable, value)),
+      );
     }
     durable.shown = event.shown ?? durable.shown;
     if (event.late !== undefined) {
@@ -87,6 +91,19 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       durable.enteredAt = state.at;
     durable.states = states;
   });
+}
+
+/** The record of a step's tries passes its errors on: to the next such record, and to the step's result or failure. */
+function withEarlierErrors(
+  { saved }: WorkflowState,
+  { name, kind, journal }: LoggedValue,
+): Pick<LoggedValue, 'journal'> | null {
+  if (journal === undefined) return null;
+  const earlier = saved.get(kind === recordKinds.failure ? (journal.of ?? name) : name)?.journal?.errors;
+  if (earlier === undefined) return null;
+  return {
+    journal: { ...journal, errors: [...earlier, ...(journal.errors ?? [])].slice(-FAILED_TRIES_KEPT) },
+  };
 }
 
 function storedValueOf({ saved }: WorkflowState, logged: LoggedValue): NamedValue<StoredValue> {

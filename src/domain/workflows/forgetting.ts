@@ -23,7 +23,8 @@ export function stepNamesOf(saved: Saved): Set<string> {
 }
 
 /** The names that a retry forgets: the step `from`, or the wait that read a dropped message, and what ended after it. */
-export function forgottenBy(saved: Saved, { from, dropped = [] }: Discards): Set<string> {
+export function forgottenBy(saved: Saved, { from, only, dropped = [] }: Discards): Set<string> {
+  if (only !== undefined) return new Set([only, latestFailureOf(saved, only)?.name ?? only]);
   const forgotten = new Set(from === undefined ? [] : [from]);
   for (const { name, journal } of saved.values())
     if (journal?.message !== undefined && dropped.includes(journal.message.number)) forgotten.add(name);
@@ -40,6 +41,11 @@ export function forgottenBy(saved: Saved, { from, dropped = [] }: Discards): Set
     places.filter(({ order }) => order === undefined),
   );
   return forgotten;
+}
+
+/** A name that is used again has a stored failure for each use. */
+export function latestFailureOf(saved: Saved, step: string): DurableValue | undefined {
+  return [...saved.values()].findLast(({ kind, journal }) => kind === 'failure' && journal?.of === step);
 }
 
 /** Whether the child or vote with this key was started by a forgotten wait. */

@@ -336,9 +336,15 @@ function countLarge(totals: Totals, stored: StoredValue | NoValue, sign: Sign, s
 
 export function journalBytes(journal: JournalEntry | undefined): number {
   if (journal === undefined) return 0;
-  const { of, beside, message } = journal;
+  const { of, beside, message, errors } = journal;
   const read = message === undefined ? 0 : bytesInSnapshot.message + valueBytes(message.type);
-  return bytesInSnapshot.journal + valueBytes(of) + valueBytes(beside) + read;
+  return (
+    bytesInSnapshot.journal +
+    valueBytes(of) +
+    valueBytes(beside) +
+    read +
+    (errors === undefined ? 0 : valueBytes(errors))
+  );
 }
 
 function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void {

@@ -58,6 +58,8 @@ export interface JournalEntry {
   readonly hasErrors?: true;
   /** Why the work has no result. */
   readonly mark?: JournalMark;
+  /** The latest tries that failed and were followed by another, oldest first. An event has only the new ones. Format 5. */
+  readonly errors?: readonly { readonly at: number; readonly message: string }[];
 }
 
 /**

@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type TaskInput, withLargeValues } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
 import type { RetryRequest } from '../../domain/tasks/decide-retry.ts';
-import { CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
+import { RetryPlanSchema, CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
 import { given } from '../../domain/base/fields.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
 import type { TasksPage, TaskView } from '../../wire/views/views.ts';
@@ -38,6 +38,7 @@ const retried = {
   ...changed,
   properties: {
     ...changed.properties,
+    plan: { ...(RetryPlanSchema as object) },
     warnings: {
       type: 'array',
       items: { type: 'string' },
@@ -241,16 +242,20 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 }
 
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  const { fresh, from, skip } = RetrySchema.properties;
+  const { fresh, from, only, skip, dryRun } = RetrySchema.properties;
   // Other fields are allowed, because earlier releases ignored the body.
   const body = {
     anyOf: [
-      { type: 'object', properties: { fresh, from, skip }, additionalProperties: true },
+      {
+        type: 'object',
+        properties: { fresh, from, only, skip, dry_run: dryRun },
+        additionalProperties: true,
+      },
       { type: 'null' },
     ],
     examples: [{ fresh: true }],
   };
-  app.post<ById & { Body: RetryRequest | null | undefined }>(
+  app.post<ById & { Body: (RetryRequest & { dry_run?: boolean }) | null | undefined }>(
     `${path}/:task_id/retry`,
     writing('operate', {
       operationId: 'retryTask',
@@ -258,14 +263,28 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
       summary: 'Retry a failed task, or a suspended one from a step',
       params: byId('task_id'),
       body,
-      response: { 200: answers('queued again', retried), ...problems(404, 409) },
+      response: {
+        200: answers('queued again, or unchanged after a dry run', retried),
+        ...problems(404, 409),
+      },
     }),
     async (request, reply) => {
       const { task_id: id } = request.params;
-      const how = given({ fresh: request.body?.fresh, from: request.body?.from, skip: request.body?.skip });
-      const { warnings } = await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
+      const asked = request.body ?? {};
+      const how = given({
+        fresh: asked.fresh,
+        from: asked.from,
+        only: asked.only,
+        skip: asked.skip,
+        dryRun: asked.dry_run,
+      });
+      const { warnings, plan } = await writes.write({ request, reply }, 'retry', {
+        id,
+        ...how,
+        key: freshKey(),
+      });
       const task = shapes.task.outward((await latestTask(queries, id)) ?? { id });
-      return reads.answer(reply, { ...task, ...given({ warnings }) });
+      return reads.answer(reply, { ...task, ...given({ warnings, plan }) });
     },
   );
 }

@@ -3,11 +3,13 @@
  * is never stored. Its size per heartbeat is bounded, and what does not fit is omitted.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
-import { currentAttempt, type Task } from '../../domain/base/state.ts';
+import { currentAttempt, type FleetState, type Task } from '../../domain/base/state.ts';
 import { encode } from '../../wire/encoding/codec.ts';
 import { NOTE_LENGTH_MAX, type Heartbeat } from '../../wire/messages/heartbeats.ts';
 import type { ProgressView, TaskView } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
+import { isStepKind } from '../../domain/workflows/step-kinds.ts';
 
 export interface Progress {
   /** 0–1. */
@@ -85,4 +87,14 @@ export function runningStepsOf(
   return steps === undefined
     ? null
     : { names: steps.names, ...(steps.since && { since: steps.since }), total: steps.total };
+}
+
+/** Whether a workflow's agent has reported its attempt without a step. Before its first step, only other tasks of its type show that it has steps. */
+export function isInNoStep({ tasks }: FleetState, task: Task, roster: Pick<Roster, 'get'>): boolean {
+  const { spec, durable } = task;
+  const { running = [], steps = [] } = heartbeatAbout(task, roster) ?? {};
+  if (!running.some(({ id, attempt }) => id === spec.id && attempt === task.attempt)) return false;
+  if (steps.some(({ id }) => id === spec.id)) return false;
+  for (const { kind } of durable?.saved.values() ?? []) if (isStepKind(kind)) return true;
+  return steps.some(({ id }) => tasks.get(id as TaskId)?.spec.type === spec.type);
 }

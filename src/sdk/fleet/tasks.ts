@@ -29,6 +29,8 @@ import type { TaskView } from '../../wire/views/views.ts';
 import { addressIn, withLargeValues } from '../requests/large-values.ts';
 import { plainAwait, untilAborted } from '../requests/awaiter.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
+import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
+import { present } from '../../lib/assert.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -118,19 +120,39 @@ export async function deleteTask({ caller, random }: FleetSession, id: string): 
   });
 }
 
-export async function retryTask(
-  { caller, random, log }: FleetSession,
+export async function retryTask(session: FleetSession, id: string, options: RetryOptions): Promise<void> {
+  const { warnings = [] } = await askForRetry(session, { id, key: session.random.id() }, options);
+  const { onWarning = (warning: string) => session.log.warn({ task: id }, warning) } = options;
+  for (const warning of warnings) onWarning(warning);
+}
+
+export async function planRetry(
+  session: FleetSession,
   id: string,
   options: RetryOptions,
-): Promise<void> {
-  checkNames<RetryOptions>(options, { fresh: flag, from: true, skip: flag, onWarning: callback });
-  const { fresh, from, skip, onWarning = (warning: string) => log.warn({ task: id }, warning) } = options;
+): Promise<RetryPlan> {
+  const { plan } = await askForRetry(session, { id, dryRun: true }, options);
+  return present(plan, 'plan of the retry of task ', id);
+}
+
+function askForRetry(
+  { caller }: FleetSession,
+  request: { readonly id: string; readonly key?: string; readonly dryRun?: true },
+  options: RetryOptions,
+): Promise<{ readonly plan?: RetryPlan; readonly warnings?: readonly string[] }> {
+  if (isRecord(options) && 'dryRun' in options)
+    throw invalidField('dryRun', 'is unknown: fleet.planRetry is the dry run of a retry');
+  checkNames<RetryOptions>(options, { fresh: flag, from: true, only: true, skip: flag, onWarning: callback });
+  const { fresh, from, only, skip } = options;
   // An older leader rejects the fields that it does not know.
-  const discards = { ...(fresh === true && { fresh }), ...(skip === true && { skip }), ...given({ from }) };
-  const answer = await caller.call('retry', { id, key: random.id(), ...discards }).catch((error: unknown) => {
+  const discards = {
+    ...(fresh === true && { fresh }),
+    ...(skip === true && { skip }),
+    ...given({ from, only }),
+  };
+  return caller.call('retry', { ...request, ...discards }).catch((error: unknown) => {
     throw explainOlderRetry(error);
   });
-  for (const warning of answer.warnings ?? []) onWarning(warning);
 }
 
 export async function sendToTask(

@@ -145,6 +145,8 @@ export interface RetryOptions {
    * cancelled, and their messages are unread again. The task may also be suspended. Default: after its last saved step.
    */
   readonly from?: string | undefined;
+  /** Runs the failed step of this name again, with the same key, although its failure is stored. All other steps stay done. Default none. */
+  readonly only?: string | undefined;
   /** Drops the message that made it fail. After `ChildFailed`, submits again the children that cannot be retried. Default false. */
   readonly skip?: boolean | undefined;
   /** Gets each warning, for example that the task's parent no longer waits for it. Default: the fleet's log gets them. */

@@ -105,6 +105,12 @@ const SavedViewSchema = Closed({
   ),
   endedAt: Type.Optional(Nullable(Type.Number(), 'when it ended; null while it is open')),
   tries: Type.Optional(Count('tries of a step that have ended')),
+  errors: Type.Optional(
+    Type.Array(
+      Closed({ at: Time('when the try failed'), message: Text('the beginning of its error') }),
+      described('the latest ten tries that failed and were followed by another, oldest first'),
+    ),
+  ),
   step: Type.Optional(Text('the step that failed, or that this one ran in')),
   mark: Type.Optional(words(journalMarks, 'why it has no result')),
   value: Type.Unknown(described('the value; null if there is a preview')),

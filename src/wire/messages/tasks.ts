@@ -58,8 +58,27 @@ export const RetrySchema = Closed({
       description: 'forget this step and all that ended after it; the task may also be suspended',
     }),
   ),
+  only: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: NAME_LENGTH_MAX,
+      description: 'run this failed step again with the same key, and keep all others',
+    }),
+  ),
+  dryRun: Type.Optional(Type.Boolean({ description: 'change nothing, and answer with a plan' })),
   key,
 });
+export const RetryPlanSchema = Type.Object(
+  {
+    repeats: Type.Array(Type.String(), {
+      description: 'the first 100 saved steps and waits that would be repeated',
+    }),
+    total: Type.Integer({ description: 'how many there are in all' }),
+    descendants: Type.Integer({ description: 'how many failed descendants would be retried in place' }),
+    warnings: Type.Array(Type.String(), { description: 'why the retry may not help' }),
+  },
+  { description: 'what the retry would do; only after a dry run' },
+);
 export const OutcomesSchema = Closed({
   ids: Type.Array(Id, { maxItems: 1_000 }),
   /** Waits up to this long for one of the tasks to end. The reply then lists only those that have ended. */

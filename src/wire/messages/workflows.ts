@@ -4,7 +4,9 @@
  */
 import { actorRoles } from '../../domain/base/actor-tasks.ts';
 import {
+  FAILED_TRIES_KEPT,
   KIND_LENGTH_MAX,
+  TRY_ERROR_LENGTH_MAX,
   MOVE_DATA_LENGTH_MAX,
   NAME_LENGTH_MAX,
   NOTE_LENGTH_MAX,
@@ -75,6 +77,10 @@ const journalFields = {
   hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
 };
+/** Tries of a step that have just failed. The leader appends them to those that it has. Only if the fleet can reach format 5. */
+const errors = Type.Optional(
+  Type.Array(Closed({ at: Elapsed, message: Text(TRY_ERROR_LENGTH_MAX) }), { maxItems: FAILED_TRIES_KEPT }),
+);
 
 const States = Type.Array(Label, { maxItems: STATES_MAX });
 /** Something that an instance took: see `InstanceMove`. */
@@ -103,7 +109,7 @@ export const ChangesSchema = Closed({
         valueUpload: upload,
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
-        journal: Type.Optional(Closed(journalFields)),
+        journal: Type.Optional(Closed({ ...journalFields, errors })),
         /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only with a suspension, in `columns`. Format 4. */
         edit: Type.Optional(
           Closed({ length: Count, copies: Type.Array(Count, { maxItems: 3 * COPIES_MAX }) }),

@@ -137,6 +137,15 @@ function Step(props: {
           field={step.kind === 'call' ? 'outcomes' : undefined}
         />
       )}
+      {record?.errors !== undefined && (
+        <Part title="Earlier tries">
+          {record.errors.map(({ at, message }, index) => (
+            <p key={index}>
+              <span class="dim">{clock(at, shownAt.value)}</span> {message}
+            </p>
+          ))}
+        </Part>
+      )}
       {step.kind === 'step' && <Output key={name} task={task} step={name} />}
     </>
   );

@@ -14,6 +14,7 @@ import type {
 } from '../../../wire/messages/workflows.ts';
 import { NEWS_CURSOR } from '../../../wire/messages/workflows.ts';
 import type { AgentOutput, TryEnd } from '../../output/agent-output.ts';
+import type { Log } from '../../messaging/log.ts';
 import { AttemptInput, type InputHost } from './attempt-input.ts';
 import { CommitQueue } from './commit-queue.ts';
 import type { WorkflowAttempt, Interruption, Listener, SavedValue, Supervisor } from './workflow-attempt.ts';
@@ -23,7 +24,7 @@ import { fetchPages } from './page-fetcher.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { forever, type JournalControl, type RunningAttempt } from '../attempts/running-attempt.ts';
 import type { Shortage } from '../reports/shortage.ts';
-import { storeOutput } from '../attempts/handler-output.ts';
+import { storeOutput, writeLog } from '../attempts/handler-output.ts';
 import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
 import { FailingPlace } from './failing-place.ts';
 
@@ -37,6 +38,7 @@ export interface JournalHost extends InputHost {
     AgentOutput,
     'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint' | 'takeChunk'
   >;
+  readonly log: Log;
   readonly random: Random;
   readonly held: HeldResults;
   readonly versions?: TypeVersions;
@@ -251,6 +253,12 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     const clock = which === 'ledger' ? this.#ledgerClock : this.#host.clock;
     const timer = clock.setTimeout(run, Math.max(0, ms));
     return () => clock.clearTimeout(timer);
+  }
+
+  warn(text: string): void {
+    const { id, assignment } = this.#running;
+    this.#host.log.warn({ task: id, type: assignment.type }, text);
+    writeLog(this.#host.output, this.#running, `warning: ${text}`, undefined);
   }
 
   randomness(): number {

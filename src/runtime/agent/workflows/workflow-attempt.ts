@@ -106,6 +106,8 @@ export interface WorkflowAttempt {
   afterMicrotasks(run: () => void): void;
   /** Returns the function that stops the timer. A simulation skips idle time only on the ledger's clock. */
   setTimer(ms: number, clock: 'ledger' | 'local', run: () => void): () => void;
+  /** Tells of a likely mistake in the handler, in the agent's log and in the task's. */
+  warn(text: string): void;
   /** A random number in [0, 1). */
   randomness(): number;
   /** The handler has returned, thrown, suspended or failed. Nothing more may begin. */

@@ -13,7 +13,7 @@ import {
   type BallotRequest,
 } from '../../../domain/votes/decide-proposals.ts';
 import { decideDelete } from '../../../domain/retention/erasure-feature.ts';
-import { decideRetry } from '../../../domain/tasks/decide-retry.ts';
+import { decideRetry, planOfRetry } from '../../../domain/tasks/decide-retry.ts';
 import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts';
 import { ConclaveError, invalid, problem } from '../../../domain/base/errors.ts';
 import { ledgerFaultText } from '../../../domain/health/ledger-fault-text.ts';
@@ -267,8 +267,13 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
     () => latestIdOf(leader.state, id),
     body,
     (refusal) => {
-      if (refusal === null) change(leader, message, body, { tasks: [id], decide, again: () => null });
-      else leader.requestQueue.refuseAsLeader(message, refusal);
+      if (refusal !== null) leader.requestQueue.refuseAsLeader(message, refusal);
+      else if (body.dryRun === true)
+        leader.requestQueue.decide(message, {
+          decide: (context) => planOfRetry(context, latestIdOf(context.state, id), body),
+          view: (plan) => ({ id, plan }),
+        });
+      else change(leader, message, body, { tasks: [id], decide, again: () => null });
     },
   );
 }

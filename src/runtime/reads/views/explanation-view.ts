@@ -8,7 +8,7 @@ import { requirementOf } from '../../../domain/placement/pending-task.ts';
 import { partsToRun } from '../../../domain/values/needs.ts';
 import { withFleetOption } from '../../../lib/suggestions.ts';
 import type { ExplanationView } from '../../../wire/views/explanation.ts';
-import { progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
+import { isInNoStep, progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
 import { announcementsIn } from '../../heartbeats/announcements.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import type { QueriesSource } from '../queries-source.ts';
@@ -40,7 +40,9 @@ export function explanationOf(
       ...announcements,
       stateOf,
       progress: progressOf(each, source.roster, source.now()),
-      runningSteps: runningStepsOf(each, source.roster),
+      runningSteps: isInNoStep(state, each, source.roster)
+        ? { names: [], total: 0 }
+        : runningStepsOf(each, source.roster),
       pending: each.status === 'pending' ? catalog().tasks({ status: 'pending' }, examined).items : [],
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
       pendingTotal: state.counts.tasks.pending,

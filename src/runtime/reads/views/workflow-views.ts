@@ -162,10 +162,10 @@ function savedView(
   if (journal === undefined && kind === 'step' && tookMs !== undefined)
     return { ...view, startedAt: at - tookMs, endedAt: at, tries: 1 };
   if (journal?.startedAt === undefined) return view;
-  const { startedAt, order, of: step, mark } = journal;
+  const { startedAt, order, of: step, mark, errors } = journal;
   const tries = journal.tries ?? (kind === 'step' || kind === recordKinds.failure ? 1 : undefined);
   const endedAt = order === undefined ? null : startedAt + (tookMs ?? 0);
-  return { ...view, startedAt, endedAt, ...given({ tries, step, mark }) };
+  return { ...view, startedAt, endedAt, ...given({ tries, step, mark, errors }) };
 }
 
 function messageView(message: ShownMessage, preview: number | undefined): MessageView {

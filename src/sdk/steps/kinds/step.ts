@@ -1,6 +1,8 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { TRY_ERROR_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { defaultSettings } from '../../../domain/settings/settings.ts';
 import { backoffMs } from '../../../lib/backoff.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
@@ -37,7 +39,6 @@ interface TryRecord {
   readonly error?: string;
 }
 
-const ERROR_LENGTH_MAX = 200;
 /** Longest time that a failed try waits for its inner steps, so that their results are not lost. */
 const INNER_MS_MAX = 10_000;
 
@@ -135,7 +136,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (askedMs !== undefined) tries -= 1;
     noteTries(journal, operation, tries, {
       until,
-      error: firstCharacters(taskErrorOf(error).message, ERROR_LENGTH_MAX),
+      error: firstCharacters(taskErrorOf(error).message, TRY_ERROR_LENGTH_MAX),
     });
   }
 }
@@ -278,7 +279,12 @@ function releaseNames(journal: Journal, { name, running }: Operation): void {
 
 function noteTries(journal: Journal, operation: Operation, tries: number, more: Partial<TryRecord>): void {
   const value: TryRecord = { use: operation.use, generation: journal.attempt.generation, ...more };
-  journal.outbox.add({ values: [journal.recorder.open(operation, value, { tries })] }, 'beforeEffects');
+  const { attempt } = journal;
+  const entry =
+    more.error !== undefined && attempt.reachableFormat >= formatFor.failedTries
+      ? { tries, errors: [{ at: attempt.now(), message: more.error }] }
+      : { tries };
+  journal.outbox.add({ values: [journal.recorder.open(operation, value, entry)] }, 'beforeEffects');
 }
 
 /** An inner step cannot suspend, because its outer one is running. */

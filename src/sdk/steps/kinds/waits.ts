@@ -16,6 +16,7 @@ import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
+import { warnOfImpossibleTypes } from './impossible-types.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
 
@@ -167,6 +168,8 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
         return replayedInput(journal, operation, saved, check(found.message));
       },
       run: async (operation) => {
+        if (operation.saved === undefined && type !== undefined && schema !== undefined)
+          void warnOfImpossibleTypes(journal.attempt, name, [type].flat(), schema);
         const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
         return sent === null ? timedOut(journal, operation) : taken(journal, name, sent, check);
       },
