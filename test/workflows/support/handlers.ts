@@ -1,0 +1,269 @@
+/** The task types that run generated programs, and note what they see and do. */
+import {
+  defineTask,
+  DoNotRetry,
+  type TaskHandler,
+  type TryInfo,
+  type WorkflowContext,
+} from '../../../src/index.ts';
+import type { Simulation } from '../../../src/simulation/index.ts';
+import { PADDING } from '../../support/caches.ts';
+import { Interpreter, type Beginning, type Host } from './interpret.ts';
+import { LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
+import type { Effect, Run } from './run.ts';
+import { Declined, errorOf, fails, nameOf, Outage } from './step-errors.ts';
+
+export interface Setting {
+  readonly simulation: Simulation;
+  /** A successor follows its predecessor. */
+  readonly runs: readonly Run[];
+  readonly hasFaults: boolean;
+  /** Each workflow saves enough for its agent to cache it. */
+  readonly isPadded: boolean;
+}
+
+/** The payload of a task or a message. `run` is an index of `runs`. */
+export interface Payload {
+  readonly run: number;
+  /** The effect that has happened when the ledger has this payload. */
+  readonly effect?: string;
+  /** For a successor: the outcome of its predecessor. */
+  readonly outcome?: unknown;
+}
+
+type Child = Call & Payload & { readonly state: string };
+
+/** Starts the message of an error that the program itself has thrown. */
+export const THROWN = 'the program threw ';
+/** Longer than any test waits. */
+const CLEANUP_MS = 86_400_000;
+
+export function handlersOf(setting: Setting, agent: string, version: number): TaskHandler[] {
+  const flow = (type: string, options: { cleanupMs?: number }) =>
+    defineTask(type, { ...options, version }).handle(({ payload, attempt }, context) =>
+      new Attempt(setting, agent, (payload as Payload).run, attempt, context).flow(),
+    );
+  const child = (type: string, options: { cleanupMs?: number }) =>
+    defineTask(type, options).handle(({ payload, attempt }, context) =>
+      new Attempt(setting, agent, (payload as Payload).run, attempt, context).child(payload as Child),
+    );
+  return [
+    flow('flow', {}),
+    flow('flow-with-cleanup', { cleanupMs: CLEANUP_MS }),
+    child('child', {}),
+    child('child-with-cleanup', { cleanupMs: CLEANUP_MS }),
+    defineTask('started').handle(() => null),
+    defineTask('recipient').handle((_, { receive }) => receive('never', { type: 'never' })),
+  ];
+}
+
+class Attempt {
+  readonly #setting: Setting;
+  readonly #index: number;
+  readonly #run: Run;
+  readonly #number: number;
+  readonly #context: WorkflowContext;
+  readonly #isAlive: () => boolean;
+  /** The latest try of each step, by `name#use`. */
+  readonly #tries = new Map<string, Effect>();
+  #hasStepSeenCancellation = false;
+
+  constructor(setting: Setting, agent: string, index: number, number: number, context: WorkflowContext) {
+    this.#setting = setting;
+    this.#index = index;
+    this.#run = setting.runs[index]!;
+    this.#number = number;
+    this.#context = context;
+    const host = setting.simulation.hostOf(agent);
+    const { life } = host;
+    this.#isAlive = () => host.isAlive && host.life === life;
+  }
+
+  async flow(): Promise<unknown> {
+    const run = this.#run;
+    const { root, sharesState, changesAtAttempt, throws, successor } = run.program;
+    const isChanged = run.hasReachedLastSleep || this.#number >= changesAtAttempt;
+    run.lastAttempt = Math.max(run.lastAttempt, this.#number);
+    this.#log(`starts${isChanged ? ', isChanged' : ''}`);
+    if (this.#setting.isPadded) void this.#context.save('padding', PADDING);
+    const { ends, facts, saves, result } = new Interpreter(root, {
+      ...this.#host(''),
+      sharesState,
+      isChanged,
+    });
+    let failure: unknown;
+    const outcome = await result.catch((error: unknown) => nameOf((failure = error)));
+    this.#log(`ends with ${JSON.stringify(outcome)}`);
+    if (outcome === 'Outage') throw failure;
+    run.finishes.set(this.#number, { ends: [...ends], facts, saves, isChanged, outcome });
+    if (failure !== undefined && throws) throw new DoNotRetry(THROWN + String(outcome), { cause: failure });
+    if (failure !== undefined || successor === null) return outcome;
+    const continuation = this.#context.continueAsNew({ run: this.#index + 1, outcome });
+    if (this.#hasStepSeenCancellation && !ends.some((end) => end.endsWith('!Cancelled')))
+      run.differ('cancellation lost', 'continueAsNew did not throw Cancelled');
+    return continuation;
+  }
+
+  async child(child: Child): Promise<string> {
+    const { step, sleep } = this.#context;
+    const { name, levels, state } = child;
+    const holder = `${name} at level ${levels}`;
+    const acquire = async () => {
+      await this.#pause(0);
+      this.#run.holders.add(holder);
+      this.#run.log(`${holder} acquires`);
+    };
+    const release = async () => {
+      await this.#pause(700);
+      this.#run.holders.delete(holder);
+      this.#run.log(`${holder} has released`);
+    };
+    if (levels > 0) await step('acquire', acquire);
+    try {
+      if (levels < 2) await sleep('work', child.ms);
+      else
+        await this.#call({
+          kind: 'call',
+          name,
+          ms: child.ms,
+          fails: false,
+          levels: levels - 1,
+          run: child.run,
+          state,
+        });
+    } finally {
+      if (levels > 0) await step('release', release, { cancellable: false });
+    }
+    if (child.fails) throw new DoNotRetry('on purpose');
+    return state;
+  }
+
+  #host(prefix: string): Pick<Host, 'begin' | 'save' | 'onEnd'> {
+    return {
+      begin: (leaf, beginning) => this.#begin(leaf, beginning, prefix),
+      save: this.#context.save,
+      onEnd: ({ name }, use, text) => {
+        const id = `${prefix}${name}#${use}`;
+        this.#log(`gets ${id}${text}`);
+        const effect = this.#tries.get(id);
+        if (effect !== undefined && text.startsWith('=')) effect.isStored = true;
+      },
+    };
+  }
+
+  #begin(leaf: Leaf, beginning: Beginning, prefix: string): Promise<unknown> {
+    const context = this.#context;
+    const { name } = leaf;
+    const { state, facts, signal } = beginning;
+    const request = (): Payload => {
+      const effect = `${name} ${state}`;
+      this.#run.requests.set(effect, facts);
+      return { run: this.#index, effect };
+    };
+    this.#log(`begins ${prefix}${name}`);
+    this.#run.hasReachedLastSleep ||= name === LAST_SLEEP;
+    switch (leaf.kind) {
+      case 'timer':
+        return this.#pause(leaf.ms);
+      case 'sleep':
+        return context.sleep(name, leaf.ms, { signal });
+      case 'receive':
+        return context
+          .receive<{ n: number }>(name, { type: leaf.type, timeoutMs: leaf.timeoutMs, signal })
+          .then((message) => message?.n);
+      case 'call':
+        return this.#call({ ...leaf, ...request(), state }, signal);
+      case 'start':
+        return context.start(name, { type: 'started', payload: request(), maxRetries: 50 }).then(() => null);
+      case 'send':
+        return context.send(
+          name,
+          { type: 'recipient', name: 'only', orStart: 0, startOptions: { maxRetries: 50 } },
+          request(),
+        );
+      case 'step':
+        return context.step(name, (info) => this.#try(leaf, beginning, prefix, info), {
+          retries: leaf.retries,
+          backoff: { firstMs: this.#setting.hasFaults ? 2_000 : 1 },
+          cancellable: !leaf.isCleanup,
+          errors: leaf.errorClass === 'listed' ? [Declined] : undefined,
+        });
+    }
+  }
+
+  async #call(payload: Child, signal?: AbortSignal): Promise<unknown> {
+    const { name, levels } = payload;
+    const type = levels > 0 ? 'child-with-cleanup' : 'child';
+    try {
+      return await this.#context.call(name, { type, payload, maxRetries: 50 }, { signal });
+    } catch (error) {
+      const holder = `${name} at level ${levels}`;
+      if (nameOf(error) === 'Cancelled' && signal?.aborted !== true && this.#run.holders.has(holder))
+        this.#run.differ('parent cleans up before its child', `${holder} has not released its resource`);
+      throw error;
+    }
+  }
+
+  async #try(step: Step, { use, state, facts }: Beginning, prefix: string, info: TryInfo): Promise<string> {
+    const run = this.#run;
+    if (!this.#isAlive()) await this.#pause(0);
+    this.#checkKey(prefix + step.name, info.key);
+    if (step.hasOutage === true && !run.hasHadOutage) {
+      run.hasHadOutage = true;
+      await this.#pause(step.ms);
+      throw new Outage('503');
+    }
+    const id = `${prefix}${step.name}#${use}`;
+    const isFailing = fails(step, use, info.attempt);
+    const effect = {
+      text: `${id}.${info.attempt} ${state}`,
+      facts,
+      isInner: prefix !== '',
+      fails: isFailing,
+      isStored: false,
+    };
+    this.#tries.set(id, effect);
+    run.happen(effect);
+    if (step.body !== undefined) {
+      const inner = this.#innerSteps(step.body, { prefix: `${step.name}/`, facts });
+      await Promise.allSettled([inner.result]);
+      if (!isFailing || step.failsEarly !== true) await inner.allBranches();
+    }
+    await this.#pause(step.ms);
+    this.#hasStepSeenCancellation ||= info.signal.aborted && nameOf(info.signal.reason) === 'Cancelled';
+    if (isFailing) throw errorOf(step);
+    return state;
+  }
+
+  /** The reference does not look inside a step, so each inner end is checked here: it must be that of a try within this outer step. */
+  #innerSteps(body: Node, outer: NonNullable<Host['outer']>): Interpreter {
+    const host = this.#host(outer.prefix);
+    const onEnd: Host['onEnd'] = (leaf, use, text) => {
+      host.onEnd?.(leaf, use, text);
+      const id = `${outer.prefix}${leaf.name}#${use}`;
+      const explains = (effect: Effect) =>
+        effect.text.startsWith(`${id}.`) &&
+        text === (effect.fails ? `!${nameOf(errorOf(leaf as Step))}` : `="${effect.text.split(' ')[1]}"`);
+      if (!this.#run.effects.some(explains))
+        this.#run.differ('impossible inner end', `no try gave ${id}${text}`);
+    };
+    return new Interpreter(body, { ...host, onEnd, outer, sharesState: false, isChanged: false });
+  }
+
+  #checkKey(step: string, key: string): void {
+    for (const [other, otherKey] of this.#run.keys)
+      if ((other === step) !== (otherKey === key))
+        this.#run.differ('wrong key', `${step} has ${key}, and ${other} had ${otherKey}`);
+    this.#run.keys.set(step, key);
+  }
+
+  /** A simulated crash cannot stop a handler's code, so this never resolves after one. */
+  async #pause(ms: number): Promise<void> {
+    if (ms > 0) await this.#setting.simulation.sleep(ms);
+    if (!this.#isAlive()) await new Promise(() => undefined);
+  }
+
+  #log(text: string): void {
+    this.#run.log(`attempt ${this.#number} ${text}`);
+  }
+}
