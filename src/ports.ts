@@ -20,6 +20,8 @@ export interface Clock {
   clearTimeout(timer: TimerHandle): void;
   /** Runs once the promise callbacks that are ready, and all that follow from them, have run. Default: a timeout of 0. */
   readonly afterMicrotasks?: (run: () => void) => void;
+  /** Lets Node.js report unhandled rejections before the next timer fires. Only a simulation needs to be told. */
+  readonly expectRejections?: () => void;
   /**
    * The clock for ledger time and the timers that follow it. Default: this one. A simulation has a second clock here, which jumps over
    * idle time while the clock of heartbeats and timeouts stands still.

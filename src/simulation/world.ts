@@ -302,6 +302,10 @@ export class SimulatedWorld {
   }
 
   #isTurnDue(): boolean {
+    if (this.#laws.expectsRejections === true) {
+      this.#laws.expectsRejections = false;
+      return true;
+    }
     if (this.#steps - this.#stepsAtTurn < STEPS_PER_TURN) return false;
     this.#stepsAtTurn = this.#steps;
     return true;

@@ -67,3 +67,74 @@ test('a type without cleanupMs runs its whole finally block, also while it watch
   await simulation.pass(5_000);
   expect(seen).toEqual(['cancelled']);
 });
+
+test.each([
+  [
+    'a branch whose step ran through it, after the cleanup has begun',
+    ({ act, wait }) =>
+      Promise.all([wait(), Promise.all([act('pack')]).then(() => act('ship'))]).catch(() => act('refund')),
+    ['pack', 'refund'],
+  ],
+  [
+    'the main branch, if one in the background has no catch',
+    ({ act, wait }) => (
+      void wait().then(() => null),
+      Promise.all([act('pack')])
+        .then(() => act('ship'))
+        .catch(() => act('refund'))
+    ),
+    ['pack', 'refund'],
+  ],
+  [
+    'the main branch, if one in the background swallows it',
+    async ({ act, wait }) => {
+      wait().then(
+        () => null,
+        () => null,
+      );
+      await act('pack');
+      await act('ship').catch(() => act('refund'));
+    },
+    ['pack', 'refund'],
+  ],
+  [
+    'no step after allSettled of all branches',
+    ({ act, wait }) => Promise.allSettled([wait(), act('pack')]).then(() => act('report')),
+    ['pack', 'report'],
+  ],
+  [
+    'no step of a cleanup that waits for a running step',
+    ({ act, wait }) => {
+      const packed = act('pack', 9_000);
+      return wait().catch(() =>
+        act('refund')
+          .then(() => packed)
+          .then(() => act('unpack')),
+      );
+    },
+    ['pack', 'refund', 'unpack'],
+  ],
+  [
+    'continueAsNew',
+    ({ act, continueAsNew, sleep }) =>
+      act('pack')
+        .then(() => continueAsNew(1))
+        .catch(() => sleep('pause', 60_000).then(() => act('refund'))),
+    ['pack', 'refund'],
+  ],
+])('Cancelled reaches %s', async (_name, work, expected) => {
+  const effects = [];
+  const simulation = await stage([
+    defineTask('order', { cleanupMs: HOUR }).handle((_, context) =>
+      work({
+        ...context,
+        act: (name, ms = 3_000) => context.step(name, () => (effects.push(name), simulation.sleep(ms))),
+        wait: () => context.receive('invoice'),
+      }),
+    ),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'order' });
+  await simulation.pass(1_000);
+  await task.cancel();
+  expect([(await task.outcome()).status, effects]).toEqual(['cancelled', expected]);
+});

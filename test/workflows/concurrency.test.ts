@@ -345,6 +345,7 @@ describe('a deployment', () => {
   test.each([
     ['add a step before parallel ones', steps(['a', 'b']), steps(['n'], ['a', 'b']), 'nab'],
     ['remove one of parallel steps', steps(['a', 'b'], ['c']), steps(['b'], ['c']), 'bc'],
+    ['put parallel steps in a row', steps(['a', 'b']), steps(['b'], ['a']), 'ba'],
     ['reorder steps in a row', steps(['a'], ['b']), steps(['b'], ['a']), 'ba'],
     ["change a child's payload", call(['price', 1], ['price', 2]), call(['price', 3], ['price', 2]), [1, 2]],
   ])('may %s', async (_name, before, after, result) => {
@@ -352,12 +353,6 @@ describe('a deployment', () => {
   });
 
   test.each([
-    [
-      'asks for a parallel step only after another',
-      steps(['a', 'b']),
-      steps(['b'], ['a']),
-      /step a was not asked for/,
-    ],
     [
       'reorders the types of a call',
       call(['price', 1], ['stock', 1]),

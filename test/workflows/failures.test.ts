@@ -96,19 +96,25 @@ describe('a caught step failure', () => {
     expect(await simulation.outcome('work')).toMatchObject({ result: 1, attempt: 2 });
   });
 
-  test('is refused below ledger format 4, before the next effect', async () => {
+  test('is stored in ledger format 3 too', async () => {
     const ran: string[] = [];
     const { outcome } = await stage(
       {
-        saga: (_, { step }) => step('a', () => fail()).catch(() => step('b', () => ran.push('b'))),
+        saga: (_, { step, sleep }) =>
+          step('a', () => fail(String(ran.push('a'))))
+            .catch(() => step('b', () => ran.push('b')))
+            .then(() => sleep('later', HOUR)),
+        retries: (_, { step }) => step('c', () => ran.push('c'), { retries: 1 }),
         returns: (_, { step }) => step('a', () => fail()).catch(() => 'fallback'),
         repeats: (_, { step }) => step('a', () => fail()).catch(() => step('a', () => 'second')),
       },
       { settings: { formatMax: 3 } },
     );
-    const { error } = await outcome('saga', { maxRetries: 0 });
-    expect({ code: error?.code, ran }).toEqual({ code: 'CONFLICT', ran: [] });
-    expect(error?.message).toMatch(/failure of step a.*formatMax/);
+    expect((await outcome('saga', { maxRetries: 0 })).status).toBe('completed');
+    expect((await outcome('retries', { maxRetries: 0 })).error?.message).toMatch(
+      /retries of step c.*formatMax/,
+    );
+    expect(ran).toEqual(['a', 'b']);
     expect([(await outcome('returns')).result, (await outcome('repeats')).result]).toEqual([
       'fallback',
       'second',
@@ -361,4 +367,74 @@ test('a schema parses the result the first time and on replay, and a changed one
     /schema of when refuses.*startVersion is 1/,
   );
   expect(seen).toEqual([new Date(5), new Date(5)]);
+});
+
+describe('a passing failure', () => {
+  /** Begins the next function as soon as one has settled, as p-limit does. */
+  const limiter =
+    (room, waiting = []) =>
+    async (run) => {
+      if ((room -= 1) < 0) await new Promise((resolve) => waiting.push(resolve));
+      return run().finally(() => ((room += 1), waiting.shift()?.()));
+    };
+
+  test.each([
+    ['that nothing catches', (all) => all()],
+    [
+      'with a save in a catch that rethrows',
+      (all, { save }) => all().catch((error) => save('status', 'failing').then(() => Promise.reject(error))),
+    ],
+    ['inside a step', (all, { step }) => step('outer', all)],
+  ])('under a limiter is retried, %s', async (_name, around) => {
+    const paid = [];
+    const simulation = await stage({
+      work: ({ attempt }, context) => {
+        const limit = limiter(3);
+        const pay = (i) =>
+          simulation.sleep(i === 1 ? 50 : 300).then(() => (i === 1 && attempt === 1 ? fail() : paid.push(i)));
+        return around(
+          () =>
+            Promise.all([0, 1, 2, 3, 4, 5].map((i) => limit(() => context.step(`pay-${i}`, () => pay(i))))),
+          context,
+        );
+      },
+    });
+    expect(await simulation.outcome('work')).toMatchObject({ status: 'completed', attempt: 2 });
+    expect(paid.toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5]);
+  });
+
+  test('that is retried with plain pauses beside an open receive passes, and the task then rests', async () => {
+    let tries = 0;
+    const simulation = await stage({
+      work: (_, { step, receive }) => {
+        const retried = () =>
+          step('post', () => ((tries += 1) < 4 ? fail() : 'posted')).catch(() =>
+            simulation.sleep(1_000).then(retried),
+          );
+        return Promise.all([receive('answer'), retried()]);
+      },
+    });
+    const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });
+    await simulation.pass(2 * MINUTE);
+    await task.send('yes');
+    expect({ ...(await task.outcome()), tries }).toMatchObject({
+      result: ['yes', 'posted'],
+      attempt: 5,
+      tries: 4,
+    });
+  });
+});
+
+test('a start that a catch block does not await still happens before its error ends the task', async () => {
+  const { outcome, fleet } = await stage({
+    work: (_, { step, start }) =>
+      step('a', () => fail()).catch((error) => {
+        void start('alert', { type: 'alert' });
+        throw error;
+      }),
+  });
+  expect([(await outcome('work')).status, (await fleet.tasks({ type: 'alert' })).total]).toEqual([
+    'failed',
+    1,
+  ]);
 });

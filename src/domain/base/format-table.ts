@@ -89,6 +89,7 @@ export const formatTable = [
     format: 5,
     release: '0.5.0',
     adds: {
+      stepOrigins: 'whether plain I/O led to a step, or a deployment added it',
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
       unreadableRecords: 'the accepted loss of single records in the value stream',
       attemptRuns: "a compact form of a cold task's old attempts",

@@ -172,6 +172,8 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
   const { values, shown, children, votes, sends } = changes;
   if (children.some(({ cancellable }) => cancellable === 'awaited'))
     return requireFormat(context, formatFor.awaitedChildren, 'a child that a cleanup waits for');
+  if (values.some(({ journal }) => (journal?.isUnprompted ?? journal?.isAdded) === true))
+    return requireFormat(context, formatFor.stepOrigins, 'a workflow that records what led to its steps');
   const later = laterFields.find(({ field }) => changes[field] !== undefined);
   if (later !== undefined) return requireFormat(context, later.format, `a report with ${later.field}`);
   if ([...children, ...votes].some(({ cancellable }) => cancellable === false))

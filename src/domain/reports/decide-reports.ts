@@ -9,6 +9,9 @@ import { type AgentId, type TaskId, successorId } from '../base/ids.ts';
 import { requireFormat } from '../formats/format.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../base/state.ts';
 import { fail, interrupt, start, takeBack } from '../tasks/decide-attempts.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
+import { SUPERSEDED_PREFIX } from '../workflows/step-kinds.ts';
 import { isResumable, type Reporter } from '../tasks/late-results.ts';
 import { defer, type Deferral } from './retry-later.ts';
 import { finalChangesOf, noChanges, refusalOfChanges, refusalOfFinal, type TaskChanges } from './changes.ts';
@@ -160,14 +163,19 @@ function save(
 }
 
 /** A branch of a suspended attempt has reached a step. Later attempts may have begun and suspended since, and missed it too. */
-function noteLateBranch(context: DecisionContext, task: Task, { id, step }: ReportOf<'late'>): ReportAnswer {
+function noteLateBranch(
+  context: DecisionContext,
+  task: Task,
+  { id, step, attempt }: ReportOf<'late'>,
+): ReportAnswer {
   if (isEnded(task) || task.durable === undefined) return 'recorded';
   const refusal = requireFormat(
     context,
     formatFor.journal,
     `step ${step}, which follows other I/O beside a wait,`,
   );
-  if (refusal === null) context.emit({ type: 'task.saved', id, attempt: task.attempt, late: step });
+  const late = attempt === task.attempt ? step : firstCharacters(SUPERSEDED_PREFIX + step, NAME_LENGTH_MAX);
+  if (refusal === null) context.emit({ type: 'task.saved', id, attempt: task.attempt, late });
   return refusal ?? 'recorded';
 }
 

@@ -74,11 +74,14 @@ export const recordKinds = {
   try: 'try',
   /** A failure that the handler has gone on from. */
   failure: 'failure',
-  /** Outcomes or a message that do not fit into the step's own record. */
+  /** What does not fit into a step's own record, such as outcomes or a message; and notes for the replay. */
   part: 'part',
   /** The state of a statechart's instance, which is no step. This is also its name. */
   machine: 'machine',
 } as const;
+
+/** Precedes the name of a late branch's step if a later attempt had begun when the branch reached it. */
+export const SUPERSEDED_PREFIX = '(in an earlier attempt) ';
 
 export function failureName(step: string, use: number): string {
   return `${step} (failure ${use})`;

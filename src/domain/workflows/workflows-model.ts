@@ -52,8 +52,12 @@ export interface JournalEntry {
   readonly tries?: number;
   /** The oldest step that was still running at this end. */
   readonly beside?: string;
-  /** The step ran inside the one that `of` names. */
+  /** The step ran inside the one that `of` names, or the value was saved inside a step. */
   readonly isInner?: true;
+  /** Plain I/O or a timer led to the work while other work was open. Format 5. */
+  readonly isUnprompted?: true;
+  /** A deployment added the work before work that was already recorded. Format 5. */
+  readonly isAdded?: true;
   /** The result holds stored errors. */
   readonly hasErrors?: true;
   /** Why the work has no result. */

@@ -10,9 +10,6 @@ import { Journal } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import type { WorkflowFunctions } from './steps.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
-import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
-import { toJsonText } from '../../wire/encoding/json-text.ts';
-import { plain } from '../../wire/encoding/plain.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -35,7 +32,7 @@ function addSteps(taskId: string, context: AttemptContext): WorkflowContext {
   let definition: Definition = {};
   const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition));
   const steps: Untyped & TakesDefinition = {
-    save: (name, value) => handled(save(journal(), name, value)),
+    save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), taskId, name, fn, options),
     sleep: (name, ms, options) => sleep(journal(), name, ms, options),
     call: (name, tasks, options) => call(journal(), name, tasks, options),
@@ -50,24 +47,8 @@ function addSteps(taskId: string, context: AttemptContext): WorkflowContext {
 }
 
 /** A `save` need not be awaited. Its rejection must not end the process as an unhandled one. */
-function handled(promise: Promise<void>): Promise<void> {
-  promise.catch(() => undefined);
+function save(journal: Journal, name: string, value: unknown): Promise<void> {
+  const promise = journal.save(name, value);
+  promise.catch((error: unknown) => journal.failures.own(error));
   return promise;
-}
-
-// `save`: a checkpoint that the handler manages itself. It has no end in the history, since nothing is replayed from it.
-
-/** The names that each attempt has saved under. */
-const overwritten = new WeakMap<Journal, Set<string>>();
-
-async function save(journal: Journal, name: string, given: unknown): Promise<void> {
-  const refusal = journal.claimForSave(name);
-  if (refusal !== null) return refusal;
-  const value = plain(given ?? null, { field: `value ${name}`, bytesMax: VALUE_BYTES_MAX });
-  const names = overwritten.get(journal) ?? new Set<string>();
-  // A handler that runs again from the top would otherwise write everything again.
-  if (!names.has(name) && toJsonText(value) === journal.attempt.saved.get(name)?.stored) return undefined;
-  overwritten.set(journal, names.add(name));
-  const entry = journal.recorder.checkpoint(journal.delivered);
-  return journal.commit({ values: [{ name, value, ...entry }] });
 }

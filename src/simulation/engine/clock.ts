@@ -43,6 +43,10 @@ export class SimulatedClock implements Clock {
     this.setTimeout(run, 0);
   }
 
+  expectRejections(): void {
+    this.#process.laws.expectsRejections = true;
+  }
+
   #timer(how: 'after' | 'appoint', run: () => void, ms: number): TimerHandle {
     const { laws } = this.#process;
     const timer = new Timer(run);

@@ -21,6 +21,8 @@ export interface Laws {
   readonly onError: (error: SimulationFailed) => void;
   /** Set once a workflow has run. Its steps may outlast its handler, so promise callbacks must then run after every event. */
   hasWorkflowSteps?: true;
+  /** A step has just thrown. Node.js reports an unhandled rejection only when the event loop turns. */
+  expectsRejections?: boolean;
 }
 
 export interface Constants {

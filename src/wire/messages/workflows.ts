@@ -74,6 +74,8 @@ const journalFields = {
   tries: Type.Optional(Count),
   beside: Type.Optional(Label),
   isInner: Type.Optional(Type.Literal(true)),
+  isUnprompted: Type.Optional(Type.Literal(true)),
+  isAdded: Type.Optional(Type.Literal(true)),
   hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
 };

@@ -46,9 +46,10 @@ const nothingSaved = Object.freeze(Object.create(null) as AttemptContext['saved'
 
 const savedObjects = new WeakMap<WorkflowAttempt, AttemptContext['saved']>();
 
-function savedIn({ saved }: WorkflowAttempt): AttemptContext['saved'] {
+function savedIn(attempt: WorkflowAttempt): AttemptContext['saved'] {
+  attempt.isSavedRead = true;
   const values = Object.create(null) as Record<string, unknown>;
-  for (const [name, each] of saved)
+  for (const [name, each] of attempt.saved)
     if (each.kind === undefined || each.kind === 'step') values[name] = each.value;
   return Object.freeze(values);
 }

@@ -77,6 +77,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly reachableFormat: number;
   readonly changesBytesMax: number;
   isReplaying = false;
+  isSavedRead = false;
   isEnding = false;
   failingPlace: FailingPlace | null = null;
   supervisor: Supervisor | null = null;
@@ -247,6 +248,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     const { clock } = this.#host;
     if (clock.afterMicrotasks === undefined) clock.setTimeout(run, 0);
     else clock.afterMicrotasks(run);
+  }
+
+  expectRejections(): void {
+    this.#host.clock.expectRejections?.();
   }
 
   setTimer(ms: number, which: 'ledger' | 'local', run: () => void): () => void {

@@ -55,6 +55,8 @@ export interface WorkflowAttempt {
   /** How often the task was retried with `from` or `fresh`. Steps that run again then get new keys. */
   readonly generation: number;
   readonly saved: ReadonlyMap<string, SavedValue>;
+  /** The handler has read `context.saved`. */
+  isSavedRead: boolean;
   /** Unread messages, in ledger order. */
   readonly messages: readonly MailboxMessage[];
   /** Number of the latest message that it is shown, read or not. */
@@ -104,6 +106,8 @@ export interface WorkflowAttempt {
   renewSignal(reason: Error): void;
   /** See `Clock.afterMicrotasks`. */
   afterMicrotasks(run: () => void): void;
+  /** See `Clock.expectRejections`. */
+  expectRejections(): void;
   /** Returns the function that stops the timer. A simulation skips idle time only on the ledger's clock. */
   setTimer(ms: number, clock: 'ledger' | 'local', run: () => void): () => void;
   /** Tells of a likely mistake in the handler, in the agent's log and in the task's. */

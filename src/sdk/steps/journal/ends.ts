@@ -2,8 +2,9 @@
 import { recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../errors/cancelled.ts';
-import { chainOf, type FailureRecord } from './failures.ts';
-import type { End, Operation, Settlement } from './operation.ts';
+import { chainOf } from '../errors/error-chain.ts';
+import type { FailureRecord } from './failures.ts';
+import type { End, Operation, Outcome } from './operation.ts';
 import { restored, storedError } from '../errors/stored-error.ts';
 
 /** Upper bound of a stored error's size. */
@@ -16,11 +17,14 @@ export function failedEnd(error: unknown, tries = 1): End {
   return { outcome: { error }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
 }
 
+export function isCancellation(error: unknown): boolean {
+  return [...chainOf(error)].some((each) => each instanceof Cancelled);
+}
+
 /** A failure that the cancellation caused tells the handler of it, so it is stored whatever the handler does. */
 export function asCancelled(end: End): End {
   const { outcome, record } = end;
-  const isCancelled =
-    'error' in outcome && [...chainOf(outcome.error)].some((each) => each instanceof Cancelled);
+  const isCancelled = 'error' in outcome && isCancellation(outcome.error);
   return isCancelled && record !== null
     ? { ...end, record: { ...record, mark: 'cancelled' }, stored: 'beforeEffects' }
     : end;
@@ -39,7 +43,7 @@ export function interruptedEnd({ kind, wait }: Operation, error: unknown): End {
   };
 }
 
-export function replayedOutcome(saved: SavedValue, operation: Operation): Settlement | Promise<Settlement> {
+export function replayedOutcome(saved: SavedValue, operation: Operation): Outcome | Promise<Outcome> {
   const { behaviour } = operation;
   const mark = saved.journal?.mark;
   if (mark === 'withdrawn' && behaviour.signal?.aborted === true) return { error: behaviour.signal.reason };

@@ -1,87 +1,115 @@
 /**
  * The failures of an attempt's steps. One is stored only when the handler has awaited it and goes on: until then nothing depends on it,
- * and the task's retry may run the step again. Once it is stored, every replay must go on in the same way.
+ * and the task's retry may run the step again. Beginning other work is not enough, because a limiter does that while the error is still on
+ * its way out of the handler. So that work is held until the end of the turn, and if the handler has thrown by then, it never runs.
  */
-import { ConclaveError } from '../../../domain/base/errors.ts';
-import { isRecord } from '../../../domain/base/fields.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { chainOf } from '../errors/error-chain.ts';
+import type { StepNames } from './names.ts';
 import type { Operation, StepTry } from './operation.ts';
+import type { Replay } from './replay.ts';
+import { ownRejections } from './unhandled.ts';
 
 /** The value of a failed step's record. */
 export interface FailureRecord {
   readonly error?: unknown;
   /** The id of what the handler began next, if anything. */
   readonly next?: string;
+  /** The step inside which it failed. */
+  readonly outer?: string;
 }
 
 interface Unstored {
   readonly operation: Operation;
   readonly error: unknown;
   /** Returns whether it did. Null for bad input, which every attempt finds again. */
-  readonly store: ((next: Next | null) => boolean) | null;
+  readonly store: ((next: Operation | null) => boolean) | null;
+  /** The first operation that its scope began after awaiting it. */
+  next?: Operation;
 }
-
-export interface Next {
-  readonly id: string;
-  readonly name: string;
-}
-
-/** A replayed failure, and how the first run went on from it. */
-interface Expectation {
-  readonly step: string;
-  readonly next: string | undefined;
-  /** The class that the first run saw and the replay does not. */
-  readonly lostClass: () => string | null;
-}
-
-/** Bounds the search through causes. */
-const CAUSES_MAX = 100;
 
 export class Failures {
-  /** Whether the handler has been given a failure that an earlier attempt stored. */
+  /** Whether the handler has been given any error. */
+  hasAny = false;
+  /** Whether it has been given a failure that an earlier attempt stored. */
   hasReplayed = false;
+  readonly #attempt: WorkflowAttempt;
+  readonly #names: StepNames;
+  readonly #onUnhandled: (reason: unknown) => void;
   readonly #unstored = new Set<Unstored>();
   /** The step of each stored error. */
   readonly #stored = new Map<unknown, string>();
-  readonly #begun = new Set<string>();
-  /** Not yet in `#begun`. Most attempts expect nothing, and need not build the ids. */
-  readonly #justBegun: Next[] = [];
-  #expectations: Expectation[] = [];
+
+  constructor(attempt: WorkflowAttempt, names: StepNames, onUnhandled: (reason: unknown) => void) {
+    this.#attempt = attempt;
+    this.#names = names;
+    this.#onUnhandled = onUnhandled;
+  }
+
+  /** Call with every error that the handler is given. */
+  own(error: unknown): void {
+    this.hasAny = true;
+    this.#attempt.expectRejections();
+    ownRejections(error, this.#onUnhandled);
+  }
 
   add(failure: Unstored): void {
+    this.own(failure.error);
     this.#unstored.add(failure);
   }
 
-  replayed(step: string, error: unknown): void {
+  replayed({ name, scope }: Operation, saved: SavedValue, error: unknown, replay: Replay | null): void {
+    const { version, startVersion, isLowered } = this.#attempt;
     this.hasReplayed = true;
-    this.#stored.set(error, step);
+    this.#stored.set(error, name);
+    if (saved.kind !== recordKinds.failure || replay === null) return;
+    const [, use, next] = /^(\d+):(.*)$/s.exec((saved.value as FailureRecord).next ?? '') ?? [];
+    // Other code may rightly leave out later steps.
+    const isSameCode = version === startVersion && !isLowered && scope === null;
+    const hasFollowed = (): boolean =>
+      (next === undefined || this.#names.usesOf(next) >= Number(use)) &&
+      !(isSameCode && replay.hasUnclaimedAhead);
+    replay.divergence.replayedFailure(name, error, next, hasFollowed);
   }
 
-  expect(expectation: Expectation): void {
-    this.#expectations.push(expectation);
+  begun(operation: Operation): void {
+    if (this.#unstored.size > 0)
+      for (const failure of this.#awaitedIn(operation.scope)) failure.next ??= operation;
   }
 
-  /** Call when the handler, or the try `scope`, begins something, suspends or returns. Stores the failures that it has awaited. */
-  goOn(scope: StepTry | null, next: Next | null): void {
-    if (next !== null) this.#justBegun.push(next);
-    if (this.#unstored.size === 0) return;
-    for (const failure of this.#unstored) {
-      const { operation, error, store } = failure;
-      if (operation.scope !== scope || !operation.promise.isObserved) continue;
+  /** Whether this scope has begun work after a failure, and may still throw that failure in this turn. */
+  isUndecided(scope: StepTry | null): boolean {
+    return this.#unstored.size > 0 && this.#awaitedIn(scope).some(({ next }) => next !== undefined);
+  }
+
+  /** Call when a scope has gone on. Stores the failures that it has awaited, and returns false if that has ended the attempt. */
+  storeHandled(scope: StepTry | null): boolean {
+    if (this.#unstored.size === 0) return true;
+    const wasEnding = this.#attempt.isEnding;
+    for (const failure of this.#awaitedIn(scope)) {
+      const { operation, error, store, next = null } = failure;
       this.#unstored.delete(failure);
       if (store?.(next) === true) this.#stored.set(error, operation.name);
     }
+    return this.#attempt.isEnding === wasEnding;
   }
 
-  /** Forgets the awaited failures of a try or handler that has ended without going on. */
-  forget(scope: StepTry | null): void {
-    for (const failure of this.#unstored)
-      if (failure.operation.scope === scope && failure.operation.promise.isObserved)
-        this.#unstored.delete(failure);
+  /** Forgets the awaited failures of a try that has ended without going on. */
+  forget(scope: StepTry): void {
+    for (const failure of this.#awaitedIn(scope)) this.#unstored.delete(failure);
   }
 
   /** A failure that nobody has awaited. */
   unawaited(): Unstored | undefined {
-    for (const failure of this.#unstored) if (!failure.operation.promise.isObserved) return failure;
+    for (const failure of this.#unstored) if (!failure.operation.isObserved) return failure;
+    return undefined;
+  }
+
+  /** The first step of this scope that has failed without a record. */
+  oldestUnstored(scope: StepTry | null): string | undefined {
+    for (const { operation, store } of this.#unstored)
+      if (operation.scope === scope && operation.kind === 'step' && store !== null) return operation.name;
     return undefined;
   }
 
@@ -97,48 +125,7 @@ export class Failures {
     return null;
   }
 
-  /** Whether the replay has yet to go on as the first run did. `hasUnasked`: recorded work remains that it has not asked for. */
-  isAstray(hasUnasked: boolean): boolean {
-    if (this.#expectations.length === 0) return false;
-    for (const { id } of this.#justBegun.splice(0)) this.#begun.add(id);
-    this.#expectations = this.#expectations.filter(
-      ({ next, lostClass }) =>
-        (next !== undefined && !this.#begun.has(next)) || (lostClass() !== null && hasUnasked),
-    );
-    return this.#expectations.length > 0;
-  }
-
-  /** The error for a replay that `isAstray`. */
-  astray(): ConclaveError {
-    const { step = '', next } = this.#expectations[0] ?? {};
-    const lostClass = this.#expectations[0]?.lostClass() ?? null;
-    const first = next === undefined ? '' : `, which went on with ${next.slice(next.indexOf(':') + 1)}`;
-    const remedy = `list the error's class in the step's errors${lostClass === null ? '' : `, as in { errors: [${lostClass}] }`}`;
-    return new ConclaveError(
-      'CONFLICT',
-      `after the stored failure of step ${step}, the replay takes another way than the first run${first}; ` +
-        `${remedy}, decide by its name or code, or retry the task with from`,
-    );
-  }
-}
-
-/** A thrown value with its causes, including the members of an `AggregateError`. */
-export function chainOf(thrown: unknown): Set<unknown> {
-  const chain = new Set([thrown]);
-  for (const each of chain) {
-    if (chain.size > CAUSES_MAX) break;
-    for (const cause of causesOf(each)) if (cause !== undefined) chain.add(cause);
-  }
-  return chain;
-}
-
-function causesOf(thrown: unknown): readonly unknown[] {
-  try {
-    if (!isRecord(thrown)) return [];
-    const { cause, errors } = thrown;
-    return Array.isArray(errors) ? [cause, ...(errors as readonly unknown[])] : [cause];
-  } catch {
-    // A getter or a proxy threw.
-    return [];
+  #awaitedIn(scope: StepTry | null): Unstored[] {
+    return [...this.#unstored].filter(({ operation }) => operation.scope === scope && operation.isObserved);
   }
 }

@@ -4,6 +4,7 @@
  */
 import { NAME_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
+import { SUPERSEDED_PREFIX } from '../../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { duration } from '../../../lib/duration.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -24,12 +25,15 @@ export class LateBranches {
   #awaited: string | null;
   #stopTimer: (() => void) | null = null;
   #phase: 'running' | 'aborting' | 'suspended' = 'running';
+  /** The run has moved on since the branch was late, so it may rightly never come, as after a timeout that has lost its race. */
+  #isOutdated: boolean;
   #mayBeUnsure = true;
   #notices = 0;
 
   constructor(attempt: WorkflowAttempt) {
     this.#attempt = attempt;
-    this.#awaited = attempt.late;
+    this.#isOutdated = attempt.late?.startsWith(SUPERSEDED_PREFIX) === true;
+    this.#awaited = attempt.late?.slice(this.#isOutdated ? SUPERSEDED_PREFIX.length : 0) ?? null;
   }
 
   get isAwaiting(): boolean {
@@ -43,7 +47,7 @@ export class LateBranches {
       this.#awaited = null;
       // Otherwise a wrapper that throws at every abort would wake its task for ever.
       this.#mayBeUnsure = false;
-      onOver(name === UNSURE ? null : missed(name ?? ''));
+      onOver(name === UNSURE || this.#isOutdated ? null : missed(name ?? ''));
     });
   }
 
@@ -53,13 +57,20 @@ export class LateBranches {
   }
 
   /** Call when the handler is given an end. */
-  ended(name: string): void {
+  ended(name: string, isNew: boolean): void {
+    this.#isOutdated ||= isNew;
     if (this.#awaited !== null && this.#awaited === SIGNAL + name) this.stop();
   }
 
   /** Call when a timer aborts the signal of a wait for which the attempt has suspended. */
   timedOut(wait: string): void {
     this.arrived({ step: SIGNAL + wait });
+  }
+
+  /** Starts the time limit again, because the branch is making progress. */
+  extend(): void {
+    this.#stopTimer?.();
+    this.#stopTimer = null;
   }
 
   stop(): void {

@@ -8,7 +8,7 @@ type ReceivedMessage = MessageOf<'sent'>;
 
 export class Mailbox {
   /** Ledger time up to which it has every message. */
-  horizon: number;
+  completeUntil: number;
   /** Number of the latest message, once the attempt has fetched any. */
   shown: number | undefined;
   /** Keys of the open children and votes. */
@@ -25,7 +25,7 @@ export class Mailbox {
 
   constructor(attempt: WorkflowAttempt) {
     this.#attempt = attempt;
-    this.horizon = attempt.at;
+    this.completeUntil = attempt.at;
     this.open = new Set(attempt.open);
     for (const message of attempt.messages) this.#add(message);
   }
@@ -60,7 +60,7 @@ export class Mailbox {
     const { messages, at } = await attempt.fetchMessages(this.shown ?? attempt.shown);
     for (const message of messages) this.#add(message);
     this.shown = messages.at(-1)?.number ?? this.shown;
-    this.horizon = Math.max(this.horizon, at, askedAt);
+    this.completeUntil = Math.max(this.completeUntil, at, askedAt);
     this.#fetching = null;
   }
 

@@ -1,13 +1,18 @@
 /** The names that an attempt has used, and the room for their records. */
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../../domain/base/errors.ts';
-import { recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { failureName, recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
 import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
-import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Operation } from './operation.ts';
+import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { digestOf } from '../../../wire/encoding/digest.ts';
+import type { Operation, StepTry } from './operation.ts';
+import type { Records } from './records.ts';
 
 /** Leaves room for the suffixes of children's keys and of further values. */
 const STEP_NAME_LENGTH_MAX = 200;
+/** Optional records are written only up to this share of a task's saved values, so that they take little from a long workflow. */
+const SPARE_SHARE = 0.1;
 
 /** An error that fails the task, since a retry would make the same mistake. */
 export function misuse(message: string, code: ErrorCode = 'INVALID', cause?: unknown): DoNotRetry {
@@ -29,15 +34,49 @@ export function checkName(name: string, kind: StepKind): void {
 }
 
 export class StepNames {
+  readonly #attempt: WorkflowAttempt;
+  readonly #records: Records;
   readonly #bounds: WorkflowBounds;
   readonly #saved: ReadonlyMap<string, SavedValue>;
   readonly #used = new Map<string, Operation | 'save'>();
   /** Records that this attempt adds. */
   readonly #added = new Set<string>();
 
-  constructor(saved: ReadonlyMap<string, SavedValue>, bounds: WorkflowBounds) {
+  constructor(attempt: WorkflowAttempt, records: Records, bounds: WorkflowBounds) {
+    this.#attempt = attempt;
+    this.#records = records;
     this.#bounds = bounds;
-    this.#saved = saved;
+    this.#saved = attempt.saved;
+  }
+
+  /** Whether the task is so far from its limit that it can afford records which only improve a replay. */
+  get hasSpareRoom(): boolean {
+    return this.#saved.size + this.#added.size < this.#bounds.values * SPARE_SHARE;
+  }
+
+  /**
+   * The name of the record, and so the key, for a step of this name. A helper with a fixed name may run inside several outer steps. If the
+   * record belongs to one that has completed, this is a new step, and its name begins with that of its own outer step.
+   */
+  recordedAs(name: string, scope: StepTry | null): string {
+    if (scope === null) return name;
+    const outer = scope.operation.name;
+    const qualified = qualifiedName(outer, name);
+    if (this.#ownerOf(qualified) === outer) return qualified;
+    const owner = this.#ownerOf(name);
+    if (owner === undefined || owner === outer) return name;
+    if (this.#hasCompleted(owner)) return qualified;
+    if (this.#records.get(name)?.kind === 'step' && !this.#used.has(name))
+      this.#attempt.warn(
+        `step ${name} inside ${outer} does not run, and gives the result that it had inside ${owner}; if it is other work, give it its own name`,
+      );
+    return name;
+  }
+
+  /** How often this attempt has begun an operation of this name. */
+  usesOf(name: string): number {
+    const used = this.#used.get(name);
+    return used === 'save' ? 1 : (used?.use ?? 0);
   }
 
   /** Registers the operation's name and sets its `use`. Returns the error that ends the attempt if it may not have the name. */
@@ -45,7 +84,7 @@ export class StepNames {
     const { name, kind } = operation;
     const used = this.#used.get(name);
     if (used !== undefined) {
-      const isFree = used !== 'save' && used.hasFailed && used.promise.isObserved && !isWait(used.kind);
+      const isFree = used !== 'save' && used.hasFailed && used.isObserved && !isWait(used.kind);
       if (!isFree) return usedTwice(name);
       operation.use = used.use + 1;
     }
@@ -70,12 +109,40 @@ export class StepNames {
     return misuse(`step ${step} cannot be saved: ${tooManyValuesText(this.#bounds)}`, 'TOO_LARGE');
   }
 
+  /** Like `reserve`, for a record that may be left out. Returns whether there is room. */
+  reserveSpare(record: string): boolean {
+    return this.#saved.has(record) || (this.hasSpareRoom && this.reserve(record, record) === null);
+  }
+
+  #ownerOf(name: string): string | undefined {
+    return this.#records.ownerOf(name) ?? this.#records.ownerOf(failureName(name, 1));
+  }
+
+  /** Whether the handler has passed this step, or one around it, and it has a result. */
+  #hasCompleted(step: string): boolean {
+    // The iteration visits the additions. Deployments that move steps can make records own each other.
+    const steps = new Set([step]);
+    for (const each of steps) {
+      const used = this.#used.get(each);
+      if (typeof used === 'object' && used.hasRecordedEnd && this.#records.nameOf(used) === each) return true;
+      steps.add(this.#ownerOf(each) ?? each);
+    }
+    return false;
+  }
+
   #mismatch(name: string, kind: StepKind | 'save'): Error | null {
     const saved = this.#saved.get(name);
     const savedBy = saved?.kind === recordKinds.try ? 'step' : (saved?.kind ?? 'save');
     if (saved === undefined || savedBy === kind) return null;
     return changed(`${name} was saved by ${savedBy}, and is now used for ${kind}`);
   }
+}
+
+function qualifiedName(outer: string, inner: string): string {
+  const name = `${outer} > ${inner}`;
+  if (name.length <= STEP_NAME_LENGTH_MAX) return name;
+  const digest = digestOf(name);
+  return firstCharacters(name, STEP_NAME_LENGTH_MAX - digest.length) + digest;
 }
 
 function usedTwice(name: string): Error {

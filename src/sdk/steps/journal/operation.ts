@@ -5,6 +5,7 @@ import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attem
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { Cancelled } from '../errors/cancelled.ts';
 import type { StepScope } from './step-scope.ts';
+import { TrackedPromise, type PromiseUse } from './tracked-promise.ts';
 import type { ErrorClass } from '../steps.ts';
 
 /** One call of a step's function. */
@@ -13,11 +14,11 @@ export type StepTry = StepScope<Operation>;
 export type Value = NonNullable<Changes['values']>[number];
 
 /** What the handler gets. */
-export type Settlement = { readonly value: unknown } | { readonly error: unknown };
+export type Outcome = { readonly value: unknown } | { readonly error: unknown };
 
 /** How an operation ended in this attempt. */
 export interface End {
-  readonly outcome: Settlement;
+  readonly outcome: Outcome;
   /** What is saved, or null if later attempts derive the end from what stays unread. */
   readonly record: EndRecord | null;
   /** Stored with the record. */
@@ -70,7 +71,7 @@ export interface Behaviour {
   /** Whether a value without a journal entry, as release 0.3.0 saves it, is an end. Default true. */
   readonly hasEnded?: (value: unknown) => boolean;
   /** The outcome that a recorded end gives. */
-  readonly replay: (saved: SavedValue, operation: Operation) => Settlement | Promise<Settlement>;
+  readonly replay: (saved: SavedValue, operation: Operation) => Outcome | Promise<Outcome>;
   /** Does the work. It throws only for bad input, before any effect. */
   readonly run: (operation: Operation) => Promise<End>;
   readonly cancellable?: boolean | undefined;
@@ -82,40 +83,48 @@ export interface Behaviour {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Notes whether anybody has awaited or chained it. `await` calls `then` only on a subclass. */
-class Observed extends Promise<unknown> {
-  isObserved = false;
+/**
+ * docs/internals/design.md#the-journal has the transitions.
+ * - `held`: the handler has begun it, and it has had no effect.
+ * - `replaying`: it has a recorded end, which waits for its turn.
+ * - `running`: its function runs, or it prepares a wait or its outcome.
+ * - `waiting`: it waits for a time, a message, children or a vote.
+ * - `finished`: it has a new end, which waits for its order, its commit and its turn.
+ * - `settled`: the handler has its outcome.
+ * - `dropped`: it was given up, and its promise never settles.
+ */
+type OperationState = 'held' | 'replaying' | 'running' | 'waiting' | 'finished' | 'settled' | 'dropped';
 
-  static override get [Symbol.species](): PromiseConstructor {
-    return Promise;
-  }
-
-  override then<Fulfilled, Rejected = never>(
-    onFulfilled?: ((value: unknown) => Fulfilled | PromiseLike<Fulfilled>) | null,
-    onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
-  ): Promise<Fulfilled | Rejected> {
-    this.isObserved = true;
-    return super.then(onFulfilled, onRejected);
-  }
-}
-
-export class Operation {
+export class Operation implements PromiseUse {
+  /** The name of its record. That of an inner step may begin with the name of its outer step. */
   readonly name: string;
   readonly behaviour: Behaviour;
   /** The try of the step that it runs in, if any. */
   readonly scope: StepTry | null;
-  readonly promise: Observed;
+  readonly promise: TrackedPromise;
+  state: OperationState = 'held';
+  isObserved = false;
+  awaits = 0;
+  callbacks = 0;
+  /** The operation that nothing awaited, and whose `catch` or `finally` has led to this one. */
+  chainedTo: Operation | null = null;
   /** From 1. A name is used again after its step has failed. */
   use = 1;
   /** The record of its beginning, if an earlier attempt saved one. */
   saved: SavedValue | undefined;
-  /** The highest order that the handler had been given when it asked for this. */
-  seen = 0;
-  /** Like `seen`, as it is or will be recorded. */
+  /** How many ends had been delivered in its scope, in this attempt, when it began. */
+  deliveries = 0;
+  /** The highest order that had been delivered when it began, as it is or will be recorded. */
   after = 0;
   /** Ledger time. */
   startedAt = 0;
-  /** Null unless it waits. */
+  /** Plain I/O or a timer led to it while other work was open. */
+  isUnprompted = false;
+  /** If it `isUnprompted`: the oldest step that was running then. */
+  beside: string | undefined;
+  /** It had no record when it began although later work had, so a deployment has added it. */
+  isAdded = false;
+  /** Null unless it is `waiting`. */
   wait: OpenWait | null = null;
   /** The latest call of a step's function. */
   running: StepTry | null = null;
@@ -132,7 +141,7 @@ export class Operation {
     this.name = name;
     this.behaviour = behaviour;
     this.scope = scope;
-    this.promise = new Observed((resolve, reject) => {
+    this.promise = TrackedPromise.of(this, (resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
@@ -144,27 +153,28 @@ export class Operation {
 
   /** Unique within a task, and the same in every attempt. */
   get id(): string {
-    return idOf(this.name, this.use);
+    return `${this.use}:${this.name}`;
+  }
+
+  get isOpen(): boolean {
+    return this.state !== 'settled' && this.state !== 'dropped';
   }
 
   ignores(reason: unknown): boolean {
     return this.behaviour.cancellable === false && reason instanceof Cancelled;
   }
 
-  settle(outcome: Settlement): void {
+  settle(outcome: Outcome): void {
+    this.state = 'settled';
     if ('value' in outcome) {
       this.#resolve(outcome.value);
       return;
     }
     this.hasFailed = true;
-    // The journal reports a failure that nobody awaits. It must not end the process as an unhandled rejection.
+    // The handler may still await it later, so it is no unhandled rejection yet. The journal reports it if nobody does.
     void Promise.prototype.then.call(this.promise, null, () => undefined);
     this.#reject(outcome.error);
   }
-}
-
-export function idOf(name: string, use: number): string {
-  return `${use}:${name}`;
 }
 
 /** What a step returns once its attempt is ending: neither a value nor an error, so that no more of the handler runs. */

@@ -7,8 +7,9 @@ import { failureName, recordKinds } from '../../../domain/workflows/step-kinds.t
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import { given } from '../../../domain/base/fields.ts';
-import type { WorkflowAttempt, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { History } from './history.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { StepNames } from './names.ts';
+import { supplementName, type Records, type Supplement } from './records.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 
@@ -28,23 +29,23 @@ export class Recorder {
   /** What needs a format that the leader may refuse. */
   required: string | null = null;
   readonly #attempt: WorkflowAttempt;
-  readonly #history: History;
+  readonly #records: Records;
+  readonly #names: StepNames;
   readonly #outbox: PendingChanges;
-  /** What inner steps have saved in this attempt, for the next try of their outer step. */
-  #inner: Map<string, SavedValue> | undefined;
   #lastOrder: number;
   /** The order of the last step while the task has saved nothing but steps in a row, and otherwise null. */
   #rowOrder: number | null;
 
-  constructor(attempt: WorkflowAttempt, history: History, outbox: PendingChanges) {
+  constructor(attempt: WorkflowAttempt, records: Records, names: StepNames, outbox: PendingChanges) {
     const { format, reachableFormat } = attempt;
     this.#attempt = attempt;
-    this.#history = history;
+    this.#records = records;
+    this.#names = names;
     this.#outbox = outbox;
-    this.#lastOrder = history.lastOrder;
+    this.#lastOrder = records.lastOrder;
     // Only a journal entry raises the format, and keeps the task from agents that do not know its generation.
     this.#rowOrder =
-      format >= formatFor.journal && attempt.generation === 0 && !history.hasEntries ? 0 : null;
+      format >= formatFor.journal && attempt.generation === 0 && !records.hasEntries ? 0 : null;
     // The first save raises a new fleet anyway. One in format 3 may be in a rolling upgrade, and is raised only on demand.
     this.isOrdered =
       format >= formatFor.journal || (format < formatFor.workflows && reachableFormat >= formatFor.journal);
@@ -69,26 +70,10 @@ export class Recorder {
     return null;
   }
 
-  savedUnder(name: string): SavedValue | undefined {
-    return this.#inner?.get(name) ?? this.#attempt.saved.get(name);
-  }
-
-  /** The name under which this use of a step's name has its record, if it has any. */
-  recordNameOf({ name, use }: Operation): string {
-    if (!this.#history.hasFailures && this.#inner === undefined) return name;
-    const failure = failureName(name, use);
-    return this.savedUnder(failure) === undefined ? name : failure;
-  }
-
-  /** Call when the leader has refused the record of an operation's beginning. */
-  refused({ name }: Operation): void {
-    this.#inner?.delete(name);
-  }
-
   /** What a `save` adds to its value. */
-  checkpoint(after: number): Pick<Value, 'journal'> {
+  checkpoint(after: number, isInner: boolean): Pick<Value, 'journal'> {
     this.#rowOrder = null;
-    return this.isOrdered ? { journal: { after } } : {};
+    return this.isOrdered ? { journal: { after, ...(isInner && { isInner }) } } : {};
   }
 
   nextOrder(): number {
@@ -105,6 +90,10 @@ export class Recorder {
     );
   }
 
+  addBeginning(operation: Operation, beginning: Pick<Value, 'value' | 'tookMs'>): void {
+    this.#outbox.add({ values: [{ ...this.open(operation, beginning.value), ...beginning }] }, 'soon');
+  }
+
   ended(
     operation: Operation,
     { value, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
@@ -112,41 +101,61 @@ export class Recorder {
   ): Value {
     const { name, kind, use, startedAt } = operation;
     const tookMs = Math.max(0, at - startedAt);
-    if (!this.isOrdered || isEarlier === true) return this.#noted(operation, { name, kind, value, tookMs });
+    const record =
+      isFailure === true
+        ? { name: failureName(name, use), kind: recordKinds.failure, value, tookMs }
+        : { name, kind, value, tookMs };
+    if (!this.isOrdered || isEarlier === true) return this.#noted(operation, record);
     // Values without an entry come first, in the order of their saves, so a plain step at the start needs none.
     const isPlain = kind === 'step' && (isFailure ?? tries ?? hasErrors) === undefined;
     if (isPlain && isAlone && order - 1 === this.#rowOrder) {
       this.#rowOrder = order;
-      return { name, kind, value, tookMs };
+      return record;
     }
     const journal = Object.assign(
       this.#entry(operation),
       given({ order, beside, message, tries, mark, hasErrors }),
     );
-    if (isFailure !== true) return this.#noted(operation, { name, kind, value, tookMs, journal });
-    const failure = { name: failureName(name, use), kind: recordKinds.failure, value, tookMs };
-    return this.#noted(operation, { ...failure, journal: { ...journal, of: name } });
+    return this.#noted(
+      operation,
+      Object.assign(record, { journal: isFailure === true ? { ...journal, of: name } : journal }),
+    );
   }
 
-  #entry(operation: Operation): JournalEntry {
-    const { scope, startedAt } = operation;
+  #entry({ scope, startedAt, after, isUnprompted, isAdded, beside }: Operation): JournalEntry {
     this.#rowOrder = null;
-    // New work that comes before recorded work was added by a deployment, and did not run beside it.
-    if (operation.saved === undefined)
-      operation.after = Math.max(operation.after, this.#history.pendingOrder);
-    const { after } = operation;
-    return scope === null
-      ? { after, startedAt }
-      : { after, startedAt, of: scope.operation.name, isInner: true };
+    if (scope !== null) return { after, startedAt, of: scope.operation.name, isInner: true };
+    if (!isUnprompted && !isAdded) return { after, startedAt };
+    const origin = this.#attempt.format >= formatFor.stepOrigins ? originOf({ isUnprompted, isAdded }) : {};
+    return { after, startedAt, ...given({ beside }), ...origin };
   }
 
-  #noted({ scope }: Operation, record: Value): Value {
-    if (scope !== null)
-      (this.#inner ??= new Map<string, SavedValue>()).set(record.name, {
-        ...record,
-        value: structuredClone(record.value),
-        stored: null,
-      });
+  #noted(operation: Operation, record: Value): Value {
+    if (this.#attempt.format < formatFor.stepOrigins) this.#supplement(operation, record);
+    if (operation.scope !== null) this.#records.addInner(record);
     return record;
   }
+
+  /** Saves what the record's entry cannot hold in the fleet's format as a part, which agents of earlier releases ignore. */
+  #supplement(operation: Operation, { name: record, journal }: Value): void {
+    const { scope, isUnprompted, isAdded } = operation;
+    const isNeeded =
+      scope === null ? journal !== undefined && (isUnprompted || isAdded) : journal === undefined;
+    const name = supplementName(record);
+    if (!isNeeded || !this.#names.reserveSpare(name)) return;
+    const value: Supplement =
+      scope === null ? originOf(operation) : { isInner: true, of: scope.operation.name };
+    const part = {
+      name,
+      kind: recordKinds.part,
+      value,
+      ...(journal && { journal: { after: journal.after, of: record } }),
+    };
+    this.#outbox.add({ values: [part] }, 'lazily');
+    if (scope !== null) this.#records.addInner(part);
+  }
+}
+
+function originOf({ isUnprompted, isAdded }: Pick<Operation, 'isUnprompted' | 'isAdded'>): Supplement {
+  return { ...(isUnprompted && { isUnprompted }), ...(isAdded && { isAdded }) };
 }

@@ -1,130 +1,331 @@
-/** Gives a handler what earlier attempts have recorded, and keeps the output that they have written from being repeated. */
-import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
-import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import { ConclaveError } from '../../../domain/base/errors.ts';
-import { isRecord } from '../../../domain/base/fields.ts';
-import { duration } from '../../../lib/duration.ts';
-import type { WorkflowAttempt, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { GRACE_MS, type Delivery } from './delivery.ts';
-import { replayedOutcome } from './ends.ts';
-import type { FailureRecord, Failures } from './failures.ts';
-import type { History, RecordedEnd } from './history.ts';
-import type { Operation, Settlement } from './operation.ts';
-import type { Recorder } from './recorder.ts';
-import { unmatchedClassOf } from '../errors/stored-error.ts';
+/**
+ * Decides which end of a scope may be delivered while recorded work remains. It has no timers and no effects; `sequencer.ts` asks it.
+ *
+ * The rule: an end is delivered only when the handler has begun all recorded work that ran beside it, and has got the earlier ends of that
+ * work. Unchanged code always gets there. If changed code does not, the replay stalls, and an end must overtake the missing work.
+ */
+import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { Heap } from '../../../lib/heap.ts';
+import { Divergence } from './divergence.ts';
+import { History, type Entry } from './history.ts';
+import type { Operation, Outcome } from './operation.ts';
+import type { Records } from './records.ts';
 
-/** What the journal notes of an end that the handler is given. */
-export type GivenEnd = { readonly [Field in 'order' | 'mark' | 'message']?: JournalEntry[Field] | undefined };
-
-/** What the replay needs of its journal. */
-interface ReplayHost {
-  readonly attempt: WorkflowAttempt;
-  readonly history: History;
-  readonly recorder: Recorder;
-  readonly delivery: Delivery;
-  readonly failures: Failures;
-  readonly open: ReadonlySet<Operation>;
-  readonly delivered: number;
-  give(operation: Operation, outcome: Settlement, entry: GivenEnd): void;
-  fail(error: unknown, operation: Operation): Promise<never>;
+/** A recorded end that the handler waits for. */
+export interface Claim {
+  readonly entry: Entry;
+  readonly operation: Operation;
+  /** Null until it is known: a schema may be asynchronous. */
+  outcome: Outcome | null;
 }
+
+/** What a stalled replay waits for before it calls `overtake`. */
+export type Stall =
+  /** Work that a deployment has added may lead to what is missing. `until` is a ledger time. */
+  | { readonly awaits: 'addedWork'; readonly until: number }
+  /** The handler may be busy with plain I/O. */
+  | { readonly awaits: 'handler'; readonly ms: number };
+
+/** The saved value that lists the records for which a replay has waited in vain, so that later ones do not wait again. */
+export const MISSED_NAME = '(missed by a replay)';
+/** How long a replay waits for missing work, in case that plain I/O comes before it. */
+export const GRACE_MS = 3_000;
+/** Like `GRACE_MS`, if the record says that plain I/O or a timer does. */
+export const UNPROMPTED_GRACE_MS = 30_000;
+/** Added work may be a loop in the background that never leads anywhere. It holds back the other branches for at most this long. */
+const ADDED_WORK_MS_MAX = 600_000;
 
 export class Replay {
-  readonly #journal: ReplayHost;
+  readonly history: History;
+  readonly divergence = new Divergence();
+  /** The highest order that has been delivered, apart from those of added work. */
+  position = 0;
+  readonly #isInner: boolean;
+  readonly #claims = new Heap<Claim>((a, b) => a.entry.order < b.entry.order);
+  /** Open operations that are or may be added, with the ledger time until which they hold back others. */
+  readonly #added = new Map<Operation, number>();
+  /** Steps without a record that an earlier attempt has, or may have, begun beside recorded work. */
+  readonly #repeated = new Set<Operation>();
+  readonly #overtakers = new Set<Operation>();
+  /** When the unprompted records began that have been claimed. Others of the same instant have no timer of their own to wait for. */
+  readonly #firedAt = new Set<number>();
+  readonly #missed: Set<number | string>;
+  #hasMissedMore = false;
+  #hasMetCutOff = false;
+  #isReleased = false;
+  /** The order of the latest delivery, and its time in `#added` if it was of added work. */
+  #lastOrder = 0;
+  #lastAddedUntil: number | undefined;
 
-  constructor(journal: ReplayHost) {
-    this.#journal = journal;
+  constructor(records: Records, names: ReadonlySet<string>, isInner: boolean) {
+    this.history = new History(records, names);
+    this.#isInner = isInner;
+    this.#missed = new Set(records.get(MISSED_NAME)?.value as readonly (number | string)[] | undefined);
   }
 
-  /** The record of a step's tries belongs to one use of its name, and to one run of the task. */
-  recordOf(operation: Operation, name: string): SavedValue | undefined {
-    const saved = this.#journal.recorder.savedUnder(name);
-    if (saved?.kind !== recordKinds.try) return saved;
-    const { use, generation } = saved.value as { readonly use?: number; readonly generation?: number };
-    return use === operation.use && generation === this.#journal.attempt.generation ? saved : undefined;
+  get hasClaims(): boolean {
+    return this.#claims.size > 0;
   }
 
-  /** Output between two steps is withheld until it is known whether an earlier attempt has written it. */
-  begun(isRecorded: boolean): void {
-    const { attempt, history } = this.#journal;
-    if (isRecorded) this.#journal.delivery.renewGrace();
-    if (!attempt.isReplaying) return;
-    const isNew = !isRecorded && history.isAtEnd(this.#journal.delivered);
-    attempt.settleWithheld(isNew);
-    attempt.isReplaying = !isNew;
+  /** Whether recorded work lies ahead that the handler has yet to begin. */
+  get hasUnclaimedAhead(): boolean {
+    const { history } = this;
+    const { pendingOrder } = history;
+    const hasEnds =
+      pendingOrder !== null && pendingOrder > (this.#lastOrder === 0 ? -Infinity : this.#lastOrder);
+    return (history.unclaimed > 0 && hasEnds) || history.unclaimedOpen.size > 0;
   }
 
-  goLive(): void {
-    const { attempt } = this.#journal;
-    if (!attempt.isReplaying) return;
-    attempt.settleWithheld(false);
-    attempt.isReplaying = false;
+  /** Whether an earlier attempt got further than the handler has now. */
+  isBehind(now: number): boolean {
+    const { history } = this;
+    if (this.#lastAddedUntil !== undefined) return now < this.#lastAddedUntil && history.unclaimed > 0;
+    return history.hasEndAfter(this.#lastOrder) || this.#hasOpenAhead;
   }
 
-  ask(operation: Operation, name: string, saved: SavedValue): void {
-    const isInner = operation.scope !== null || saved.journal?.isInner === true;
-    const recorded = this.#journal.history.ask(name, operation);
-    operation.hasRecordedEnd = true;
-    if (recorded === null && !isInner) {
-      const late = `step ${operation.name} was not asked for within ${duration(GRACE_MS)} of the work that ran beside it, and counted as removed`;
-      void this.#journal.fail(
-        new ConclaveError('CONFLICT', `${late}; put the I/O or timer that comes before it into a step`),
-        operation,
-      );
-      return;
+  /** The new value for `MISSED_NAME`, or null if the stored one is current. */
+  get missed(): readonly (number | string)[] | null {
+    return this.#hasMissedMore ? [...this.#missed] : null;
+  }
+
+  /** Call when the handler begins an operation that has a record. Returns the claim if that record is an end of this scope. */
+  beganRecorded(operation: Operation, name: string, isPrompted: boolean): Claim | null {
+    const isEnd = operation.state === 'replaying';
+    const entry = this.history.claim(name, isEnd ? 'claimed' : 'done');
+    if (operation.isAdded) this.#noteAdded(operation);
+    if (!isEnd) this.#hasMetCutOff ||= this.history.begunSteps.has(operation.name);
+    if (entry === undefined) return null;
+    const prompt = !isPrompted ? 'none' : this.#lastAddedUntil === undefined ? 'end' : 'added';
+    this.divergence.beganRecorded(entry, prompt);
+    if (entry.isUnprompted) this.#firedAt.add(operation.startedAt);
+    if (!isPrompted) this.#missed.delete(keyOf(entry));
+    markSkipped(entry);
+    if (!isEnd) return null;
+    const claim = { entry, operation, outcome: null };
+    this.#claims.push(claim);
+    return claim;
+  }
+
+  /** Call when the handler begins an operation that has no record. */
+  beganNew(operation: Operation): void {
+    this.divergence.beganNew();
+    if (!this.isBehind(operation.startedAt)) return;
+    const isCutOff = this.history.begunSteps.has(operation.name);
+    this.#hasMetCutOff ||= isCutOff;
+    if (!isCutOff) this.#noteAdded(operation);
+    // Records name only the oldest running step, so any step that begins after that one may have been running too.
+    if (this.#hasMetCutOff && operation.kind === 'step') this.#repeated.add(operation);
+    else {
+      operation.isAdded = true;
+      // It did not run beside the recorded work, and so must never wait for it.
+      operation.after = Math.max(operation.after, this.history.pendingOrder ?? 0);
     }
-    if (recorded !== null && isInner) this.#journal.history.delivered(recorded);
-    const known = (outcome: Settlement): void => {
-      if (recorded === null || isInner) this.#give(operation, saved, outcome);
-      else recorded.outcome = outcome;
-    };
-    const outcome = replayedOutcome(saved, operation);
-    if (!(outcome instanceof Promise)) known(outcome);
-    else
-      outcome.then(
-        (found) => {
-          known(found);
-          this.#journal.delivery.poke();
-        },
-        (error: unknown) => void this.#journal.fail(error, operation),
-      );
   }
 
-  deliver(recorded: RecordedEnd): void {
-    const { attempt, history } = this.#journal;
-    const { saved, order } = recorded;
-    const operation = recorded.operation as Operation;
-    history.delivered(recorded);
-    attempt.settleWithheld(false);
-    attempt.isReplaying = history.hasMoreAfter(order);
-    this.#journal.delivery.poke();
-    if (this.#journal.open.has(operation)) this.#give(operation, saved, recorded.outcome as Settlement);
+  /** The recorded end to deliver next, or null if there is none or all are held back. */
+  next(): Claim | null {
+    const first = this.#claims.peek();
+    if (first === undefined || this.#isFree(first)) return first ?? null;
+    // The code has changed if the handler has begun work that followed the first claim. That may lead to what is missing.
+    const claims = [...this.#claims.values()];
+    const isFirstOfItsTime = ({ entry: { after, order } }: Claim): boolean =>
+      after >= first.entry.order && !claims.some(({ entry }) => after < entry.order && entry.order < order);
+    const isEarly = ({ operation }: Claim): boolean => operation.isUnprompted && !operation.isAdded;
+    return (
+      claims.find(
+        (each) =>
+          this.#overtakers.has(each.operation) ||
+          (!isEarly(each) && isFirstOfItsTime(each) && this.#isFree(each)),
+      ) ?? null
+    );
   }
 
-  #give(operation: Operation, saved: SavedValue, outcome: Settlement): void {
-    const { name } = operation;
-    const { journal } = saved;
-    if ('error' in outcome && journal !== undefined && journal.mark !== 'withdrawn')
-      this.#journal.failures.replayed(name, outcome.error);
-    if (saved.kind === recordKinds.failure) {
-      const { next } = saved.value as FailureRecord;
-      // Other code may rightly ask for other steps.
-      const isSameCode =
-        this.#journal.attempt.version === this.#journal.attempt.startVersion &&
-        !this.#journal.attempt.isLowered &&
-        operation.scope === null;
-      this.#journal.failures.expect({
-        step: name,
-        next,
-        lostClass: () => (isSameCode && 'error' in outcome ? unmatchedClassOf(outcome.error) : null),
-      });
+  /** Call before delivering the claim that `next` has returned. */
+  take(claim: Claim): void {
+    const { entry, operation } = claim;
+    if (this.#claims.peek() === claim) this.#claims.pop();
+    else this.#claims.keep((each) => each !== claim);
+    entry.state = 'done';
+    if (entry.followers.length === 0 || this.#addedSince(claim)?.state !== 'held') return;
+    const [missing] = this.#missingFor(operation, entry.order);
+    if (missing !== undefined && entry.followers.every(({ state }) => state === 'unclaimed'))
+      this.divergence.expectReaction(entry, missing);
+  }
+
+  /** Call for every delivery, recorded or new. */
+  delivered(operation: Operation, order: number): void {
+    this.#lastOrder = order;
+    this.#lastAddedUntil = operation.isAdded ? this.#added.get(operation) : undefined;
+    if (!operation.isAdded) this.position = Math.max(this.position, order);
+  }
+
+  closed(operation: Operation): void {
+    this.#added.delete(operation);
+  }
+
+  /** Whether a new end of this operation must wait for recorded work. */
+  blocks(operation: Operation): boolean {
+    if (this.#overtakers.has(operation)) return false;
+    return (this.hasClaims && !operation.isAdded) || this.#missingFor(operation, Infinity).length > 0;
+  }
+
+  /** Whether a new end of this operation may be delivered while others are blocked. */
+  mayPass(operation: Operation): boolean {
+    return this.#overtakers.has(operation) || (operation.isAdded && !this.blocks(operation));
+  }
+
+  /** `blocked`: the operations with a new end that `blocks`, earliest first. There must be one, or a claim. */
+  stall(blocked: readonly Operation[], now: number): Stall {
+    const { operation, order } = this.#nextOvertaker(blocked);
+    const missing = this.#missingFor(operation, order);
+    const isExplained = missing.length > 0 && missing.every(({ isSkipped }) => isSkipped);
+    const until = isExplained || this.#added.has(operation) ? now : this.addedWorkUntil;
+    return until > now ? { awaits: 'addedWork', until } : { awaits: 'handler', ms: this.#graceFor(missing) };
+  }
+
+  /** Ends a stall: lets one end pass the work that is missing, and has the handler's reaction checked. */
+  overtake(blocked: readonly Operation[]): void {
+    const { operation, order, entry } = this.#nextOvertaker(blocked);
+    const missing = this.#missingFor(operation, order).filter(({ isSkipped }) => !isSkipped);
+    const earlier = missing.filter((each) => each.order < order);
+    // An added wait that is still open may stand before the winner, or in its place.
+    const hasAddedWait = [...this.#added.keys()].some(({ state }) => state === 'waiting');
+    // If nothing else remains of the run, it was waiting for this end, which therefore has lost no race.
+    const wasAwaited =
+      isWait(operation.kind) &&
+      !hasAddedWait &&
+      (entry === undefined || (entry.followers.length === 0 && !this.history.hasEndAfter(order))) &&
+      !earlier.some(({ followers }) => followers.some((each) => each.order === Infinity));
+    const rivals = [
+      ...missing.filter((each) => this.#awaitsTimer(each)),
+      ...earlier.filter(({ followers }) =>
+        followers.length > 0 ? !wasAwaited : hasAddedWait && entry !== undefined,
+      ),
+    ];
+    this.divergence.overtook({
+      by: operation.name,
+      rivals: rivals.filter(({ mayBeSkipped }) => !mayBeSkipped),
+    });
+    this.#overtakers.add(operation);
+    operation.isAdded ||= this.#added.has(operation);
+    this.#noteMissed(missing);
+  }
+
+  /** Ledger time until which open added work holds back the replay. A message may never come, so a wait for one does not. */
+  get addedWorkUntil(): number {
+    let latest = 0;
+    for (const [{ state, kind, wait }, until] of this.#added)
+      if (state === 'running' || (wait !== null && kind !== 'receive' && (wait.until ?? 0) <= until))
+        latest = Math.max(latest, until);
+    return latest;
+  }
+
+  /** How long to wait, before a suspension, for the work that ran beside these waits. */
+  graceBeside(waiting: readonly Operation[]): number {
+    return this.#graceFor(waiting.flatMap((each) => this.#missingFor(each, Infinity)));
+  }
+
+  /** Call when that time is over. Returns the open waits that the handler no longer begins. */
+  giveUpBeside(waiting: readonly Operation[]): Entry[] {
+    for (const each of waiting) this.#noteMissed(this.#missingFor(each, Infinity));
+    return [...this.history.unclaimedOpen].filter(
+      (each) => each.saved.kind !== recordKinds.try && !this.#awaitsTimer(each),
+    );
+  }
+
+  /** Call when the scope's function has ended, so that missing work can no longer change its outcome. */
+  release(): void {
+    this.#isReleased = true;
+  }
+
+  get #hasOpenAhead(): boolean {
+    for (const { after, cause } of this.history.unclaimedOpen)
+      if (after >= this.#lastOrder || cause?.state === 'claimed') return true;
+    return false;
+  }
+
+  #noteAdded(operation: Operation): void {
+    this.#added.set(operation, this.#lastAddedUntil ?? operation.startedAt + ADDED_WORK_MS_MAX);
+  }
+
+  #noteMissed(missing: readonly Entry[]): void {
+    for (const entry of missing) {
+      if (entry.isSkipped || this.#missed.has(keyOf(entry))) continue;
+      this.#missed.add(keyOf(entry));
+      this.#hasMissedMore = true;
     }
-    this.#journal.give(operation, outcome, journal ?? {});
+  }
+
+  #isFree(claim: Claim): boolean {
+    const { entry, operation } = claim;
+    if (this.#overtakers.has(operation)) return true;
+    const missing = this.#missingFor(operation, entry.order);
+    if (this.#added.size === 0 || this.#isReleased) return missing.length === 0;
+    if (missing.some((each) => each.order < entry.order || this.#awaitsTimer(each))) return false;
+    // Added work must not let another branch win by being slow, so it goes first. But if it stands in place of work that this end
+    // has beaten, it must not win by being quick.
+    return this.#addedSince(claim) === undefined || (missing.length > 0 && entry.followers.length > 0);
+  }
+
+  /** Open work that a deployment has added in another branch, at a point that this claim's work had run past. */
+  #addedSince({ entry, operation }: Claim): Operation | undefined {
+    if (this.#isInner || operation.isAdded) return undefined;
+    for (const each of this.#added.keys())
+      if (each.isAdded && each.deliveries > operation.deliveries && each.after >= entry.order) return each;
+    return undefined;
+  }
+
+  /** The unclaimed work that holds back the end of this operation, which has or would get this order. */
+  #missingFor(operation: Operation, order: number): Entry[] {
+    const { after, saved, isAdded, startedAt } = operation;
+    const isNew = order === Infinity && saved?.journal === undefined && !this.#repeated.has(operation);
+    if (isNew || order <= 0 || this.#isReleased) return [];
+    const missing = this.history.unclaimedBeside({ after: after < order ? after : 0, order });
+    if (missing.length === 0) return missing;
+    // A step's function does I/O, so when its inner steps begin is no part of the record.
+    if (this.#isInner) return missing.filter((each) => each.order < order);
+    return missing.filter((each) => !isAdded || each.order < order || startOf(each) >= startedAt);
+  }
+
+  #awaitsTimer(entry: Entry): boolean {
+    return entry.isUnprompted && !entry.isSkipped && !this.#firedAt.has(startOf(entry));
+  }
+
+  /** Once the grace has passed in vain, the code is known to have changed, and only recorded timers are still waited for. */
+  #graceFor(missing: readonly Entry[]): number {
+    const expected = missing.filter((each) => !each.isSkipped && !this.#missed.has(keyOf(each)));
+    if (expected.some((each) => this.#awaitsTimer(each))) return UNPROMPTED_GRACE_MS;
+    return expected.length === 0 || this.#hasMissedMore ? 0 : GRACE_MS;
+  }
+
+  /** Work that may be added goes first, because it is the most likely to lead to what is missing. */
+  #nextOvertaker(blocked: readonly Operation[]): { operation: Operation; order: number; entry?: Entry } {
+    const claims = [...this.#claims.values()].sort((a, b) => a.entry.order - b.entry.order);
+    const candidates = [
+      ...claims.map(({ operation, entry }) => ({ operation, order: entry.order, entry })),
+      ...blocked.map((operation) => ({ operation, order: Infinity })),
+    ];
+    return (
+      candidates.find(({ operation }) => this.#added.has(operation)) ??
+      (candidates[0] as (typeof candidates)[0])
+    );
   }
 }
 
-/** When a wait began that has no journal entry. */
-export function sinceIn(saved: SavedValue | undefined): number | undefined {
-  const since = isRecord(saved?.value) && saved.kind !== 'step' ? saved.value['since'] : undefined;
-  return typeof since === 'number' ? since : undefined;
+/** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */
+function markSkipped(begun: Entry): void {
+  let isCertain = true;
+  for (let each = begun; each.cause?.state === 'unclaimed' && !each.cause.isSkipped; each = each.cause) {
+    isCertain &&= !each.isUnprompted;
+    each.cause.isSkipped = isCertain;
+    each.cause.mayBeSkipped = true;
+  }
+}
+
+function keyOf({ name, order }: Entry): number | string {
+  return order === Infinity ? name : order;
+}
+
+function startOf({ saved }: Entry): number {
+  return saved.journal?.startedAt ?? 0;
 }

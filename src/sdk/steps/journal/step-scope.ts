@@ -15,7 +15,7 @@ let open = 0;
 const retaining = new WeakSet<object>();
 
 export class StepScope<Operation extends Step> {
-  /** The journal. */
+  /** The scopes of its attempt. */
   readonly owner: object;
   readonly operation: Operation;
   /** The steps that began inside it. */

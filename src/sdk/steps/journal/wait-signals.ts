@@ -13,6 +13,7 @@ export class WaitSignals {
   /** Returns the function that stops listening for this wait. */
   listen(signal: AbortSignal, operation: Operation): () => void {
     const waits = getOrMake(this.#waits, signal, () => new Set<Operation>()).add(operation);
+    sourcesOf(signal);
     // Adding the same listener again has no effect.
     signal.addEventListener('abort', this.#listener);
     return () => {
@@ -27,10 +28,31 @@ export class WaitSignals {
 const suspended = new WeakMap<AbortSignal, () => void>();
 
 /** Calls `onTimeout` if a timer aborts the signal after its task has suspended, as that of `AbortSignal.timeout` does. */
-export function watchTimeout(signal: AbortSignal, onTimeout: () => void): void {
-  const listener = (): void => {
-    if ((signal.reason as Partial<Error> | null)?.name === 'TimeoutError') suspended.get(signal)?.();
-  };
-  if (!suspended.has(signal)) signal.addEventListener('abort', listener, { once: true });
-  suspended.set(signal, onTimeout);
+export function watchTimeouts(combined: AbortSignal, onTimeout: () => void): void {
+  for (const signal of sourcesOf(combined)) {
+    const listener = (): void => {
+      if ((signal.reason as Partial<Error> | null)?.name === 'TimeoutError') suspended.get(signal)?.();
+    };
+    if (!suspended.has(signal)) signal.addEventListener('abort', listener, { once: true });
+    suspended.set(signal, onTimeout);
+  }
+}
+
+/** Also keeps the sources alive: Node.js may otherwise collect a timeout signal that only a combined one refers to, and its timer with it. */
+const sources = new WeakMap<AbortSignal, readonly AbortSignal[]>();
+
+/**
+ * The signals that `AbortSignal.any` has combined into this one, or else the signal itself. One of them is usually the handler's, which the
+ * suspension aborts, and the combined signal then never reports its timer. Only a private field of Node.js leads to them.
+ */
+function sourcesOf(signal: AbortSignal): readonly AbortSignal[] {
+  return getOrMake(sources, signal, () => {
+    const key = Object.getOwnPropertySymbols(signal).find(
+      ({ description }) => description === 'kSourceSignals',
+    );
+    const references = (key === undefined ? undefined : Reflect.get(signal, key)) as
+      | Iterable<WeakRef<AbortSignal>>
+      | undefined;
+    return references === undefined ? [signal] : [...references].flatMap((each) => each.deref() ?? []);
+  });
 }

@@ -22,7 +22,7 @@ import { ChildFailed } from '../errors/child-failed.ts';
 import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import { changed, misuse } from '../journal/names.ts';
-import type { End, Operation, Settlement, OpenWait } from '../journal/operation.ts';
+import type { End, Operation, Outcome, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, flagCheck, waitChecks } from './options.ts';
 import { bytesOf } from './parts.ts';
 import * as schemas from './schemas.ts';
@@ -67,7 +67,7 @@ export function call(
   });
 }
 
-async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<Settlement> {
+async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<Outcome> {
   const { journal, name } = call;
   const value = saved.value as SavedCall;
   const record = new CallRecord(journal, name, value);
@@ -78,7 +78,7 @@ async function replayed(call: Call, saved: SavedValue, operation: Operation): Pr
     return { error: childFailed(name, value.failure) };
   }
   const unread = endsOf(call, record);
-  journal.ending.readAtCompletion(numbersOf(unread));
+  journal.lifecycle.readAtCompletion(numbersOf(unread));
   const outcomes = [...record.outcomes, ...unread.map(outcomeOf)];
   const failure = failureIn(call, outcomes, unread);
   if (failure !== undefined) return { error: childFailed(name, failure) };
@@ -109,8 +109,7 @@ async function run(call: Call, operation: Operation): Promise<End> {
     const children = all === null ? await childrenOf(call, record, due) : due.map((i) => all[i] as Child);
     // Another call may have taken the room while the schemas were awaited.
     const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
-    if (journal.open.has(operation))
-      submit(call, operation, record, { children: children.slice(0, room), due });
+    if (operation.isOpen) submit(call, operation, record, { children: children.slice(0, room), due });
     await journal.park(operation, waitOf(call, operation, record));
     const ends = endsOf(call, record);
     if (record.outcomes.length + ends.length === record.count) return finished(call, operation, record, ends);
@@ -282,7 +281,7 @@ async function storeOrLeaveUnread(
   } catch (error) {
     if (!(error instanceof ConclaveError) || error.code !== 'TOO_LARGE')
       await call.journal.fail(error, operation);
-    call.journal.ending.readAtCompletion(numbersOf(endsOf(call, record)));
+    call.journal.lifecycle.readAtCompletion(numbersOf(endsOf(call, record)));
   }
 }
 

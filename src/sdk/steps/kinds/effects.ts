@@ -36,7 +36,7 @@ export function start(
     }
     // A fetch that is under way may have been answered before the commit.
     for (let fetches = 0; fetches < 2 && !mailbox.starts.has(name); fetches += 1) await mailbox.fetch();
-    journal.delivery.poke();
+    journal.scopes.handler.schedule();
     const answer = mailbox.starts.get(name);
     if (answer === undefined)
       return journal.fail(new Error(`the id of the task of start ${name} is no longer kept`), operation);
@@ -78,11 +78,13 @@ export function send(
   }));
 }
 
-/** Throws `INVALID` or `TOO_LARGE`, and `CONFLICT` if the leader is too old. */
+/** Throws `Cancelled`, `INVALID` or `TOO_LARGE`, and `CONFLICT` if the leader is too old. */
 export function continueAsNew(journal: Journal, payload: unknown): Continuation {
   const problem = journal.recorder.require('continueAsNew');
   if (problem !== null) void journal.fail(problem);
-  return new Continuation(asSent(payload, 'payload'));
+  const continuation = new Continuation(asSent(payload, 'payload'));
+  journal.lifecycle.continuing(continuation);
+  return continuation;
 }
 
 function cancelFields(options: CancellableOptions): CancellableOptions {
@@ -95,7 +97,7 @@ async function stored(journal: Journal, operation: Operation, changes: Changes):
     await journal.commit({ ...changes, values: [journal.recorder.open(operation, null)] });
     return null;
   } catch (error) {
-    journal.recorder.refused(operation);
+    journal.records.refused(operation);
     return failedEnd(error);
   }
 }

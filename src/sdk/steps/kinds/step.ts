@@ -13,10 +13,10 @@ import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { plain } from '../../../wire/encoding/plain.ts';
 import { received } from '../../tasks/standard-schema.ts';
-import { unstorable } from '../journal/ending.ts';
+import { unstorable } from '../journal/lifecycle.ts';
 import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
 import type { Journal } from '../journal/journal.ts';
-import { forever, type End, type Operation, type Settlement, type StepTry } from '../journal/operation.ts';
+import { forever, type End, type Operation, type Outcome, type StepTry } from '../journal/operation.ts';
 import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
@@ -39,9 +39,6 @@ interface TryRecord {
   readonly error?: string;
 }
 
-/** Longest time that a failed try waits for its inner steps, so that their results are not lost. */
-const INNER_MS_MAX = 10_000;
-
 export function step(
   journal: Journal,
   taskId: string,
@@ -49,7 +46,6 @@ export function step(
   fn: Step['fn'],
   given?: StepOptions,
 ): Promise<unknown> {
-  journal.attempt.failingPlace?.asked(name);
   return journal.begin(name, 'step', () => {
     if (typeof fn !== 'function')
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
@@ -72,7 +68,7 @@ function replayed(
   { journal, schema, errors }: Step,
   saved: SavedValue,
   operation: Operation,
-): Settlement | Promise<Settlement> {
+): Outcome | Promise<Outcome> {
   // An inner step's record serves every try of its outer step.
   const isCopied = saved.journal?.hasErrors === true || operation.scope !== null;
   const value = !isCopied
@@ -93,26 +89,29 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (until !== undefined) await pause(journal, operation, until);
     if (attempt.shouldHandBack && operation.scope === null) return attempt.handBack();
     // After a crash, a cancellation must know that the step may have had its effect, and wait for its result.
-    const isAnnounced = journal.definition.cleanupMs !== undefined && operation.scope === null;
+    // Likewise, a replay must know if a plain timer has led to the step, or the work beside it could win instead.
+    const isAnnounced =
+      operation.scope === null &&
+      (journal.definition.cleanupMs !== undefined || (operation.isUnprompted && journal.isOrdered));
     if (isAnnounced && (until !== undefined || operation.saved === undefined))
       noteTries(journal, operation, tries - 1, {});
     const barrier = outbox.beforeEffect();
     if (barrier !== null) await barrier;
-    if (!journal.open.has(operation) || (attempt.isEnding && operation.scope === null)) return forever();
+    if (!operation.isOpen || (attempt.isEnding && operation.scope === null)) return forever();
     // Another attempt may be running the same step by now.
     if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
     const isCutOff = operation.saved !== undefined && until === undefined;
     if (!isCutOff && journal.cancelledAt(operation) !== null)
-      return interruptedEnd(operation, journal.cleanup.error());
+      return interruptedEnd(operation, journal.cancellation.error());
     if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
-    const current = new StepScope(journal, operation);
+    const current = new StepScope(journal.scopes, operation);
     let error: unknown;
     try {
       return await succeeded(step, current, await called(step, current, tries), tries);
     } catch (thrown) {
       error = thrown;
     }
-    if (!journal.open.has(operation)) return forever();
+    if (!operation.isOpen) return forever();
     if (deferralOf(error) !== null) return journal.fail(error, operation);
     if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
@@ -124,8 +123,8 @@ async function run(step: Step, operation: Operation): Promise<End> {
     }
     const isLast = askedMs === false || (askedMs === undefined && tries > retries);
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
-    else await abandon(journal, current, error);
-    if (!journal.open.has(operation)) return forever();
+    else await journal.scopes.abandon(current, error);
+    if (!operation.isOpen) return forever();
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
       const end = { ...failedEnd(error, tries), writer: current };
@@ -170,9 +169,9 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
   const { operation } = current;
   const { name } = operation;
   operation.running = current;
-  journal.executing.add(operation);
-  journal.hasRunStep = true;
-  if (journal.cancelledAt(operation) !== null) current.abort(journal.cleanup.error());
+  journal.work.executing.add(operation);
+  journal.lifecycle.hasRunStep = true;
+  if (journal.cancelledAt(operation) !== null) current.abort(journal.cancellation.error());
   else if (isOuterAborted(operation)) current.abort(operation.scope?.signal.reason);
   const key = attempt.generation === 0 ? `${taskId}/${name}` : `${taskId}.${attempt.generation}/${name}`;
   const info = new Info(key, tries, current) as Info & TryInfo;
@@ -197,7 +196,7 @@ async function succeeded(
   tries: number,
 ): Promise<End> {
   const { operation } = current;
-  if (!journal.open.has(operation)) return forever();
+  if (!operation.isOpen) return forever();
   const found = { hasErrors: false };
   const convert = (value: object): unknown => {
     if (!isError(value)) return undefined;
@@ -220,7 +219,8 @@ async function succeeded(
     schema === undefined
       ? copy
       : await received(schema, found.hasErrors ? copy : structuredClone(copy), 'result');
-  journal.failures.forget(current);
+  const divergence = journal.scopes.returned(current);
+  if (divergence !== null) return journal.fail(divergence, operation);
   const record = {
     value: stored,
     ...(tries > 1 && { tries }),
@@ -248,35 +248,6 @@ function isOuterAborted(operation: Operation): boolean {
   return scope?.isAborted === true && !operation.ignores(scope.signal.reason);
 }
 
-/**
- * Ends a failed try as a failed attempt ends: it begins nothing more, and its running inner steps get some time to finish. The next try
- * may use their names again, and does not run those that have ended.
- */
-async function abandon(journal: Journal, current: StepTry, error: unknown): Promise<void> {
-  const running = current.state === 'abandoned' ? [] : current.inner.filter((each) => journal.open.has(each));
-  current.state = 'abandoned';
-  if (running.length > 0)
-    await new Promise<void>((resolve) => {
-      const stop = (current.operation.release = journal.attempt.setTimer(INNER_MS_MAX, 'local', resolve));
-      void Promise.allSettled(running.map(({ promise }) => promise))
-        .then(stop)
-        .then(resolve);
-    });
-  current.abort(error);
-  for (const inner of current.inner) {
-    // The try has failed anyway, so a failure that it never awaited is not lost.
-    inner.promise.isObserved = true;
-    journal.drop(inner, error);
-    releaseNames(journal, inner);
-  }
-  journal.failures.forget(current);
-}
-
-function releaseNames(journal: Journal, { name, running }: Operation): void {
-  journal.names.release(name);
-  for (const inner of running?.inner ?? []) releaseNames(journal, inner);
-}
-
 function noteTries(journal: Journal, operation: Operation, tries: number, more: Partial<TryRecord>): void {
   const value: TryRecord = { use: operation.use, generation: journal.attempt.generation, ...more };
   const { attempt } = journal;
@@ -299,7 +270,7 @@ function pause(journal: Journal, operation: Operation, until: number): Promise<v
   void journal.outbox.flush();
   if (isOuterAborted(operation)) return Promise.resolve();
   // An abort of the outer step reaches it as it would reach a try.
-  const resting = (operation.running = new StepScope(journal, operation));
+  const resting = (operation.running = new StepScope(journal.scopes, operation));
   return new Promise((resolve) => {
     operation.release = attempt.setTimer(until - attempt.now(), 'ledger', resolve);
     resting.signal.addEventListener('abort', () => {

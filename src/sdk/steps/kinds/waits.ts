@@ -11,7 +11,7 @@ import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import { misuse } from '../journal/names.ts';
-import type { End, Operation, Settlement, OpenWait } from '../journal/operation.ts';
+import type { End, Operation, Outcome, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
@@ -162,7 +162,7 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
       cancellable,
       needsOrder,
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
-      replay: (saved, operation): Settlement | Promise<Settlement> => {
+      replay: (saved, operation): Outcome | Promise<Outcome> => {
         const found = messageIn(journal, saved);
         if (found === null || schema === undefined) return { value: found?.message ?? null };
         return replayedInput(journal, operation, saved, check(found.message));
@@ -196,7 +196,7 @@ async function arrival(
 ): Promise<MessageOf<'sent'> | null> {
   const { mailbox } = journal;
   const { name, saved, startedAt: since } = operation;
-  const rival = saved === undefined ? rivalOf(journal, types) : undefined;
+  const rival = saved === undefined ? rivalOf(journal, operation, types) : undefined;
   if (rival !== undefined)
     return journal.fail(
       misuse(
@@ -225,10 +225,14 @@ async function arrival(
 }
 
 /** An open `receive` that could take the same message, and that another end has overtaken. */
-function rivalOf(journal: Journal, wanted: NonNullable<OpenWait['types']>): Operation | undefined {
-  for (const each of journal.delivery.waiting) {
+function rivalOf(
+  journal: Journal,
+  { deliveries }: Operation,
+  wanted: NonNullable<OpenWait['types']>,
+): Operation | undefined {
+  for (const each of journal.scopes.handler.openWaits().operations) {
     const types = each.wait?.types;
-    if (types === undefined || each.seen >= journal.delivered) continue;
+    if (types === undefined || each.deliveries >= deliveries) continue;
     if (types === 'any' || wanted === 'any' || types.some((type) => wanted.includes(type))) return each;
   }
   return undefined;

@@ -1,0 +1,85 @@
+/**
+ * The graceful cancellation of a task with `cleanupMs`. Each branch of the handler gets `Cancelled` once, and what it begins after that is
+ * its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the end that led to it.
+ */
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { Cancelled } from '../errors/cancelled.ts';
+import type { Operation } from './operation.ts';
+
+export class GracefulCancellation {
+  readonly #attempt: WorkflowAttempt;
+  /** Null until the first `Cancelled` is thrown. Then it has the operations that threw one, and those of cleanups. */
+  #informed: WeakSet<Operation> | null = null;
+  /** The thrown errors that some code may be acting on. One that nothing awaits or handles ends only its own branch. */
+  #awaited: unknown[] = [];
+  /** For the work that was open at the first throw, how often it had been awaited by then. */
+  #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
+  #hasBegunCleanup = false;
+  /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
+  #isDirect = false;
+  #isSignalled = false;
+
+  constructor(attempt: WorkflowAttempt) {
+    this.#attempt = attempt;
+  }
+
+  /** Ledger time of the cancellation, if it concerns this operation. An inner step follows its outer one. */
+  timeFor(operation: Operation): number | null {
+    const { cancellation } = this.#attempt;
+    if (cancellation === null || operation.behaviour.cancellable === false || operation.scope !== null)
+      return null;
+    return this.#informed?.has(operation) === true
+      ? null
+      : Math.max(cancellation.at, operation.wait?.stoppedAt?.() ?? 0);
+  }
+
+  /** Whether code that runs in reaction to this end, or to plain I/O, has already had its `Cancelled`. */
+  isCleanup(cause: Operation | null): boolean {
+    if (this.#informed === null) return false;
+    if (cause === null) return this.#awaited.length > 0;
+    if (this.#informed.has(cause)) return true;
+    // The cause ran through the cancellation. Either its own branch goes on, or a cleanup that has waited for it.
+    if (cause.awaits > (this.#awaitsBefore?.get(cause) ?? Infinity)) return true;
+    return this.#awaited.length > 0 && !this.#hasBegunCleanup && !this.#isDirect;
+  }
+
+  begun(operation: Operation, cause: Operation | null): void {
+    if (!this.isCleanup(cause)) return;
+    this.#informed?.add(operation);
+    this.#hasBegunCleanup = true;
+  }
+
+  /** Call when the handler gets a `Cancelled`. `cause` is the operation whose end it is reacting to. */
+  thrown(error: unknown, cause: Operation | null, open: Iterable<Operation>): void {
+    this.#informed ??= new WeakSet<Operation>();
+    this.#awaitsBefore ??= new Map(Array.from(open, (each) => [each, each.awaits]));
+    if (cause !== null) this.#informed.add(cause);
+    if (cause === null || cause.awaits > 0) this.#awaited.push(error);
+    this.signal();
+  }
+
+  unhandled(error: unknown): void {
+    this.#awaited = this.#awaited.filter((each) => each !== error);
+  }
+
+  /**
+   * Call right after settling an operation. The language fixes the order of promise jobs: code that awaits the operation continues in the
+   * second job from here, and code that awaits a combinator of it in the third at the earliest.
+   */
+  settled(): void {
+    if (this.#informed === null) return;
+    this.#isDirect = true;
+    queueMicrotask(() => queueMicrotask(() => (this.#isDirect = false)));
+  }
+
+  error(): Cancelled {
+    return new Cancelled(this.#attempt.cancellation?.isExpiry ?? false);
+  }
+
+  /** Aborts the handler's signal, once. The cleanup gets a new one. */
+  signal(): void {
+    if (this.#isSignalled) return;
+    this.#isSignalled = true;
+    this.#attempt.renewSignal(this.error());
+  }
+}

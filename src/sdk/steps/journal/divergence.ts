@@ -1,0 +1,126 @@
+/**
+ * Notices that a replay takes another path than the run that it repeats. Delivering a recorded end has no effect outside, so a replay may
+ * try an order that was not recorded. What the handler does next shows whether that has changed a decision. Each sign that it has is a
+ * doubt, which the rest of the replay may resolve. While a doubt is open, nothing new runs and the task does not complete.
+ */
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { unmatchedClassOf } from '../errors/stored-error.ts';
+import type { Entry } from './history.ts';
+
+interface Doubt {
+  readonly isResolved: () => boolean;
+  readonly error: () => ConclaveError;
+}
+
+/** An end that was delivered although work which had run beside it was missing. */
+export interface Overtaking {
+  /** The step or wait whose end it was. */
+  readonly by: string;
+  /** The missing work that may have won a race against it. */
+  readonly rivals: readonly Entry[];
+}
+
+export class Divergence {
+  #doubts: Doubt[] = [];
+  /** Since these, the handler has begun nothing. */
+  #unconfirmed: Overtaking[] = [];
+  /** For each rival that is still missing, what has overtaken it. */
+  readonly #overtaken = new Map<Entry, string>();
+  /** Rivals that the handler reached in reaction to a later end, as the workers of a smaller pool do. */
+  readonly #reordered = new Set<Entry>();
+  #beginnings = 0;
+
+  get isInDoubt(): boolean {
+    if (this.#doubts.length > 0) this.#doubts = this.#doubts.filter(({ isResolved }) => !isResolved());
+    return this.#doubts.length > 0;
+  }
+
+  /** The error for the oldest open doubt, or null. */
+  refusal(): ConclaveError | null {
+    return this.isInDoubt ? (this.#doubts[0]?.error() ?? null) : null;
+  }
+
+  overtook(overtaking: Overtaking): void {
+    if (overtaking.rivals.length > 0) this.#unconfirmed.push(overtaking);
+    for (const rival of overtaking.rivals) this.#overtaken.set(rival, overtaking.by);
+  }
+
+  /**
+   * Call when the handler begins recorded work, which normally confirms that it is on the recorded path. `prompt` is what led to it: the
+   * end of work that a deployment added, another end, or plain I/O.
+   */
+  beganRecorded(entry: Entry, prompt: 'added' | 'end' | 'none'): void {
+    this.#beginnings += 1;
+    if (this.#overtaken.size === 0) return;
+    this.#unconfirmed = [];
+    const by = this.#overtaken.get(entry);
+    this.#overtaken.delete(entry);
+    if (by !== undefined && prompt === 'end') this.#reordered.add(entry);
+    // A plain timer had come first, and nothing can show that its order did not matter.
+    if (by !== undefined && entry.isUnprompted) this.#doubtOrder(entry, by, () => false);
+    // The work that the winner led to now follows from the loser, perhaps with other arguments.
+    const { cause } = entry;
+    const instead = cause === undefined || prompt === 'added' ? undefined : this.#overtaken.get(cause);
+    if (cause !== undefined && instead !== undefined)
+      this.#doubtOrder(cause, instead, () => this.#reordered.has(cause));
+  }
+
+  /** Call when the handler begins new work, withdraws a wait or ends. Right after an overtaking, that may be the loser's branch. */
+  beganNew(): void {
+    this.#beginnings += 1;
+    if (this.#unconfirmed.length === 0) return;
+    for (const { by, rivals } of this.#unconfirmed.splice(0))
+      for (const rival of rivals)
+        this.#doubtOrder(rival, by, () => [rival, ...rival.followers].every(isClaimed));
+  }
+
+  /** Call before delivering an end that led to further work. If it now leads to nothing, another branch has taken its place as the winner. */
+  expectReaction(end: Entry, missing: Entry): void {
+    const before = this.#beginnings;
+    this.#doubts.push({
+      isResolved: () => this.#beginnings > before,
+      error: () =>
+        refusal(
+          `${stepOf(end)} ended while ${stepOf(missing)} was still open, and the replay goes on without waiting for either`,
+          missing,
+        ),
+    });
+  }
+
+  /** Call when a stored failure is replayed. As long as its error lacks its class, the replay must go on as the first run did. */
+  replayedFailure(step: string, error: unknown, next: string | undefined, hasFollowed: () => boolean): void {
+    if (unmatchedClassOf(error) === null) return;
+    const first = next === undefined ? '' : `, which went on with ${next}`;
+    this.#doubts.push({
+      isResolved: () => unmatchedClassOf(error) === null || hasFollowed(),
+      error: () =>
+        new ConclaveError(
+          'CONFLICT',
+          `after the stored failure of step ${step}, the replay takes another way than the first run${first}; ` +
+            `list the error's class in the step's errors, as in { errors: [${unmatchedClassOf(error) ?? ''}] }, or retry the task with from`,
+        ),
+    });
+  }
+
+  #doubtOrder(rival: Entry, by: string, isResolved: () => boolean): void {
+    const what = rival.isUnprompted
+      ? `plain I/O or a timer led to ${stepOf(rival)} before ${by} ended, and the replay did not reach it in time`
+      : `${stepOf(rival)} ended before ${by}, and the replay does not reach it in that order`;
+    this.#doubts.push({ isResolved, error: () => refusal(what, rival) });
+  }
+}
+
+function isClaimed({ state }: Entry): boolean {
+  return state !== 'unclaimed';
+}
+
+function stepOf({ name, saved }: Entry): string {
+  return saved.kind === 'failure' ? (saved.journal?.of ?? name) : name;
+}
+
+function refusal(what: string, missing: Entry): ConclaveError {
+  const remedy = missing.isUnprompted
+    ? 'put the I/O into a step, and use sleep or timeoutMs instead of a timer'
+    : `keep the earlier code around ${stepOf(missing)} for tasks that have begun, as with startVersion, and retry the task`;
+  return new ConclaveError('CONFLICT', `${what}, so it could reverse what the run has decided; ${remedy}`);
+}

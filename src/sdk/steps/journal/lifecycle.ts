@@ -1,0 +1,377 @@
+/** The handler's side of an attempt with steps, and how that ends: it suspends, returns or throws, or one of Conclave's own conditions stops it. */
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import { given } from '../../../domain/base/fields.ts';
+import { recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
+import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
+import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { Continuation } from '../continuation.ts';
+import { isCancellation } from './ends.ts';
+import { misuse } from './names.ts';
+import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
+import { Saves } from './saves.ts';
+import { Scopes } from './scopes.ts';
+import type { Delivery, JournalParts, ScopeListener, Sequencer } from './sequencer.ts';
+import { suspend } from './suspension.ts';
+import { noteBeginning, noteDelivery } from './withheld-output.ts';
+
+/**
+ * - `running`: the handler runs or waits.
+ * - `returned`: it has returned in this turn.
+ * - `finishing`: its losers are given up, and the work that nobody awaits is being finished.
+ * - `over`: nothing more can be stored.
+ */
+type Phase = 'running' | 'returned' | 'finishing' | 'over';
+
+const lost = new Error('the handler has returned, and no longer waits for this step');
+const NAMED_LOSERS_MAX = 5;
+
+export class Lifecycle implements Supervisor, ScopeListener {
+  readonly scopes: Scopes;
+  /** The handler has got an end that no earlier attempt had. */
+  isLive = false;
+  hasRunStep = false;
+  readonly #parts: JournalParts;
+  readonly #handler: Sequencer;
+  /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
+  readonly #readLast: number[] = [];
+  #phase: Phase = 'running';
+  #result: unknown;
+  #resolve: ((result: unknown) => void) | undefined;
+  /** What `continueAsNew` returned last, and the number of deliveries at that time. */
+  #continued: { readonly continuation: Continuation; readonly deliveries: number } | undefined;
+  #saves: Saves | undefined;
+  /** The sent message that the handler took last, until something has come of it. */
+  #lastMessage: number | undefined;
+  #hasBeenIdle = false;
+  #onFinished: (() => void) | null = null;
+
+  constructor(parts: JournalParts) {
+    this.#parts = parts;
+    this.scopes = new Scopes(parts, this);
+    this.#handler = this.scopes.handler;
+    parts.work.onProgress = () => this.#progressed();
+  }
+
+  get saves(): Saves {
+    return (this.#saves ??= new Saves(this.#parts, this.#handler));
+  }
+
+  releaseSaves(): void {
+    this.#saves?.release(this.#phase !== 'running');
+  }
+
+  readAtCompletion(numbers: readonly number[]): void {
+    for (const number of numbers) this.#readLast.push(number);
+  }
+
+  /** What the caller must return instead of beginning anything, or null. `step` is null for a `save`. */
+  refusalToBegin(scope: StepTry | null, step: string | null): Promise<never> | null {
+    const { attempt, late, work, failures } = this.#parts;
+    const { interruption } = attempt;
+    const isWanted =
+      this.#phase === 'running' || (this.#phase === 'finishing' && unawaitedChainOf(this.#cause) !== null);
+    // A step that is still running may need its inner steps to finish.
+    const isOpen =
+      scope === null || scope.state === 'ended' ? isWanted && !attempt.isEnding : scope.state === 'running';
+    if (!isOpen || this.#phase === 'over') {
+      if (scope === null && typeof step === 'string' && this.#resolve === undefined) late.arrived({ step });
+      return forever();
+    }
+    if (interruption === null) return null;
+    if (!interruption.isVisible) return work.fail(interruption.reason, scope?.operation, false);
+    failures.own(interruption.reason);
+    const rejected = Promise.reject(interruption.reason);
+    rejected.catch(() => undefined);
+    return rejected;
+  }
+
+  /** Call when the handler itself has begun an operation. */
+  begun(operation: Operation, saved: SavedValue | undefined): void {
+    const { attempt, late, cancellation } = this.#parts;
+    cancellation.begun(operation, this.#cause);
+    // A late branch may use the name of a step that has failed before.
+    if (saved?.kind === recordKinds.failure) late.extend();
+    else late.begun(operation.name, saved === undefined && this.#handler.cause === null);
+    noteBeginning(attempt, this.#handler, saved !== undefined);
+    operation.chainedTo = unawaitedChainOf(this.#cause);
+  }
+
+  /** Call when the handler calls `continueAsNew`. Throws `Cancelled` if its branch has yet to learn of the cancellation. */
+  continuing(continuation: Continuation): void {
+    const { attempt, cancellation, failures, work } = this.#parts;
+    if (attempt.cancellation !== null && !cancellation.isCleanup(this.#cause)) {
+      const error = cancellation.error();
+      cancellation.thrown(error, this.#cause, work.operations);
+      failures.own(error);
+      throw error;
+    }
+    if (this.#continued?.continuation.isAwaited === true) attempt.warn(NOT_RETURNED);
+    this.#continued = { continuation, deliveries: this.#handler.deliveries };
+  }
+
+  /** Whether a commit was refused for a reason that is not the handler's, and that no `catch` may see. */
+  isOwnCondition(error: unknown): boolean {
+    return (
+      deferralOf(error) !== null ||
+      this.#phase === 'over' ||
+      this.#parts.attempt.interruption?.isVisible === false
+    );
+  }
+
+  /** The leader has refused changes of the outbox. */
+  refused(error: unknown, step: string | undefined): void {
+    const { attempt, recorder } = this.#parts;
+    const code = error instanceof ConclaveError ? error.code : null;
+    if (step !== undefined && (code === 'TOO_LARGE' || code === 'INVALID'))
+      void attempt.fail(unstorable(step, error), { step });
+    else if (code === 'CONFLICT' && recorder.required !== null && attempt.interruption === null)
+      void attempt.fail(new ConclaveError(code, `${recorder.required}: ${(error as Error).message}`));
+    else void attempt.fail(error);
+    this.#progressed();
+  }
+
+  /** The error of a step or wait has rejected a promise that nothing handles. After a cancellation, that only ends its branch. */
+  unhandled(reason: unknown): void {
+    const { attempt, cancellation } = this.#parts;
+    if (isCancellation(reason)) cancellation.unhandled(reason);
+    else if (!attempt.isEnding && this.#phase !== 'over' && attempt.interruption === null) this.threw(reason);
+  }
+
+  returned(result: unknown): Promise<unknown> {
+    const { attempt, late } = this.#parts;
+    if (attempt.isEnding || this.#phase === 'over') {
+      late.arrived('return');
+      return forever();
+    }
+    if (this.#hasForgottenReturn(result)) return attempt.fail(misuse(NOT_RETURNED));
+    late.stop();
+    this.#phase = 'returned';
+    this.#result = result;
+    this.#handler.schedule();
+    return new Promise((resolve) => (this.#resolve = resolve));
+  }
+
+  threw(thrown: unknown): void {
+    const { attempt, failures, outbox, late } = this.#parts;
+    if (attempt.isEnding) {
+      late.arrived('throw');
+      return;
+    }
+    attempt.settleWithheld(true);
+    const refusal = this.#refusalToEnd();
+    if (refusal !== null) {
+      void attempt.fail(Object.assign(refusal, { cause: thrown }));
+      return;
+    }
+    this.releaseSaves();
+    this.#startUnawaitedEffects();
+    const { step, isStored = false } = failures.blame(thrown) ?? {};
+    // The failure's record may still be in the outbox.
+    if (isStored) void outbox.beforeEffect();
+    const isStuck = failures.hasReplayed && !this.hasRunStep && deferralOf(thrown) !== null;
+    const blame = given({ step, message: this.#lastMessage, isStored: isStored || undefined } as const);
+    void attempt.fail(isStuck ? stuck(thrown) : thrown, blame);
+  }
+
+  unfinished(): Promise<void> | null {
+    this.#handler.storeResults();
+    return this.#isUnfinished ? new Promise((resolve) => (this.#onFinished = resolve)) : null;
+  }
+
+  aborted(reason: Error): void {
+    for (const { running } of this.#parts.work.executing) running?.abort(reason);
+  }
+
+  ended(reason: Error): void {
+    this.#phase = 'over';
+    this.scopes.stop();
+    this.#parts.late.stop();
+    for (const { running, release } of this.#parts.work.operations) {
+      running?.abandon(reason);
+      release?.();
+    }
+  }
+
+  beforeTurn(): boolean {
+    const { attempt, work, outbox, failures } = this.#parts;
+    if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
+    if (attempt.isEnding) return false;
+    this.releaseSaves();
+    if (this.#phase === 'running') return true;
+    // What an outer step or a `catch` has left behind when it returned, such as the loser of its race.
+    for (const each of work.operations)
+      if ((each.scope === null || each.scope.state === 'ended') && isLoser(each))
+        this.scopes.drop(each, lost);
+    if (work.operations.size + work.commits > 0) return true;
+    if (outbox.inFlight > 0) return false;
+    if (failures.hasAny) this.#whenQuiet(() => this.#complete());
+    else this.#complete();
+    return false;
+  }
+
+  delivered({ operation, outcome, order, record, isReplayed }: Delivery): void {
+    const { attempt, cancellation, late, work, failures } = this.#parts;
+    // An earlier error may pass through a `finally` that has waited for this end.
+    if (failures.hasAny) attempt.expectRejections();
+    this.isLive ||= !isReplayed;
+    noteDelivery(attempt, this.#handler, isReplayed ? order : null);
+    if (record?.mark === 'cancelled' && 'error' in outcome)
+      cancellation.thrown(outcome.error, operation, work.operations);
+    else cancellation.settled();
+    late.ended(operation.name, !isReplayed);
+    if (operation.kind !== 'step' || 'value' in outcome) this.#lastMessage = record?.message?.number;
+  }
+
+  idle(waits: readonly OpenWait[]): void {
+    this.#hasBeenIdle = true;
+    this.#whenQuiet(() => {
+      if (!this.#settleFailures()) return;
+      this.#handler.waits?.recordBeginnings();
+      if (this.#parts.outbox.inFlight === 0) suspend(this.#parts, this.#handler, waits);
+    });
+  }
+
+  get #cause(): Operation | null {
+    const { cause } = this.#handler;
+    return cause === 'start' ? null : cause;
+  }
+
+  get #isUnfinished(): boolean {
+    const { work, outbox } = this.#parts;
+    return work.executing.size + work.commits + outbox.inFlight > 0;
+  }
+
+  #progressed(): void {
+    if (!this.#parts.attempt.isEnding) {
+      if (this.#hasBeenIdle || this.#phase !== 'running') this.#handler.schedule();
+    } else if (!this.#isUnfinished) this.#onFinished?.();
+  }
+
+  /** Calls `end` unless the input that is pending now changes something. Node.js also reports unhandled rejections before that. */
+  #whenQuiet(end: () => void): void {
+    const { attempt } = this.#parts;
+    const { changes } = this.#handler;
+    attempt.setTimer(0, 'local', () => {
+      if (!attempt.isEnding && this.#phase !== 'over' && this.#handler.changes === changes) end();
+    });
+  }
+
+  /** Stores the failures that the handler has awaited. One that it has not fails the attempt. Returns whether the attempt goes on. */
+  #settleFailures(): boolean {
+    const { attempt, failures } = this.#parts;
+    const unawaited = failures.unawaited();
+    if (unawaited === undefined) return failures.storeHandled(null);
+    void attempt.fail(unawaited.error, { step: unawaited.operation.name });
+    return false;
+  }
+
+  /** A `catch` block may begin a `start` or `send` and throw at once. A limiter would await it, so this one is meant to happen. */
+  #startUnawaitedEffects(): void {
+    const { work, failures } = this.#parts;
+    for (const each of work.operations) {
+      const isEffect = each.scope === null && stepKinds[each.kind].atReturn === 'finished';
+      if (!isEffect || each.state !== 'held' || each.awaits > 0 || !failures.storeHandled(null)) continue;
+      work.executing.add(each);
+      this.#handler.start(each);
+    }
+  }
+
+  /** The handler's end is a decision like a new step, and so is refused if the replay has diverged. */
+  #refusalToEnd(): Error | null {
+    const { replay } = this.#handler;
+    replay?.divergence.beganNew();
+    return replay?.divergence.refusal() ?? null;
+  }
+
+  /** A handler may prepare a continuation and then return something else, but then it does not await it. */
+  #hasForgottenReturn(result: unknown): boolean {
+    if (this.#continued === undefined || result instanceof Continuation) return false;
+    const { continuation, deliveries } = this.#continued;
+    const { isAwaited = false } = continuation;
+    const isLast = deliveries === this.#handler.deliveries;
+    return result === undefined ? isLast || isAwaited : isLast && isAwaited;
+  }
+
+  #dropLosers(): void {
+    const { attempt, work, failures, recorder, outbox } = this.#parts;
+    this.#phase = 'finishing';
+    attempt.settleWithheld(true);
+    attempt.isReplaying = false;
+    const refusal = this.#refusalToEnd();
+    if (refusal !== null) void attempt.fail(refusal);
+    if (refusal !== null || work.operations.size === 0) return;
+    this.#handler.replay?.release();
+    const own = [...work.operations].filter(({ scope }) => scope === null);
+    const losers = own.filter(isLoser);
+    const maySuspend = losers.length < own.length;
+    this.#warnOfSlips(losers);
+    // What is stored from here on follows from the return, and so from the failures that led to it.
+    if (maySuspend) failures.storeHandled(null);
+    for (const loser of losers) {
+      // A later attempt must not run it, nor let it end before the handler has returned again. And the run's page shows what was given up.
+      const isShown =
+        loser.kind !== 'step' &&
+        (loser.saved !== undefined || loser.isRecorded || loser.wait?.keys !== undefined);
+      if ((maySuspend || !isShown) && recorder.isOrdered && !loser.hasRecordedEnd) {
+        const value = { use: loser.use, generation: attempt.generation };
+        outbox.add({ values: [recorder.open(loser, value, { mark: 'dropped' })] }, 'soon');
+      }
+      this.scopes.drop(loser, lost);
+    }
+  }
+
+  /** Work cannot have lost a race if no end was delivered since it began. The handler has probably forgotten to await it. */
+  #warnOfSlips(losers: readonly Operation[]): void {
+    const slips = losers.filter(({ deliveries }) => deliveries === this.#handler.deliveries);
+    if (slips.length === 0) return;
+    const named = slips.slice(0, NAMED_LOSERS_MAX).map(({ kind, name }) => `${kind} ${name}`);
+    const more = slips.length > named.length ? ` and ${slips.length - named.length} more` : '';
+    this.#parts.attempt.warn(
+      `the handler returned without waiting for ${named.join(', ')}${more}, so that work and what follows it is given up; ` +
+        'await it, for example with Promise.all and map instead of forEach',
+    );
+  }
+
+  #complete(): void {
+    const { attempt, outbox } = this.#parts;
+    const result = this.#result;
+    if (!this.#settleFailures() || outbox.inFlight > 0) return;
+    if (this.#readLast.length > 0) outbox.add({ read: this.#readLast.splice(0) }, 'lazily');
+    // The leader gives up the children of a task that completes, and a task that has completed needs no cleanup.
+    const { children: _, votes: _votes, cancel: _cancel, cleanupMs: _ms, ...changes } = outbox.take();
+    const isContinued = result instanceof Continuation;
+    attempt.completeWith(isContinued ? { ...changes, successor: { payload: result.payload } } : changes);
+    this.ended(lost);
+    this.#resolve?.(isContinued ? null : result);
+  }
+}
+
+const NOT_RETURNED =
+  'the handler called continueAsNew without returning its value, which starts no successor; write `return continueAsNew(payload)`';
+
+/** The step or call that nobody awaits, and whose `catch` or `finally` runs in reaction to this end. That is finished with it. */
+function unawaitedChainOf(cause: Operation | null): Operation | null {
+  if (cause === null) return null;
+  if (cause.awaits === 0 && stepKinds[cause.kind].atReturn !== 'withdrawn') return cause;
+  return (cause.chainedTo?.callbacks ?? 0) > 0 ? cause.chainedTo : null;
+}
+
+/** Whether work that is open when the handler returns is given up. Otherwise it is finished first. */
+function isLoser({ kind, awaits, chainedTo }: Operation): boolean {
+  if (chainedTo?.awaits === 0 && chainedTo.callbacks > 0) return false;
+  const { atReturn } = stepKinds[kind];
+  return atReturn === 'withdrawn' || (atReturn === 'finishedIfUnawaited' && awaits > 0);
+}
+
+export function unstorable(step: string, error: unknown): Error {
+  const { message, code } = error as ConclaveError;
+  return misuse(`step ${step} has run, but its result cannot be stored: ${message}`, code, error);
+}
+
+function stuck(thrown: unknown): Error {
+  return misuse(
+    'the handler throws RetryLater after a stored failure, which every later attempt would meet again; throw RetryLater inside the step, or give the step retries',
+    'INVALID',
+    thrown,
+  );
+}

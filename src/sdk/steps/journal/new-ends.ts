@@ -1,0 +1,170 @@
+/** The ends that a scope's operations reach in this attempt, on their way to the handler: finished, then ordered, then stored. */
+import { failureName } from '../../../domain/workflows/step-kinds.ts';
+import type { FailureRecord, Failures } from './failures.ts';
+import type { StepNames } from './names.ts';
+import type { OpenWaits } from './open-waits.ts';
+import type { OpenWork } from './open-work.ts';
+import type { End, Operation } from './operation.ts';
+import type { PendingChanges } from './pending-changes.ts';
+import type { Place, Recorder } from './recorder.ts';
+
+interface FinishedEnd {
+  readonly operation: Operation;
+  readonly end: End;
+  /** Ledger time. */
+  readonly at: number;
+}
+
+export interface OrderedEnd extends FinishedEnd, Place {
+  /** It is stored as far as it must be before its delivery. */
+  isStored: boolean;
+}
+
+interface Parts {
+  readonly work: OpenWork;
+  readonly names: StepNames;
+  readonly recorder: Recorder;
+  readonly outbox: PendingChanges;
+  readonly failures: Failures;
+}
+
+export class NewEnds {
+  /** The ends that have no order yet, oldest first. */
+  finished: FinishedEnd[] = [];
+  readonly #parts: Parts;
+  readonly #onStored: () => void;
+  readonly #ordered: OrderedEnd[] = [];
+  /** The steps that have no order yet, oldest first. */
+  readonly #steps = new Set<Operation>();
+
+  constructor(parts: Parts, onStored: () => void) {
+    this.#parts = parts;
+    this.#onStored = onStored;
+  }
+
+  /** The ordered end that is to be delivered next. */
+  get next(): OrderedEnd | undefined {
+    while (this.#ordered[0]?.operation.isOpen === false) this.#ordered.shift();
+    return this.#ordered[0];
+  }
+
+  get hasRunningStep(): boolean {
+    return [...this.#steps].some(({ state }) => state === 'running');
+  }
+
+  begun(operation: Operation): void {
+    if (operation.isUnprompted) operation.beside = this.#oldestStep(operation);
+    if (operation.kind === 'step') this.#steps.add(operation);
+  }
+
+  closed(operation: Operation): void {
+    this.#steps.delete(operation);
+    if (this.finished.length > 0)
+      this.finished = this.finished.filter((each) => each.operation !== operation);
+  }
+
+  /** Orders the ends that came before `dueAt`, as far as no message up to their time can be missing. */
+  orderBefore(dueAt: number, mayPass: (operation: Operation) => boolean, waits: OpenWaits | null): void {
+    if (this.finished.length === 0) return;
+    const knownUntil = waits?.knownUntil ?? Infinity;
+    this.#orderWhere(({ operation, at }) => at < dueAt && at <= knownUntil && mayPass(operation), waits);
+  }
+
+  orderResults(waits: OpenWaits | null): void {
+    this.#orderWhere(({ end }) => end.stored === 'first', waits);
+  }
+
+  /** Gives an end its place in the history, and records it unless it is a failure. */
+  order({ operation, end, at }: FinishedEnd, waits: OpenWaits | null): void {
+    const { work, recorder, outbox, failures } = this.#parts;
+    const isResult = end.stored === 'first';
+    this.#steps.delete(operation);
+    operation.hasRecordedEnd = isResult;
+    const ordered = {
+      operation,
+      end,
+      at,
+      order: recorder.nextOrder(),
+      beside: this.#oldestStep(operation),
+      isAlone: work.operations.size === 1 && operation.scope === null,
+      isStored: !isResult,
+    };
+    this.#ordered.push(ordered);
+    // The handler may have withdrawn the wait because of a failure, which a replay must then meet too.
+    if (end.record?.mark === 'withdrawn') failures.storeHandled(null);
+    for (const key of end.changes?.cancel ?? []) waits?.mailbox.open.delete(key);
+    if (end.stored !== 'ifHandled') this.#record(ordered, end);
+    waits?.recordBeginnings();
+    if (isResult)
+      void outbox.flush(operation.name).then(() => {
+        ordered.isStored = true;
+        this.#onStored();
+      });
+  }
+
+  /** Call when `next` is delivered. */
+  take(ordered: OrderedEnd): void {
+    const { operation, end } = ordered;
+    this.#ordered.shift();
+    if (end.stored !== 'ifHandled' || 'value' in end.outcome) return;
+    const store = (next: Operation | null): boolean => this.#storeFailure(ordered, next);
+    this.#parts.failures.add({ operation, error: end.outcome.error, store });
+  }
+
+  #orderWhere(test: (each: FinishedEnd) => boolean, waits: OpenWaits | null): void {
+    for (const each of this.finished.splice(0)) {
+      if (test(each)) this.order(each, waits);
+      else this.finished.push(each);
+    }
+  }
+
+  /** The oldest step that the next attempt would run again if this one ended now. */
+  #oldestStep({ scope }: Operation): string | undefined {
+    return this.#steps.size === 0
+      ? this.#parts.failures.oldestUnstored(scope)
+      : this.#steps.values().next().value?.name;
+  }
+
+  #record(ordered: OrderedEnd, { record, changes, bytes, stored, writer }: End): void {
+    const { work, recorder, outbox } = this.#parts;
+    const { operation } = ordered;
+    if (record === null) return;
+    const isLazy =
+      stored === 'first' ||
+      (stored === 'lazily' && work.operations.size <= 1 && operation.behaviour.signal === undefined) ||
+      (!recorder.isOrdered && record.isFailure !== true);
+    const values = [recorder.ended(operation, record, ordered)];
+    outbox.add(
+      changes === undefined ? { values } : { values, ...changes },
+      isLazy ? 'lazily' : 'beforeEffects',
+      bytes,
+    );
+    if (writer !== undefined) outbox.keepOutputOf(writer);
+  }
+
+  /** Returns whether a replay will throw the failure from its record. */
+  #storeFailure(ordered: OrderedEnd, next: Operation | null): boolean {
+    const { work, names, recorder } = this.#parts;
+    const { operation, end } = ordered;
+    const { name, use, scope } = operation;
+    const { record } = end;
+    if (record?.isFailure !== true) {
+      this.#record(ordered, end);
+      return recorder.isOrdered;
+    }
+    // Release 0.3.0 lets a step be repeated any number of times, and takes the result of the last use for that of the first.
+    if (!recorder.prefer() && next?.name === name) {
+      next.use = use;
+      return false;
+    }
+    const problem = names.reserve(failureName(name, use), name);
+    const value: FailureRecord = {
+      ...(record.value as FailureRecord),
+      ...(next !== null && { next: next.id }),
+      ...(scope !== null && { outer: scope.operation.name }),
+    };
+    if (problem === null) this.#record(ordered, { ...end, record: { ...record, value } });
+    else void work.fail(problem, operation);
+    return problem === null;
+  }
+}

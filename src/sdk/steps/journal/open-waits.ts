@@ -1,0 +1,152 @@
+/** The handler's operations that are `waiting`: which of them are due, and how a running attempt notices that. */
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { GracefulCancellation } from './cancellation.ts';
+import { Deadline } from './deadline.ts';
+import { Mailbox } from './mailbox.ts';
+import type { OpenWait, Operation } from './operation.ts';
+import type { Recorder } from './recorder.ts';
+
+export interface DueWait {
+  readonly operation: Operation;
+  /** Ledger time. */
+  readonly at: number;
+  /** It is due because of the cancellation. */
+  readonly isCancelled: boolean;
+}
+
+/** A shorter pause between the tries of a step is not worth a suspension. */
+const HELD_PAUSE_MS_MAX = 1_000;
+const POLL_MS = { first: 25, max: 500 };
+
+export class OpenWaits {
+  readonly mailbox: Mailbox;
+  readonly #attempt: WorkflowAttempt;
+  readonly #recorder: Recorder;
+  readonly #cancellation: GracefulCancellation;
+  /** Called when a wait may have become due. */
+  readonly #onChange: () => void;
+  readonly #waits = new Map<Operation, { readonly wait: OpenWait; readonly resume: () => void }>();
+  readonly #alarm: Deadline;
+  #pollMs = POLL_MS.first;
+  #stopPoll: (() => void) | null = null;
+
+  constructor(
+    attempt: WorkflowAttempt,
+    recorder: Recorder,
+    cancellation: GracefulCancellation,
+    onChange: () => void,
+  ) {
+    this.#attempt = attempt;
+    this.#recorder = recorder;
+    this.#cancellation = cancellation;
+    this.#onChange = onChange;
+    this.mailbox = new Mailbox(attempt);
+    this.#alarm = new Deadline(attempt, 'ledger', onChange);
+  }
+
+  get size(): number {
+    return this.#waits.size;
+  }
+
+  get operations(): Operation[] {
+    return [...this.#waits.keys()];
+  }
+
+  /** Whether one of them ends so soon that the attempt should keep its slot. */
+  get holdsSlot(): boolean {
+    return this.#some(
+      ({ isPause, until = Infinity }) => isPause === true && until - this.#attempt.now() <= HELD_PAUSE_MS_MAX,
+    );
+  }
+
+  /** Ledger time up to which no unknown message can end a wait. A later end cannot be ordered yet. */
+  get knownUntil(): number {
+    const needsMessages = this.#recorder.isOrdered && this.#some(({ arrivedAt }) => arrivedAt !== undefined);
+    return needsMessages ? this.mailbox.completeUntil : Infinity;
+  }
+
+  /** Resolves at `resume`. */
+  add(operation: Operation, wait: OpenWait): Promise<void> {
+    operation.wait = wait;
+    return new Promise((resume) => this.#waits.set(operation, { wait, resume }));
+  }
+
+  remove(operation: Operation): void {
+    this.#waits.delete(operation);
+    operation.wait = null;
+  }
+
+  resume(operation: Operation): void {
+    this.#waits.get(operation)?.resume();
+    this.#pollMs = POLL_MS.first;
+    this.remove(operation);
+  }
+
+  /** Fetches the messages that came before the cancellation, since they end their waits first. Returns whether any may be missing. */
+  catchUp(): boolean {
+    const isBehind = this.size > 0 && (this.#attempt.cancellation?.at ?? 0) > this.mailbox.completeUntil;
+    if (isBehind) this.#fetch();
+    return isBehind;
+  }
+
+  /** Earliest first. `isBusy`: the attempt stays anyway, so its own clock may end a wait. Otherwise the next assignment does. */
+  due(isBusy: boolean): DueWait[] {
+    const { isOrdered } = this.#recorder;
+    const now =
+      isOrdered && isBusy && this.knownUntil === Infinity ? this.#attempt.now() : this.mailbox.completeUntil;
+    const due: DueWait[] = [];
+    for (const [operation, { wait }] of this.#waits) {
+      const { until = Infinity, arrivedAt } = wait;
+      // Without an order, only the record of its beginning lets every attempt agree that its time is up.
+      const isUp = until <= now && (isOrdered || operation.saved !== undefined);
+      const cancelledAt = this.#cancellation.timeFor(operation) ?? Infinity;
+      const at = Math.min(arrivedAt?.() ?? Infinity, isUp ? until : Infinity, cancelledAt);
+      if (at < Infinity) due.push({ operation, at, isCancelled: at === cancelledAt });
+    }
+    return due.sort((a, b) => a.at - b.at);
+  }
+
+  /** Sets the timers of an attempt that stays. `due` are held back by the caller, and `endedAt` is the time of an end that awaits its order. */
+  watch(due: readonly DueWait[], endedAt: number): void {
+    if (!this.#recorder.isOrdered || this.mailbox.isFetching) return;
+    const held = new Set(due.map(({ operation }) => operation));
+    let next = Infinity;
+    for (const [operation, { wait }] of this.#waits)
+      if (!held.has(operation)) next = Math.min(next, wait.until ?? Infinity);
+    const { knownUntil } = this;
+    if (endedAt > knownUntil || next <= this.#attempt.now()) {
+      this.#fetch();
+      return;
+    }
+    if (knownUntil < Infinity)
+      this.#stopPoll ??= this.#attempt.setTimer(this.#pollMs, 'local', () => {
+        this.#stopPoll = null;
+        this.#pollMs = Math.min(POLL_MS.max, 2 * this.#pollMs);
+        this.#fetch();
+      });
+    this.#alarm.fireBy(next);
+  }
+
+  /** A wait that ends at once needs no record of its beginning. Call before anything else is stored, so that a replay knows of the others. */
+  recordBeginnings(): void {
+    for (const [operation, { wait }] of this.#waits) {
+      if (wait.beginning === undefined || operation.isRecorded || operation.saved !== undefined) continue;
+      operation.isRecorded = true;
+      this.#recorder.addBeginning(operation, wait.beginning);
+    }
+  }
+
+  stop(): void {
+    this.#alarm.reset();
+    this.#stopPoll?.();
+  }
+
+  #some(test: (wait: OpenWait) => boolean): boolean {
+    for (const { wait } of this.#waits.values()) if (test(wait)) return true;
+    return false;
+  }
+
+  #fetch(): void {
+    if (!this.mailbox.isFetching) void this.mailbox.fetch().then(this.#onChange);
+  }
+}

@@ -1,0 +1,40 @@
+/** The work of an attempt that has begun and not ended, in all scopes. */
+import { isWait } from '../../../domain/workflows/step-kinds.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Operation } from './operation.ts';
+
+export class OpenWork {
+  readonly operations = new Set<Operation>();
+  /** Steps whose function is running, or whose result is being checked. A failed attempt waits for them. */
+  readonly executing = new Set<Operation>();
+  /** Commits that bypass the outbox, as that of a `save` does, and are not answered yet. */
+  commits = 0;
+  /** How many of the operations are waits. */
+  waits = 0;
+  /** Called when some work has ended. */
+  onProgress: (() => void) | null = null;
+  readonly #attempt: WorkflowAttempt;
+
+  constructor(attempt: WorkflowAttempt) {
+    this.#attempt = attempt;
+  }
+
+  add(operation: Operation): void {
+    this.operations.add(operation);
+    this.waits += Number(isWait(operation.kind));
+  }
+
+  remove(operation: Operation): void {
+    if (this.operations.delete(operation)) this.waits -= Number(isWait(operation.kind));
+    this.executing.delete(operation);
+    operation.release?.();
+  }
+
+  /** Ends the attempt where no `catch` sees it. `caller` is the step or wait that is left waiting for ever. */
+  fail(error: unknown, caller?: Operation, isBlamed = true): Promise<never> {
+    // Its outer steps cannot end either, and would hold up the report.
+    for (let each = caller; each !== undefined; each = each.scope?.operation) this.executing.delete(each);
+    this.onProgress?.();
+    return this.#attempt.fail(error, caller !== undefined && isBlamed ? { step: caller.name } : undefined);
+  }
+}

@@ -1,0 +1,463 @@
+/**
+ * Runs the operations of one scope, which is the handler or one try of a step. It works in turns: a turn delivers at most one end, and the
+ * next turn comes when the scope's code has reacted as far as it can without waiting. Recorded ends come first, as `replay.ts` allows. New
+ * ones follow in the order of their ledger times, and get their place in the history before the code sees them.
+ */
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { GracefulCancellation } from './cancellation.ts';
+import { Deadline } from './deadline.ts';
+import { interruptedEnd, replayedOutcome } from './ends.ts';
+import type { Failures } from './failures.ts';
+import type { LateBranches } from './late-branches.ts';
+import type { StepNames } from './names.ts';
+import { NewEnds, type OrderedEnd } from './new-ends.ts';
+import { OpenWaits, type DueWait } from './open-waits.ts';
+import type { OpenWork } from './open-work.ts';
+import {
+  forever,
+  type End,
+  type EndRecord,
+  type OpenWait,
+  type Operation,
+  type Outcome,
+  type StepTry,
+} from './operation.ts';
+import type { PendingChanges } from './pending-changes.ts';
+import type { Recorder } from './recorder.ts';
+import type { Records } from './records.ts';
+import { GRACE_MS, Replay, UNPROMPTED_GRACE_MS } from './replay.ts';
+
+/** What all scopes of an attempt share. None of these knows the sequencer. */
+export interface JournalParts {
+  readonly attempt: WorkflowAttempt;
+  readonly work: OpenWork;
+  readonly records: Records;
+  readonly names: StepNames;
+  readonly recorder: Recorder;
+  readonly outbox: PendingChanges;
+  readonly failures: Failures;
+  readonly cancellation: GracefulCancellation;
+  readonly late: LateBranches;
+}
+
+/** An end as it is delivered, recorded or new. */
+export interface Delivery {
+  readonly operation: Operation;
+  readonly outcome: Outcome;
+  readonly order: number;
+  readonly record: Pick<EndRecord, 'mark' | 'message'> | null | undefined;
+  readonly isReplayed: boolean;
+}
+
+/** What the owner of a scope adds to its turns. */
+export interface ScopeListener {
+  /** Returns false if nothing more may happen. */
+  beforeTurn(): boolean;
+  /** The outcome has been given, and the scope's code has yet to react. */
+  delivered(delivery: Delivery): void;
+  /** Nothing runs, and nothing can happen before one of these waits ends. */
+  idle?(waits: readonly OpenWait[]): void;
+}
+
+export class Sequencer {
+  /** Null if the scope has no records. */
+  readonly replay: Replay | null;
+  /** Null until the scope needs them. Only the handler's scope can wait. */
+  waits: OpenWaits | null = null;
+  /** The highest order that has been delivered. */
+  delivered: number;
+  deliveries = 0;
+  /** Grows whenever something has happened. */
+  changes = 0;
+  /** The operation whose end the code is reacting to, `start` before the first turn, and null if only plain I/O can make it go on. */
+  cause: Operation | 'start' | null = 'start';
+  readonly #parts: JournalParts;
+  readonly #scope: StepTry | null;
+  readonly #listener: ScopeListener;
+  readonly #ends: NewEnds;
+  /** Operations that are `held`, and waits whose withdrawal is. */
+  #held: Operation[] = [];
+  #openCount = 0;
+  /** The wait that is due and works out its end. No other end may come before it. */
+  #resuming: DueWait | null = null;
+  /** When plain I/O made the code go on in this turn, and whether work was open then. */
+  #unprompted: { readonly at: number; readonly isBesideWork: boolean } | null = null;
+  #saving = 0;
+  #isScheduled = false;
+  #isStopped = false;
+  #grace: Deadline | undefined;
+  #addedWorkLimit: Deadline | undefined;
+
+  /** `delivered`: the order after which the scope begins. */
+  constructor(parts: JournalParts, scope: StepTry | null, listener: ScopeListener, delivered = 0) {
+    const names = parts.records.namesIn(scope?.operation.name ?? null);
+    this.#parts = parts;
+    this.#scope = scope;
+    this.#listener = listener;
+    this.delivered = delivered;
+    this.replay = names === undefined ? null : new Replay(parts.records, names, scope !== null);
+    this.#ends = new NewEnds(parts, () => this.schedule());
+  }
+
+  get isInDoubt(): boolean {
+    return this.replay?.divergence.isInDoubt === true;
+  }
+
+  openWaits(): OpenWaits {
+    const { attempt, recorder, cancellation } = this.#parts;
+    return (this.waits ??= new OpenWaits(attempt, recorder, cancellation, () => this.schedule()));
+  }
+
+  /** Registers an operation that the code has begun. The caller then replays or runs it. */
+  open(operation: Operation): void {
+    const now = this.#parts.attempt.now();
+    if (this.cause === null && this.#scope === null)
+      this.#unprompted ??= { at: now, isBesideWork: this.#openCount > 0 };
+    operation.isUnprompted = this.#unprompted?.isBesideWork === true;
+    operation.startedAt = this.#unprompted?.at ?? now;
+    operation.after = this.delivered;
+    operation.deliveries = this.deliveries;
+    this.#openCount += 1;
+    this.#parts.work.add(operation);
+    this.schedule();
+  }
+
+  /** Gives the operation its recorded end, in its turn. */
+  replayEnd(operation: Operation, name: string, saved: SavedValue): void {
+    operation.state = 'replaying';
+    operation.hasRecordedEnd = true;
+    this.#grace?.reset();
+    const claim = this.replay?.beganRecorded(operation, name, this.cause !== null) ?? null;
+    const known = (outcome: Outcome): void => {
+      // The record of another scope has no order in this one.
+      if (claim === null) this.#deliverRecorded(operation, saved, outcome, 0);
+      else claim.outcome = outcome;
+      this.schedule();
+    };
+    const outcome = replayedOutcome(saved, operation);
+    if (outcome instanceof Promise)
+      outcome.then(known, (error: unknown) => void this.#parts.work.fail(error, operation));
+    else known(outcome);
+  }
+
+  /** Runs an operation that has no recorded end, as soon as it may have an effect. */
+  run(operation: Operation): void {
+    const { name, kind, saved } = operation;
+    if (saved === undefined) this.replay?.beganNew(operation);
+    else {
+      this.#grace?.reset();
+      this.replay?.beganRecorded(operation, name, this.cause !== null);
+    }
+    this.#ends.begun(operation);
+    // A wait that has begun only goes on waiting. Added work lets the replay go first, which may raise a doubt.
+    const mustWait =
+      (saved === undefined || kind === 'step') &&
+      (operation.isAdded ||
+        this.#held.length > 0 ||
+        this.isInDoubt ||
+        this.#parts.failures.isUndecided(this.#scope));
+    if (mustWait) this.#held.push(operation);
+    else this.start(operation);
+  }
+
+  start(operation: Operation): void {
+    const { attempt, cancellation } = this.#parts;
+    const { behaviour, saved } = operation;
+    operation.state = 'running';
+    if (saved === undefined && cancellation.timeFor(operation) !== null) this.#cancel(operation);
+    else if (saved === undefined && behaviour.signal?.aborted === true) this.#withdraw(operation);
+    else
+      behaviour.run(operation).then(
+        (end) => this.#finish(operation, end, attempt.now()),
+        (error: unknown) => this.reject(operation, error),
+      );
+  }
+
+  /** Resolves when the wait is due, and never if it is withdrawn or cancelled. */
+  park(operation: Operation, wait: OpenWait): Promise<void> {
+    this.#parts.work.executing.delete(operation);
+    if (!operation.isOpen) {
+      this.#giveUp(wait);
+      return forever();
+    }
+    operation.state = 'waiting';
+    this.#leave(operation);
+    const due = this.openWaits().add(operation, wait);
+    this.withdrawIfAborted(operation);
+    return due;
+  }
+
+  /** A withdrawal cancels children, and so is an effect. */
+  withdrawIfAborted(operation: Operation): void {
+    if (operation.state !== 'waiting' || operation.behaviour.signal?.aborted !== true) return;
+    this.replay?.divergence.beganNew();
+    if (this.isInDoubt) this.#held.push(operation);
+    else this.#withdraw(operation);
+    this.schedule();
+  }
+
+  /** Takes no turn until a `save` is answered. A replay skips that write, so its duration must not decide a race. */
+  async pauseFor(save: Promise<void>): Promise<void> {
+    this.#saving += 1;
+    try {
+      await save;
+    } finally {
+      this.#saving -= 1;
+      this.schedule();
+    }
+  }
+
+  /** Bad input is found again by every attempt, so it has neither a record nor an order. */
+  reject(operation: Operation, error: unknown): void {
+    if (!operation.isOpen) return;
+    this.#close(operation);
+    this.#parts.failures.add({ operation, error, store: null });
+    operation.settle({ error });
+  }
+
+  /** Leaves an operation unsettled for ever. */
+  drop(operation: Operation): void {
+    if (!operation.isOpen) return;
+    if (operation.wait !== null) this.#giveUp(operation.wait);
+    this.#close(operation);
+    operation.state = 'dropped';
+  }
+
+  /** Call when the attempt fails or is handed back, so that the results of finished steps are not lost. */
+  storeResults(): void {
+    this.#ends.orderResults(this.waits);
+  }
+
+  /** Takes the next turn once the code has done what it can do without waiting. */
+  schedule(): void {
+    this.changes += 1;
+    if (this.#isScheduled || this.#isStopped) return;
+    this.#isScheduled = true;
+    this.#parts.attempt.afterMicrotasks(() => {
+      this.#isScheduled = false;
+      if (!this.#isStopped && this.#saving === 0) this.#turn();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#grace?.reset();
+    this.#addedWorkLimit?.reset();
+    this.waits?.stop();
+  }
+
+  #turn(): void {
+    const { replay } = this;
+    this.cause = this.#unprompted = null;
+    if (!this.#listener.beforeTurn()) return;
+    if (this.#parts.failures.isUndecided(this.#scope) && !this.#parts.failures.storeHandled(this.#scope))
+      return;
+    const claim = replay?.next() ?? null;
+    if (claim !== null) {
+      if (claim.outcome === null) return;
+      replay?.take(claim);
+      this.#deliverRecorded(claim.operation, claim.entry.saved, claim.outcome, claim.entry.order);
+    } else if (this.#held.length > 0 && !this.isInDoubt) this.#startHeld();
+    else if (this.#resuming === null && this.waits?.catchUp() !== true) this.#advance();
+  }
+
+  #startHeld(): void {
+    for (const operation of this.#held.splice(0)) {
+      if (operation.state === 'held') this.start(operation);
+      else this.withdrawIfAborted(operation);
+    }
+    this.schedule();
+  }
+
+  /** Delivers the earliest new end that the replay allows, or else decides what to wait for. */
+  #advance(): void {
+    const { replay, waits } = this;
+    const due = waits?.due(this.#isBusy) ?? [];
+    const blocked =
+      replay === null || (!replay.hasClaims && replay.history.unclaimed === 0)
+        ? []
+        : [...due.filter(isEnd), ...this.#ends.finished]
+            .sort((a, b) => a.at - b.at)
+            .flatMap(({ operation }) => (replay.blocks(operation) ? operation : []));
+    const isStalled = replay !== null && (replay.hasClaims || blocked.length > 0);
+    const mayPass = (operation: Operation): boolean => !isStalled || replay.mayPass(operation);
+    const first = due.find((each) => !isEnd(each) || mayPass(each.operation));
+    this.#ends.orderBefore(first?.at ?? Infinity, mayPass, waits);
+    const { next } = this.#ends;
+    if (next?.isStored === true) this.#deliverNew(next);
+    else if (next !== undefined) this.#watch(due);
+    else if (first !== undefined) this.#resume(first);
+    else if (this.#ends.finished.some(({ operation }) => mayPass(operation))) this.#watch(due);
+    else if (isStalled) this.#stalled(replay, blocked, due);
+    else if (this.#held.length > 0) this.#awaitResolution();
+    else if (waits !== null && waits.size > 0) this.#rest(waits);
+  }
+
+  /** Whether anything keeps the attempt from suspending. */
+  get #isBusy(): boolean {
+    const { operations, commits } = this.#parts.work;
+    for (const { state } of operations) if (state === 'running' || state === 'finished') return true;
+    return commits > 0 || this.waits?.holdsSlot === true;
+  }
+
+  #stalled(replay: Replay, blocked: readonly Operation[], due: readonly DueWait[]): void {
+    const { attempt } = this.#parts;
+    const stall = replay.stall(blocked, attempt.now());
+    if (stall.awaits === 'handler' && this.#hasWaited(stall.ms)) {
+      replay.overtake(blocked);
+      this.schedule();
+    } else if (stall.awaits === 'handler') this.#watch(due);
+    else if (this.#isBusy) {
+      (this.#addedWorkLimit ??= new Deadline(attempt, 'ledger', () => this.schedule())).fireBy(stall.until);
+      this.#watch(due);
+    } else {
+      const added = this.openWaits().operations.flatMap((each) =>
+        blocked.includes(each) ? [] : (each.wait ?? []),
+      );
+      this.#listener.idle?.([...added, { until: stall.until, note: 'then continues its replay' }]);
+    }
+  }
+
+  /** New work is held by a doubt, which only plain I/O or a running step can still resolve. */
+  #awaitResolution(): void {
+    if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch([]);
+    else void this.#parts.work.fail(this.replay?.divergence.refusal(), this.#scope?.operation);
+  }
+
+  #rest(waits: OpenWaits): void {
+    const { replay } = this;
+    const { operations } = waits;
+    const isComplete = replay === null || replay.addedWorkUntil > 0;
+    if (this.#isBusy || !this.#hasWaited(isComplete ? 0 : replay.graceBeside(operations))) this.#watch([]);
+    else this.#listener.idle?.(operations.flatMap(({ wait }) => wait ?? []));
+  }
+
+  /** Whether the code has had this long to reach recorded work, and no late branch is expected. If not, a turn follows when it has. */
+  #hasWaited(ms: number): boolean {
+    const { attempt, late, work } = this.#parts;
+    if (this.#scope !== null || !late.isAwaiting)
+      return (
+        ms === 0 || (this.#grace ??= new Deadline(attempt, 'local', () => this.schedule())).hasPassed(ms)
+      );
+    late.await((error) => (error === null ? this.schedule() : void work.fail(error)));
+    return false;
+  }
+
+  /** The attempt stays, so it must itself notice what ends its waits. */
+  #watch(due: readonly DueWait[]): void {
+    const { outbox } = this.#parts;
+    if (this.waits === null || this.waits.size === 0) return;
+    this.waits.recordBeginnings();
+    if (outbox.isUrgent) void outbox.flush();
+    this.waits.watch(due, this.#ends.finished.at(-1)?.at ?? 0);
+  }
+
+  #resume(due: DueWait): void {
+    const { operation, isCancelled } = due;
+    if (isEnd(due)) this.#resuming = due;
+    operation.state = 'running';
+    if (isCancelled) this.#cancel(operation);
+    else this.waits?.resume(operation);
+    this.schedule();
+  }
+
+  /** Waits that were due before the cancellation end first, and as they would have. */
+  #cancel(operation: Operation): void {
+    const { cancellation } = this.#parts;
+    this.#finish(
+      operation,
+      interruptedEnd(operation, cancellation.error()),
+      cancellation.timeFor(operation) ?? 0,
+    );
+  }
+
+  /** The end of the attempt also aborts signals, and must not be taken for the handler's wish. */
+  #withdraw(operation: Operation): void {
+    const { isEnding, interruption } = this.#parts.attempt;
+    if (isEnding || interruption?.isVisible === false) return;
+    this.#finish(operation, interruptedEnd(operation, operation.behaviour.signal?.reason), 0);
+  }
+
+  /** `at`: when it ended, unless it is a wait that was due. */
+  #finish(operation: Operation, end: End, at: number): void {
+    const { attempt, work } = this.#parts;
+    const { interruption } = attempt;
+    work.executing.delete(operation);
+    if (interruption?.isVisible === true)
+      this.reject(operation, 'error' in end.outcome ? end.outcome.error : interruption.reason);
+    else if (operation.isOpen) {
+      const dueAt = this.#resuming?.operation === operation ? this.#resuming.at : null;
+      // Nothing can come before the result of a step that is alone, so its commit need not wait for a turn.
+      const isUrgent =
+        end.stored === 'first' &&
+        (attempt.isEnding || (this.#openCount === 1 && this.replay?.blocks(operation) !== true));
+      operation.state = 'finished';
+      if (!isUrgent) this.#leave(operation);
+      if (isUrgent || (dueAt !== null && !attempt.isEnding))
+        this.#ends.order({ operation, end, at: dueAt ?? at }, this.waits);
+      else this.#ends.finished.push({ operation, end, at });
+    }
+    work.onProgress?.();
+  }
+
+  #deliverRecorded(operation: Operation, saved: SavedValue, outcome: Outcome, order: number): void {
+    const { kind, journal: record } = saved;
+    if (!operation.isOpen) {
+      this.schedule();
+      return;
+    }
+    if (
+      'error' in outcome &&
+      (kind === recordKinds.failure || (record !== undefined && record.mark !== 'withdrawn'))
+    )
+      this.#parts.failures.replayed(operation, saved, outcome.error, this.replay);
+    this.#deliver({ operation, outcome, order, record, isReplayed: true });
+  }
+
+  #deliverNew(ordered: OrderedEnd): void {
+    const { operation, end, order } = ordered;
+    this.#ends.take(ordered);
+    this.#deliver({ operation, outcome: end.outcome, order, record: end.record, isReplayed: false });
+  }
+
+  #deliver(delivery: Delivery): void {
+    const { operation, outcome, order } = delivery;
+    if (order !== 0) this.replay?.delivered(operation, order);
+    this.delivered = Math.max(this.delivered, order);
+    this.deliveries += 1;
+    this.cause = operation;
+    this.#close(operation);
+    if ('error' in outcome) this.#parts.failures.own(outcome.error);
+    operation.settle(outcome);
+    this.#listener.delivered(delivery);
+  }
+
+  #giveUp({ keys }: OpenWait): void {
+    const cancel = keys?.() ?? [];
+    for (const key of cancel) this.waits?.mailbox.open.delete(key);
+    if (cancel.length > 0) this.#parts.outbox.add({ cancel }, 'soon');
+  }
+
+  /** The operation stops waiting, or working out the end of its wait. */
+  #leave(operation: Operation): void {
+    this.waits?.remove(operation);
+    if (this.#resuming?.operation === operation) this.#resuming = null;
+    this.schedule();
+  }
+
+  #close(operation: Operation): void {
+    const { work } = this.#parts;
+    if (work.operations.has(operation)) this.#openCount -= 1;
+    if (operation.state === 'held') this.#held = this.#held.filter((each) => each !== operation);
+    work.remove(operation);
+    this.replay?.closed(operation);
+    this.#ends.closed(operation);
+    this.#leave(operation);
+  }
+}
+
+/** The handler does not see the end of a pause between two tries. */
+function isEnd({ operation, isCancelled }: DueWait): boolean {
+  return isCancelled || operation.wait?.isPause !== true;
+}

@@ -1,0 +1,76 @@
+/** Suspends a task whose branches all wait, and says what wakes it. */
+import { given } from '../../../domain/base/fields.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { NOTE_LENGTH_MAX, WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { Wake } from '../../../wire/messages/workflows.ts';
+import type { OpenWait, Value } from './operation.ts';
+import { MISSED_NAME } from './replay.ts';
+import type { JournalParts, Sequencer } from './sequencer.ts';
+import { watchTimeouts } from './wait-signals.ts';
+
+const NOTES_MAX = 5;
+
+export function suspend(parts: JournalParts, handler: Sequencer, waits: readonly OpenWait[]): void {
+  const { attempt, outbox, late } = parts;
+  const { mailbox, operations } = handler.openWaits();
+  const taken = outbox.take();
+  const findings = findingsOf(parts, handler);
+  const changes = {
+    ...taken,
+    ...(findings.length > 0 && { values: [...(taken.values ?? []), ...findings] }),
+    ...given({
+      shown: mailbox.shown,
+      isCancelSeen: attempt.cancellation === null ? undefined : true,
+    } as const),
+    note: noteOf(waits),
+  };
+  for (const { name, behaviour } of operations)
+    if (behaviour.signal !== undefined) watchTimeouts(behaviour.signal, () => late.timedOut(name));
+  late.suspending();
+  void attempt.suspend(changes, wakeOf(waits, mailbox.open));
+}
+
+/** Records which work the code no longer has, so that later replays do not wait for it. Added work may still lead to it. */
+function findingsOf({ attempt, names, records }: JournalParts, handler: Sequencer): Value[] {
+  const { replay } = handler;
+  if (replay === null || replay.addedWorkUntil > attempt.now() || handler.isInDoubt) return [];
+  const dormant = replay
+    .giveUpBeside(handler.openWaits().operations)
+    .map(({ name, saved: { kind = '', value, journal } }): Value => {
+      return { name, kind, value, journal: { after: 0, ...journal, mark: 'dormant' } };
+    });
+  const { missed } = replay;
+  if (missed === null || !names.reserveSpare(MISSED_NAME)) return dormant;
+  return [
+    ...dormant,
+    { name: MISSED_NAME, kind: recordKinds.part, value: missed, journal: { after: records.lastOrder } },
+  ];
+}
+
+/** `open` has the keys of the task's open children and votes. */
+function wakeOf(waits: readonly OpenWait[], open: ReadonlySet<string>): Wake {
+  const at = earliestOf(waits);
+  const types = new Set(waits.flatMap((wait) => (wait.types === 'any' ? [] : (wait.types ?? []))));
+  const takesAny = types.size > WAKE_TYPES_MAX || waits.some((wait) => wait.types === 'any');
+  const owners = waits.filter(({ keys }) => keys !== undefined);
+  // Children of another wait, or of a step that a deployment removed, must not hold one up.
+  const ownsAll =
+    owners.length === 1 &&
+    open.size > 0 &&
+    owners[0]?.keys?.().filter((key) => open.has(key)).length === open.size;
+  const children = owners.length === 0 ? 'none' : ownsAll ? 'all' : 'any';
+  return { ...(at === Infinity ? {} : { at }), messages: takesAny ? 'any' : [...types], children };
+}
+
+function earliestOf(waits: readonly OpenWait[]): number {
+  return waits.reduce((at, { until = Infinity }) => Math.min(at, until), Infinity);
+}
+
+function noteOf(waits: readonly OpenWait[]): string {
+  const more = waits.length > NOTES_MAX ? [`and ${waits.length - NOTES_MAX} more`] : [];
+  return firstCharacters(
+    [...waits.slice(0, NOTES_MAX).map(({ note }) => note), ...more].join('; '),
+    NOTE_LENGTH_MAX,
+  );
+}

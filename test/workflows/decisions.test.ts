@@ -1,0 +1,205 @@
+/** What a run has decided stays decided, under changed code and plain timers. Harmless changes go on. */
+import { describe, expect, test } from 'vitest';
+import { DEFAULT_FLEET } from '../../src/sdk/options/defaults.ts';
+import { recordOf } from '../../src/wire/encoding/entry.ts';
+import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+
+/** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`. */
+async function deployed(work, { beforeMs = HOUR, messages = [], formatMax = undefined } = {}) {
+  const effects = [];
+  let isNew = false;
+  const simulation = await stage(
+    {
+      child: (_, { sleep }) => sleep('work', 20_000),
+      work: async (_, context) => {
+        const act = (name, ms = 0) =>
+          context.step(name, () => (effects.push(name), simulation.sleep(ms).then(() => name)));
+        const result = await work({ ...context, act, isNew, io: simulation.sleep });
+        for (const name of ['first', 'second']) await context.receive(name, { type: 'go' });
+        return result;
+      },
+    },
+    { settings: { formatMax } },
+  );
+  const statuses = [];
+  simulation.world.ledger(DEFAULT_FLEET).stream.consume(1, {
+    hear: ({ sequence, data }) => {
+      for (const { values = [] } of recordOf(sequence, data).entry?.events ?? [])
+        for (const { name, value } of values) if (name === 'status') statuses.push(JSON.parse(value));
+    },
+    gone: () => undefined,
+  });
+  const task = await simulation.fleet.submit({ type: 'work', maxRetries: 1 });
+  for (const type of messages) await task.send({ type });
+  await simulation.pass(beforeMs);
+  isNew = true;
+  const finish = async () => {
+    await task.send({ type: 'go' });
+    await simulation.pass(2 * HOUR);
+    const from = simulation.world.now;
+    if ((await task.status()) !== 'failed') await task.send({ type: 'go' });
+    return { ...(await task.outcome()), effects, lastWakingMs: simulation.world.now - from };
+  };
+  return { ...simulation, task, effects, statuses, finish, rollBack: () => (isNew = false) };
+}
+
+const outcomeOf = async (work, options = {}) => (await deployed(work, options)).finish();
+
+describe.each([
+  ['has passed', MINUTE, 5],
+  ['is still open', 90 * MINUTE, 5],
+  ['has passed, in ledger format 4', MINUTE, 4],
+])('an approval that has won against a limit which %s', (_name, limitMs, formatMax) => {
+  const options = { messages: ['approve'], formatMax };
+  const expense = (changed) => async (context) => {
+    const { receive, sleep, act, isNew } = context;
+    const approval = (name = 'approval') => receive(name, { type: 'approve' });
+    const winner = await Promise.race([
+      isNew ? changed(approval, context) : approval(),
+      sleep('limit', limitMs),
+    ]);
+    return act(winner ? 'pay' : 'reject');
+  };
+
+  test.each([
+    [
+      'a call before it',
+      (approval, { call }) => call('notify', { type: 'child' }).then(() => approval()),
+      [],
+    ],
+    ['a sleep before it', (approval, { sleep }) => sleep('pause', 5 * MINUTE).then(() => approval()), []],
+    [
+      'slow steps before it',
+      (approval, { act }) =>
+        act('a', 9_000)
+          .then(() => act('b', 9_000))
+          .then(() => approval()),
+      ['a', 'b'],
+    ],
+    ['a slow step after it', (approval, { act }) => approval().then(() => act('a', 9_000)), ['a']],
+    ['short I/O before it', (approval, { io }) => io(500).then(() => approval()), []],
+  ])('still wins with %s', async (_change, changed, added) => {
+    expect(await outcomeOf(expense(changed), options)).toMatchObject({
+      result: 'pay',
+      effects: ['pay', ...added],
+    });
+  });
+
+  test.each([
+    ['a new name', (approval) => approval('renamed')],
+    ['a long sleep before it', (approval, { sleep }) => sleep('pause', DAY).then(() => approval())],
+    ['slow I/O before it', (approval, { io }) => io(40_000).then(() => approval())],
+  ])('is refused with %s, and goes on with the earlier code', async (_change, changed) => {
+    const { finish, rollBack, fleet, task, effects } = await deployed(expense(changed), options);
+    expect((await finish()).error.message).toMatch(/approval.*(startVersion|into a step)/);
+    rollBack();
+    await fleet.retry(task.id);
+    await task.send({ type: 'go' });
+    expect([await fleet.handle(task.id).result(), effects]).toEqual(['pay', ['pay']]);
+  });
+});
+
+test('a loser that a deployment has shortened does not win', async () => {
+  const { error, effects } = await outcomeOf(async ({ act, isNew }) => {
+    const slow = act('a', 100).then(() => (isNew ? 'a' : act('more', 2_000)));
+    await act(`book-${await Promise.race([slow, act('b', 1_000)])}`);
+  });
+  expect([error.code, effects]).toEqual(['CONFLICT', ['a', 'b', 'more', 'book-b']]);
+});
+
+describe('a plain timer', () => {
+  const expense = ({ receive, io, act }) =>
+    Promise.race([receive('approval', { type: 'approve' }), io(5_000)]).then((won) =>
+      act(won ? 'pay' : 'reject', 4_000),
+    );
+
+  test.each([4, 5])(
+    'that has ended a wait wins against a later message, in ledger format %i',
+    async (formatMax) => {
+      const { task, finish } = await deployed(expense, { formatMax });
+      await task.send({ type: 'approve' });
+      expect(await finish()).toMatchObject({ result: 'reject', effects: ['reject'] });
+    },
+  );
+
+  test('stays the winner if a crash cuts off the step that it led to', async () => {
+    const { task, finish, hostOf, worker, effects } = await deployed(expense, { beforeMs: 12_000 });
+    expect(effects).toEqual(['reject']);
+    hostOf('ada').crash();
+    await task.send({ type: 'approve' });
+    await worker('bob');
+    expect(await finish()).toMatchObject({ result: 'reject', effects: ['reject', 'reject'] });
+  });
+
+  test.each([1_000, 7_000])(
+    'that has lost to a message after %i ms does not fail the task',
+    async (beforeMs) => {
+      const { task, finish, pass } = await deployed(expense, { beforeMs });
+      await task.send({ type: 'approve' });
+      await pass(HOUR);
+      expect(await finish()).toMatchObject({ result: 'pay', effects: ['pay'] });
+    },
+  );
+});
+
+describe('an open task goes on when a deployment', () => {
+  test('adds a step after a caught failure', async () => {
+    const outcome = await outcomeOf(({ step, act, isNew }) =>
+      step('card', () => Promise.reject(new Error('declined'))).catch(async () => {
+        if (isNew) await act('note');
+        return act('wallet');
+      }),
+    );
+    expect(outcome).toMatchObject({ result: 'wallet', effects: ['wallet', 'note'] });
+  });
+
+  test.each([1, 2, 8])('changes the concurrency of a pool from 4 to %i', async (workers) => {
+    const { status, effects, lastWakingMs } = await outcomeOf(async ({ act, isNew }) => {
+      const items = Array.from({ length: 12 }, (_, i) => i);
+      const worker = async () => {
+        for (let i = items.shift(); i !== undefined; i = items.shift())
+          for (const part of ['get', 'put']) await act(`${part}-${i}`, 900 - ((250 * i) % 850));
+      };
+      await Promise.all(Array.from({ length: isNew ? workers : 4 }, worker));
+      if (isNew) await act('added');
+    });
+    expect([status, effects.length, lastWakingMs < 1_000]).toEqual(['completed', 25, true]);
+  });
+
+  test.each([
+    ['removes quick', 0, () => null, 12],
+    ['removes slow', 200, () => null, 12],
+    ['renames', 0, (act, i) => act(`renamed-${i}`), 18],
+  ])('%s parallel steps, and later wakings do not wait for them', async (_name, ms, instead, count) => {
+    const { status, effects, lastWakingMs } = await outcomeOf(async ({ act, isNew, receive }) => {
+      void receive('background', { type: 'never' });
+      for (let i = 0; i < 6; i += 1)
+        await Promise.all([isNew ? instead(act, i) : act(`metric-${i}`, ms), act(`answer-${i}`, 100)]);
+    });
+    expect([status, effects.length, lastWakingMs < 1_000]).toEqual(['completed', count, true]);
+  });
+});
+
+describe('a saved value', () => {
+  test('is not written again by a replay, also if a deployment adds an earlier step', async () => {
+    const run = await deployed(async ({ sleep, save, act, isNew }) => {
+      for (const lesson of [1, 2, 3]) {
+        await save('status', lesson);
+        if (isNew) await act(`added-${lesson}`);
+        await sleep(`lesson-${lesson}`, 1_000);
+      }
+    });
+    await run.finish();
+    expect(run.statuses).toEqual([1, 2, 3]);
+  });
+
+  test('keeps what a step has saved, and takes what new code saves', async () => {
+    const run = await deployed(async ({ step, save, isNew }) => {
+      await save('status', 'begun');
+      await step('work', () => save('status', 'done'));
+      if (isNew) await save('status', 'checked');
+    });
+    await run.finish();
+    expect(run.statuses).toEqual(['begun', 'done', 'checked']);
+  });
+});
