@@ -121,7 +121,7 @@ simulate-large: setup ## simulate SEEDS fleets of 300 to 1,000 agents through st
 simulate-restarts: setup ## measure the time to elect a leader after all agents have left or died (SEEDS fleets of each kind)
 	COMEBACKS=$(SEEDS) $(vitest) test/simulation/election-after-shutdown.test.ts
 
-differential: setup ## compare random workflows under faults with plain async code (SEEDS more seeds, or one SEED)
+differential: setup ## compare random workflows under faults with plain async code (SEEDS more seeds, or one SEED; FEATURES limits the programs)
 	FURTHER_SEEDS=$(SEEDS) SEED=$(SEED) $(vitest) test/workflows/differential.test.ts
 
 fuzz: build ## send REQUESTS requests generated from the OpenAPI document to a real fleet

@@ -1,11 +1,12 @@
 /** What a run has decided stays decided, under changed code and plain timers. Harmless changes go on. */
 import { describe, expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { DEFAULT_FLEET } from '../../src/sdk/options/defaults.ts';
 import { recordOf } from '../../src/wire/encoding/entry.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
 /** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`. */
-async function deployed(work, { beforeMs = HOUR, messages = [], formatMax = undefined } = {}) {
+async function deployed(work, { beforeMs = HOUR, messages = [], formatMax = FORMAT_LATEST } = {}) {
   const effects = [];
   let isNew = false;
   const simulation = await stage(

@@ -1,7 +1,8 @@
 /**
  * The definition of a workflow's meaning: random programs give on Conclave an outcome and effects that they can give as plain async
  * code, or are refused before a wrong effect. `make differential SEEDS=2000` runs further seeds and counts the refusals, and `SEED=n`
- * runs one. `FEATURES=inner,cancel` limits the programs to some of the features in support/features.ts.
+ * runs one. `FEATURES=inner,cancel` limits the programs to some of the features in support/features.ts, and `FIRST_SEED=n`
+ * lets several processes share the further seeds.
  */
 import { afterAll, expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
@@ -18,12 +19,12 @@ const FIXED_SEEDS = 40;
  */
 const RARE_SEEDS = [102, 125, 338, 390, 418, 423, 705, 833];
 
-const { SEED, FURTHER_SEEDS, FEATURES } = process.env;
+const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);
 const seeds = SEED
   ? [Number(SEED)]
   : FURTHER_SEEDS
-    ? range(FIXED_SEEDS + 1, Number(FURTHER_SEEDS))
+    ? range(Number(FIRST_SEED ?? FIXED_SEEDS + 1), Number(FURTHER_SEEDS))
     : [...seedsOf({ large: FIXED_SEEDS, small: 10 }), ...RARE_SEEDS];
 const allowed = parseFeatures(FEATURES);
 const tally = new Tally();

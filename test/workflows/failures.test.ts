@@ -375,14 +375,18 @@ describe('a passing failure', () => {
     (room, waiting = []) =>
     async (run) => {
       if ((room -= 1) < 0) await new Promise((resolve) => waiting.push(resolve));
-      return run().finally(() => ((room += 1), waiting.shift()?.()));
+      return run().finally(() => {
+        room += 1;
+        waiting.shift()?.();
+      });
     };
 
   test.each([
     ['that nothing catches', (all) => all()],
     [
       'with a save in a catch that rethrows',
-      (all, { save }) => all().catch((error) => save('status', 'failing').then(() => Promise.reject(error))),
+      (all, { save }) =>
+        all().catch((error) => save('status', 'failing').then(() => Promise.reject(error as Error))),
     ],
     ['inside a step', (all, { step }) => step('outer', all)],
   ])('under a limiter is retried, %s', async (_name, around) => {
@@ -428,7 +432,7 @@ describe('a passing failure', () => {
 test('a start that a catch block does not await still happens before its error ends the task', async () => {
   const { outcome, fleet } = await stage({
     work: (_, { step, start }) =>
-      step('a', () => fail()).catch((error) => {
+      step('a', () => fail()).catch((error: unknown) => {
         void start('alert', { type: 'alert' });
         throw error;
       }),

@@ -42,7 +42,9 @@ test('work that forEach has begun is named in the log, and shown as given up', a
 
 test('continueAsNew fails the task if its value is not returned, unless it was only prepared', async () => {
   const { outcome } = await stage({
-    forgets: async (_, { continueAsNew }) => void (await Promise.resolve(continueAsNew(1))),
+    forgets: async (_, { continueAsNew }) => {
+      await Promise.resolve(continueAsNew(1));
+    },
     prepares: ({ payload }, { continueAsNew }) => {
       const next = continueAsNew(1);
       return payload === 1 ? 'done' : next;
@@ -57,7 +59,9 @@ test('a timeout that is combined with the signal of the handler ends its wait', 
     work: (_, { receive, signal }) => {
       const limit = new AbortController();
       void simulation.sleep(8_000).then(() => limit.abort(new DOMException('too late', 'TimeoutError')));
-      return receive('answer', { signal: AbortSignal.any([signal, limit.signal]) }).catch(({ name }) => name);
+      return receive('answer', { signal: AbortSignal.any([signal, limit.signal]) }).catch(
+        (error: unknown) => error.name,
+      );
     },
   });
   const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });

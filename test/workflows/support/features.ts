@@ -30,12 +30,18 @@ export function parseFeatures(text: string | undefined): readonly Feature[] {
 export function chooseFeatures(random: SeededRandom, allowed: readonly Feature[]): Feature[] {
   const share = Math.max(0.25, 1 / allowed.length);
   const added = additions.filter((each) => allowed.includes(each) && random.next() < share);
-  const candidates = themes.filter((each) => allowed.includes(each));
-  if (candidates.length === 0 || (allowed.length > candidates.length && random.next() < 0.3)) return added;
+  // A cancellation counts twice, since it has the most rules.
+  const candidates = [...themes, 'cancel' as const].filter((each) => allowed.includes(each));
+  if (candidates.length === 0 || (additions.some((each) => allowed.includes(each)) && random.next() < 0.3))
+    return added;
   const theme = candidates[random.below(candidates.length)]!;
   // New work in the middle of a replay may write the value that a save has at that point.
   const maySave = theme === 'cancel' || theme === 'outages';
   return [theme, ...added.filter((each) => maySave || each !== 'save')];
+}
+
+export function changesCode(used: readonly Feature[]): boolean {
+  return changes.some((each) => used.includes(each));
 }
 
 /** Whether two attempts may rightly see the ends of unrelated branches in different orders. */

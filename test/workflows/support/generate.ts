@@ -1,6 +1,6 @@
 /** Generates random workflows. Each construct appears only in places where the guide says what it means. */
 import type { SeededRandom } from '../../../src/simulation/index.ts';
-import { mayBeRefused, variesByAttempt, type Feature } from './features.ts';
+import { changesCode, mayBeRefused, variesByAttempt, type Feature } from './features.ts';
 import { LAST_SLEEP, type Leaf, type Node, type Program, type Step } from './programs.ts';
 
 interface Options {
@@ -60,7 +60,7 @@ export class ProgramGenerator {
     this.#options = options;
     const varies = variesByAttempt(options.features);
     const isCancelled = this.#has('cancel') || (options.mayCancel && !varies && this.#chance(0.3));
-    this.#cancelAt = isCancelled ? this.#time(this.#has('cancel') ? 2.5 : 5) : null;
+    this.#cancelAt = isCancelled ? this.#time(this.#has('cancel') ? this.#oneOf([1, 4]) : 5) : null;
     this.#sharesState = !varies && (isCancelled || !this.#uses('save', 0.5));
   }
 
@@ -96,7 +96,7 @@ export class ProgramGenerator {
       cancelAt: this.#cancelAt,
       throws: this.#chance(0.3),
       sharesState: this.#sharesState,
-      changesAtAttempt: this.#sharesState ? Infinity : 2 + this.#below(6),
+      changesAtAttempt: changesCode(features) ? 2 + this.#below(6) : null,
       successor,
     };
   }
@@ -214,7 +214,10 @@ export class ProgramGenerator {
   /** A cancellation is likely to find one branch in a wait, and the other in a step. */
   #branchesWithCleanup(): Node {
     const wait = this.#chance(0.5) ? this.#sleep() : this.#call(this.#name('call'));
-    const steps = sequence(...this.#several(() => this.#reliableStep(), 1), this.#shortStep());
+    const steps = sequence(
+      this.#reliableStep(this.#time(4)),
+      ...this.#several(() => this.#shortStep(), this.#below(2)),
+    );
     const both = this.#group(this.#oneOf(['all', 'all', 'allSettled']), [wait, steps]);
     return caught(both, { ...this.#reliableStep(), isCleanup: this.#chance(0.5) });
   }

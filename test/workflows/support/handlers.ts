@@ -82,7 +82,8 @@ class Attempt {
   async flow(): Promise<unknown> {
     const run = this.#run;
     const { root, sharesState, changesAtAttempt, throws, successor } = run.program;
-    const isChanged = run.hasReachedLastSleep || this.#number >= changesAtAttempt;
+    const isChanged =
+      changesAtAttempt !== null && (run.hasReachedLastSleep || this.#number >= changesAtAttempt);
     run.lastAttempt = Math.max(run.lastAttempt, this.#number);
     this.#log(`starts${isChanged ? ', isChanged' : ''}`);
     if (this.#setting.isPadded) void this.#context.save('padding', PADDING);

@@ -6,10 +6,12 @@ import { THROWN, type Payload, type Setting } from './handlers.ts';
 import type { Run } from './run.ts';
 
 const parsed = (value: unknown): unknown => JSON.parse(value as string);
-const textOf = (value: object): string =>
-  JSON.stringify(value, (key, field: unknown) =>
-    ['id', 'stack', 'type'].includes(key) ? undefined : field,
-  ).replaceAll(/\\*"/g, '');
+
+/** JSON without its quotes, and without the fields that only make a line long. */
+function textOf(record: object): string {
+  const shown = (key: string, field: unknown) => (['id', 'stack', 'type'].includes(key) ? undefined : field);
+  return JSON.stringify(record, shown).replaceAll(/\\*"/g, '');
+}
 
 /** Resolves when `count` tasks have ended without a successor. */
 export function watchLedger({ simulation, runs }: Setting, count: number): Promise<void> {
@@ -60,8 +62,12 @@ function note(run: Run, event: LedgerEvent): void {
   switch (event.type) {
     case 'task.saved':
       for (const { name, ...record } of event.values ?? []) {
-        if (name !== 'padding') run.log(`record ${name} ${textOf(record)}`);
-        if (name === 'progress') noteProgress(run, parsed(record.value) as number);
+        const value =
+          record.copies === undefined && typeof record.value === 'string'
+            ? parsed(record.value)
+            : record.value;
+        if (name !== 'padding') run.log(`record ${name} ${textOf({ ...record, value })}`);
+        if (name === 'progress') noteProgress(run, value as number);
       }
       break;
     case 'task.cleanupStarted':

@@ -9,19 +9,20 @@ import type { Program } from './programs.ts';
 import { Run } from './run.ts';
 
 const PROGRAMS = 4;
-const AGENTS = ['ada', 'bob', 'cleo'];
+const AGENTS = ['ada', 'bob'];
 /** Few heartbeats and probes, which otherwise take most of the time. */
 const settings = {
   formatDelayMs: 1,
-  heartbeatIntervalMs: 2_500,
-  probeIntervalMs: 2_000,
-  leaderSilenceMs: 6_000,
+  heartbeatIntervalMs: 5_000,
+  probeIntervalMs: 4_000,
+  leaderSilenceMs: 12_000,
   standbysMax: 2,
 };
 /** Without faults, durations are long beside the fleet's own delays, so that the order of ends is certain. */
 const UNIT_MS = { calm: 15_000, faulty: 1_500 };
 /** Virtual time after which a task counts as stuck. */
 const PATIENCE_MS = 3_600_000;
+const SKIP_MS_MAX = 20_000;
 
 interface Options extends Pick<Setting, 'hasFaults' | 'isPadded'> {
   readonly features: readonly Feature[];
@@ -44,18 +45,22 @@ export async function play(seed: number, { hasFaults, isPadded, features }: Opti
   const setting = { simulation, runs, hasFaults, isPadded };
   const ended = watchLedger(setting, PROGRAMS);
   const join = (id: string, version: number) =>
-    simulation.joinFleet({ id, slots: 16, tasks: handlersOf(setting, id, version), settings });
-  for (const id of hasFaults ? AGENTS : AGENTS.slice(0, 2)) await join(id, 1);
+    simulation.joinFleet({ id, slots: 32, tasks: handlersOf(setting, id, version), settings });
+  for (const id of hasFaults ? AGENTS : AGENTS.slice(0, 1)) await join(id, 1);
   const fleet = await simulation.connectFleet({ timeoutMs: 120_000 });
 
   const disturbed = hasFaults ? disturb(simulation, join) : null;
   const driven = Promise.all(programs.map((program) => drive(setting, fleet, program)));
-  await simulation.settled(
-    Promise.all([driven, disturbed, Promise.race([ended, simulation.sleep(PATIENCE_MS)])]),
-  );
+  const tooLate = driven.then(() => runOutOfPatience(simulation));
+  await simulation.settled(Promise.all([disturbed, Promise.race([ended, tooLate])]));
   const { problems } = simulation.report();
   if (problems.length > 0) throw new Error(`the ledger is wrong: ${JSON.stringify(problems)}`);
   return runs.filter(({ status }) => status !== 'unsubmitted');
+}
+
+/** The simulation skips to its next timer while a replay waits quietly for a branch, so one long timer would fire too early. */
+async function runOutOfPatience({ sleep }: Simulation): Promise<void> {
+  for (let ms = 0; ms < PATIENCE_MS; ms += SKIP_MS_MAX) await sleep(SKIP_MS_MAX);
 }
 
 const withSuccessor = (program: Program): Program[] =>
@@ -107,7 +112,6 @@ async function disturb(
   await newcomer.elect().catch(() => undefined);
   await pause();
   await join('erik', 2);
-  await join('finn', 2);
   // It may have crashed, and then never answers.
   void simulation
     .agentOf(AGENTS[random.below(AGENTS.length)]!)

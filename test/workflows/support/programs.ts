@@ -73,7 +73,7 @@ export interface Program {
    */
   readonly sharesState: boolean;
   /** The first attempt that runs the changed code, unless an earlier one wakes from `LAST_SLEEP`. */
-  readonly changesAtAttempt: number;
+  readonly changesAtAttempt: number | null;
   /** What runs after `continueAsNew`. */
   readonly successor: Program | null;
 }

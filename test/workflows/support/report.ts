@@ -3,12 +3,14 @@ import { mayBeRefused } from './features.ts';
 import type { Run } from './run.ts';
 import { sourceOf } from './source.ts';
 
-/** A task that never ends has thousands. */
-const LINES_MAX = 400;
+/** A task that never ends has thousands of lines, of which the first and the last are shown. */
+const LINES = { first: 500, last: 100 };
 const SEEDS_SHOWN = 6;
 
 export function reportOf({ program, status, differences, timeline }: Run): string {
-  const lines = timeline.slice(0, LINES_MAX).map(({ at, text }) => `${at.toFixed(0).padStart(7)} ${text}`);
+  const lines = timeline
+    .filter((_, i) => i < LINES.first || i >= timeline.length - LINES.last)
+    .map(({ at, text }) => `${at.toFixed(0).padStart(7)} ${text}`);
   return [
     ...new Set(differences.map(({ kind, detail }) => `${kind}: ${detail}`)),
     `The task is ${status}. Its program:`,

@@ -5,7 +5,7 @@
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { unmatchedClassOf } from '../errors/stored-error.ts';
-import type { Entry } from './history.ts';
+import type { RecordedWork } from './history.ts';
 
 interface Doubt {
   readonly isResolved: () => boolean;
@@ -17,7 +17,7 @@ export interface Overtaking {
   /** The step or wait whose end it was. */
   readonly by: string;
   /** The missing work that may have won a race against it. */
-  readonly rivals: readonly Entry[];
+  readonly rivals: readonly RecordedWork[];
 }
 
 export class Divergence {
@@ -25,9 +25,9 @@ export class Divergence {
   /** Since these, the handler has begun nothing. */
   #unconfirmed: Overtaking[] = [];
   /** For each rival that is still missing, what has overtaken it. */
-  readonly #overtaken = new Map<Entry, string>();
+  readonly #overtaken = new Map<RecordedWork, string>();
   /** Rivals that the handler reached in reaction to a later end, as the workers of a smaller pool do. */
-  readonly #reordered = new Set<Entry>();
+  readonly #reordered = new Set<RecordedWork>();
   #beginnings = 0;
 
   get isInDoubt(): boolean {
@@ -49,7 +49,7 @@ export class Divergence {
    * Call when the handler begins recorded work, which normally confirms that it is on the recorded path. `prompt` is what led to it: the
    * end of work that a deployment added, another end, or plain I/O.
    */
-  beganRecorded(entry: Entry, prompt: 'added' | 'end' | 'none'): void {
+  beganRecorded(entry: RecordedWork, prompt: 'added' | 'end' | 'none'): void {
     this.#beginnings += 1;
     if (this.#overtaken.size === 0) return;
     this.#unconfirmed = [];
@@ -75,7 +75,7 @@ export class Divergence {
   }
 
   /** Call before delivering an end that led to further work. If it now leads to nothing, another branch has taken its place as the winner. */
-  expectReaction(end: Entry, missing: Entry): void {
+  expectReaction(end: RecordedWork, missing: RecordedWork): void {
     const before = this.#beginnings;
     this.#doubts.push({
       isResolved: () => this.#beginnings > before,
@@ -102,7 +102,7 @@ export class Divergence {
     });
   }
 
-  #doubtOrder(rival: Entry, by: string, isResolved: () => boolean): void {
+  #doubtOrder(rival: RecordedWork, by: string, isResolved: () => boolean): void {
     const what = rival.isUnprompted
       ? `plain I/O or a timer led to ${stepOf(rival)} before ${by} ended, and the replay did not reach it in time`
       : `${stepOf(rival)} ended before ${by}, and the replay does not reach it in that order`;
@@ -110,15 +110,15 @@ export class Divergence {
   }
 }
 
-function isClaimed({ state }: Entry): boolean {
+function isClaimed({ state }: RecordedWork): boolean {
   return state !== 'unclaimed';
 }
 
-function stepOf({ name, saved }: Entry): string {
+function stepOf({ name, saved }: RecordedWork): string {
   return saved.kind === 'failure' ? (saved.journal?.of ?? name) : name;
 }
 
-function refusal(what: string, missing: Entry): ConclaveError {
+function refusal(what: string, missing: RecordedWork): ConclaveError {
   const remedy = missing.isUnprompted
     ? 'put the I/O into a step, and use sleep or timeoutMs instead of a timer'
     : `keep the earlier code around ${stepOf(missing)} for tasks that have begun, as with startVersion, and retry the task`;

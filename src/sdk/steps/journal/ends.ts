@@ -4,7 +4,7 @@ import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attem
 import { Cancelled } from '../errors/cancelled.ts';
 import { chainOf } from '../errors/error-chain.ts';
 import type { FailureRecord } from './failures.ts';
-import type { End, Operation, Outcome } from './operation.ts';
+import type { End, Operation, StepOutcome } from './operation.ts';
 import { restored, storedError } from '../errors/stored-error.ts';
 
 /** Upper bound of a stored error's size. */
@@ -43,7 +43,7 @@ export function interruptedEnd({ kind, wait }: Operation, error: unknown): End {
   };
 }
 
-export function replayedOutcome(saved: SavedValue, operation: Operation): Outcome | Promise<Outcome> {
+export function replayedOutcome(saved: SavedValue, operation: Operation): StepOutcome | Promise<StepOutcome> {
   const { behaviour } = operation;
   const mark = saved.journal?.mark;
   if (mark === 'withdrawn' && behaviour.signal?.aborted === true) return { error: behaviour.signal.reason };

@@ -4,7 +4,7 @@
  */
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Records } from './records.ts';
+import type { StepRecords } from './records.ts';
 
 export interface Interval {
   readonly after: number;
@@ -12,16 +12,16 @@ export interface Interval {
   readonly order: number;
 }
 
-export interface Entry extends Interval {
+export interface RecordedWork extends Interval {
   readonly name: string;
   readonly saved: SavedValue;
   readonly isUnprompted: boolean;
   /** `unclaimed`: the handler has not begun it in this replay. `claimed`: it has, and waits for the recorded end. */
   state: 'unclaimed' | 'claimed' | 'done';
   /** The last end before its beginning. That has led to it, unless it `isUnprompted`. */
-  cause: Entry | undefined;
+  cause: RecordedWork | undefined;
   /** The entries that it has led to. */
-  readonly followers: Entry[];
+  readonly followers: RecordedWork[];
   /** The handler has begun a follower without it, which shows that the code no longer has it in this place. */
   isSkipped: boolean;
   /** Like `isSkipped`, but plain I/O had led to that work, which may belong to another branch. */
@@ -35,18 +35,18 @@ export class History {
   /** The number of unclaimed entries. */
   unclaimed = 0;
   /** The unclaimed entries that have no end. */
-  readonly unclaimedOpen = new Set<Entry>();
+  readonly unclaimedOpen = new Set<RecordedWork>();
   /** Steps that were running when another record was written. If such a step has no end, its attempt was cut off. */
   readonly begunSteps = new Set<string>();
   readonly hasOpenWaits: boolean = false;
-  readonly #byName = new Map<string, Entry>();
+  readonly #byName = new Map<string, RecordedWork>();
   /** Sorted by order. Those that are done are removed from the back. */
-  readonly #ends: Entry[] = [];
+  readonly #ends: RecordedWork[] = [];
   /** Sorted by `after`, latest first. They move to `#overdue` as the replay proceeds, so that it never scans the whole history. */
-  readonly #upcoming: Entry[];
-  readonly #overdue = new Set<Entry>();
+  readonly #upcoming: RecordedWork[];
+  readonly #overdue = new Set<RecordedWork>();
 
-  constructor(records: Records, names: ReadonlySet<string>) {
+  constructor(records: StepRecords, names: ReadonlySet<string>) {
     let position = -names.size - 1;
     for (const name of names) {
       const entry = entryOf(records, name, (position += 1));
@@ -83,7 +83,7 @@ export class History {
   }
 
   /** Registers that the handler has begun the operation of this record. Returns nothing if the record is not one of this scope. */
-  claim(name: string, state: 'claimed' | 'done'): Entry | undefined {
+  claim(name: string, state: 'claimed' | 'done'): RecordedWork | undefined {
     const entry = this.#byName.get(name);
     if (entry?.state !== 'unclaimed') return entry?.order === Infinity ? entry : undefined;
     entry.state = state;
@@ -94,11 +94,11 @@ export class History {
   }
 
   /** The unclaimed entries that ran beside this interval. */
-  unclaimedBeside({ after, order }: Interval): Entry[] {
-    const found: Entry[] = [];
+  unclaimedBeside({ after, order }: Interval): RecordedWork[] {
+    const found: RecordedWork[] = [];
     if (this.unclaimed === 0) return found;
     while ((this.#upcoming.at(-1)?.after ?? Infinity) < order) {
-      const entry = this.#upcoming.pop() as Entry;
+      const entry = this.#upcoming.pop() as RecordedWork;
       if (entry.state === 'unclaimed' && entry.order > 0) this.#overdue.add(entry);
     }
     for (const entry of this.#overdue) {
@@ -110,7 +110,7 @@ export class History {
 }
 
 /** `position` is negative, and grows in the order of the saves. It is the order of a record without a journal entry. */
-function entryOf(records: Records, name: string, position: number): Entry | null {
+function entryOf(records: StepRecords, name: string, position: number): RecordedWork | null {
   const saved = records.get(name);
   if (saved === undefined) return null;
   const { kind, journal } = saved;

@@ -22,15 +22,15 @@ import { OpenWork } from './open-work.ts';
 import { Operation, type Behaviour, type OpenWait, type StepTry } from './operation.ts';
 import { PendingChanges } from './pending-changes.ts';
 import { Recorder } from './recorder.ts';
-import { Records } from './records.ts';
+import { StepRecords } from './records.ts';
 import type { Scopes } from './scopes.ts';
-import type { JournalParts, Sequencer } from './sequencer.ts';
+import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { WaitSignals } from './wait-signals.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
   readonly work: OpenWork;
-  readonly records: Records;
+  readonly records: StepRecords;
   readonly names: StepNames;
   readonly outbox: PendingChanges;
   readonly recorder: Recorder;
@@ -47,7 +47,7 @@ export class Journal implements JournalParts {
     this.#definition = definition;
     this.attempt = attempt;
     this.work = new OpenWork(attempt);
-    this.records = new Records(attempt);
+    this.records = new StepRecords(attempt);
     this.names = new StepNames(attempt, this.records, workflowBoundsIn(attempt.reachableFormat));
     this.outbox = new PendingChanges({
       attempt,
@@ -169,7 +169,7 @@ export class Journal implements JournalParts {
   }
 
   /** Replays or runs the operation. Returns the error that ends the attempt instead. */
-  #open(operation: Operation, sequencer: Sequencer): Error | null {
+  #open(operation: Operation, sequencer: ScopeSequencer): Error | null {
     const { scope, behaviour } = operation;
     const recordName = this.records.nameOf(operation);
     const saved = this.records.recordOf(operation, recordName);
@@ -210,7 +210,7 @@ export class Journal implements JournalParts {
     operation.isUnprompted = isUnprompted === true;
   }
 
-  #run(operation: Operation, sequencer: Sequencer): Error | null {
+  #run(operation: Operation, sequencer: ScopeSequencer): Error | null {
     const { name, kind, scope, behaviour } = operation;
     const { recorder, work } = this;
     if (work.operations.size > 1 && scope === null) recorder.prefer();

@@ -10,7 +10,7 @@ import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
 import { Saves } from './saves.ts';
 import { Scopes } from './scopes.ts';
-import type { Delivery, JournalParts, ScopeListener, Sequencer } from './sequencer.ts';
+import type { Delivery, JournalParts, ScopeListener, ScopeSequencer } from './sequencer.ts';
 import { suspend } from './suspension.ts';
 import { noteBeginning, noteDelivery } from './withheld-output.ts';
 
@@ -31,7 +31,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   isLive = false;
   hasRunStep = false;
   readonly #parts: JournalParts;
-  readonly #handler: Sequencer;
+  readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
   readonly #readLast: number[] = [];
   #phase: Phase = 'running';

@@ -7,7 +7,7 @@ import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflo
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
 import type { Operation, StepTry } from './operation.ts';
-import type { Records } from './records.ts';
+import type { StepRecords } from './records.ts';
 
 /** Leaves room for the suffixes of children's keys and of further values. */
 const STEP_NAME_LENGTH_MAX = 200;
@@ -35,14 +35,14 @@ export function checkName(name: string, kind: StepKind): void {
 
 export class StepNames {
   readonly #attempt: WorkflowAttempt;
-  readonly #records: Records;
+  readonly #records: StepRecords;
   readonly #bounds: WorkflowBounds;
   readonly #saved: ReadonlyMap<string, SavedValue>;
   readonly #used = new Map<string, Operation | 'save'>();
   /** Records that this attempt adds. */
   readonly #added = new Set<string>();
 
-  constructor(attempt: WorkflowAttempt, records: Records, bounds: WorkflowBounds) {
+  constructor(attempt: WorkflowAttempt, records: StepRecords, bounds: WorkflowBounds) {
     this.#attempt = attempt;
     this.#records = records;
     this.#bounds = bounds;

@@ -14,11 +14,11 @@ export type StepTry = StepScope<Operation>;
 export type Value = NonNullable<Changes['values']>[number];
 
 /** What the handler gets. */
-export type Outcome = { readonly value: unknown } | { readonly error: unknown };
+export type StepOutcome = { readonly value: unknown } | { readonly error: unknown };
 
 /** How an operation ended in this attempt. */
 export interface End {
-  readonly outcome: Outcome;
+  readonly outcome: StepOutcome;
   /** What is saved, or null if later attempts derive the end from what stays unread. */
   readonly record: EndRecord | null;
   /** Stored with the record. */
@@ -71,7 +71,7 @@ export interface Behaviour {
   /** Whether a value without a journal entry, as release 0.3.0 saves it, is an end. Default true. */
   readonly hasEnded?: (value: unknown) => boolean;
   /** The outcome that a recorded end gives. */
-  readonly replay: (saved: SavedValue, operation: Operation) => Outcome | Promise<Outcome>;
+  readonly replay: (saved: SavedValue, operation: Operation) => StepOutcome | Promise<StepOutcome>;
   /** Does the work. It throws only for bad input, before any effect. */
   readonly run: (operation: Operation) => Promise<End>;
   readonly cancellable?: boolean | undefined;
@@ -164,7 +164,7 @@ export class Operation implements PromiseUse {
     return this.behaviour.cancellable === false && reason instanceof Cancelled;
   }
 
-  settle(outcome: Outcome): void {
+  settle(outcome: StepOutcome): void {
     this.state = 'settled';
     if ('value' in outcome) {
       this.#resolve(outcome.value);

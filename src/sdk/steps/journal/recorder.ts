@@ -9,7 +9,7 @@ import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts'
 import { given } from '../../../domain/base/fields.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { StepNames } from './names.ts';
-import { supplementName, type Records, type Supplement } from './records.ts';
+import { supplementName, type StepRecords, type Supplement } from './records.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 
@@ -29,14 +29,14 @@ export class Recorder {
   /** What needs a format that the leader may refuse. */
   required: string | null = null;
   readonly #attempt: WorkflowAttempt;
-  readonly #records: Records;
+  readonly #records: StepRecords;
   readonly #names: StepNames;
   readonly #outbox: PendingChanges;
   #lastOrder: number;
   /** The order of the last step while the task has saved nothing but steps in a row, and otherwise null. */
   #rowOrder: number | null;
 
-  constructor(attempt: WorkflowAttempt, records: Records, names: StepNames, outbox: PendingChanges) {
+  constructor(attempt: WorkflowAttempt, records: StepRecords, names: StepNames, outbox: PendingChanges) {
     const { format, reachableFormat } = attempt;
     this.#attempt = attempt;
     this.#records = records;

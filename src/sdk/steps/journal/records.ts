@@ -12,7 +12,7 @@ export function supplementName(record: string): string {
   return `${record} (journal)`;
 }
 
-export class Records {
+export class StepRecords {
   /** The highest order that any record mentions. */
   readonly lastOrder: number = 0;
   /** Whether any value has a journal entry. */

@@ -7,16 +7,16 @@
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { Divergence } from './divergence.ts';
-import { History, type Entry } from './history.ts';
-import type { Operation, Outcome } from './operation.ts';
-import type { Records } from './records.ts';
+import { History, type RecordedWork } from './history.ts';
+import type { Operation, StepOutcome } from './operation.ts';
+import type { StepRecords } from './records.ts';
 
 /** A recorded end that the handler waits for. */
-export interface Claim {
-  readonly entry: Entry;
+export interface ClaimedEnd {
+  readonly entry: RecordedWork;
   readonly operation: Operation;
   /** Null until it is known: a schema may be asynchronous. */
-  outcome: Outcome | null;
+  outcome: StepOutcome | null;
 }
 
 /** What a stalled replay waits for before it calls `overtake`. */
@@ -41,7 +41,7 @@ export class Replay {
   /** The highest order that has been delivered, apart from those of added work. */
   position = 0;
   readonly #isInner: boolean;
-  readonly #claims = new Heap<Claim>((a, b) => a.entry.order < b.entry.order);
+  readonly #claims = new Heap<ClaimedEnd>((a, b) => a.entry.order < b.entry.order);
   /** Open operations that are or may be added, with the ledger time until which they hold back others. */
   readonly #added = new Map<Operation, number>();
   /** Steps without a record that an earlier attempt has, or may have, begun beside recorded work. */
@@ -53,11 +53,13 @@ export class Replay {
   #hasMissedMore = false;
   #hasMetCutOff = false;
   #isReleased = false;
-  /** The order of the latest delivery, and its time in `#added` if it was of added work. */
+  /** The order of the latest delivery that was not of added work. */
   #lastOrder = 0;
+  /** Of the latest delivery: whether it was recorded, and its time in `#added` if it was of added work. */
+  #wasReplayed = false;
   #lastAddedUntil: number | undefined;
 
-  constructor(records: Records, names: ReadonlySet<string>, isInner: boolean) {
+  constructor(records: StepRecords, names: ReadonlySet<string>, isInner: boolean) {
     this.history = new History(records, names);
     this.#isInner = isInner;
     this.#missed = new Set(records.get(MISSED_NAME)?.value as readonly (number | string)[] | undefined);
@@ -79,7 +81,8 @@ export class Replay {
   /** Whether an earlier attempt got further than the handler has now. */
   isBehind(now: number): boolean {
     const { history } = this;
-    if (this.#lastAddedUntil !== undefined) return now < this.#lastAddedUntil && history.unclaimed > 0;
+    // The order of added work says nothing of its place in the code, so the latest other end counts.
+    if (!this.#wasReplayed && now >= (this.#lastAddedUntil ?? Infinity)) return false;
     return history.hasEndAfter(this.#lastOrder) || this.#hasOpenAhead;
   }
 
@@ -89,7 +92,7 @@ export class Replay {
   }
 
   /** Call when the handler begins an operation that has a record. Returns the claim if that record is an end of this scope. */
-  beganRecorded(operation: Operation, name: string, isPrompted: boolean): Claim | null {
+  beganRecorded(operation: Operation, name: string, isPrompted: boolean): ClaimedEnd | null {
     const isEnd = operation.state === 'replaying';
     const entry = this.history.claim(name, isEnd ? 'claimed' : 'done');
     if (operation.isAdded) this.#noteAdded(operation);
@@ -123,14 +126,14 @@ export class Replay {
   }
 
   /** The recorded end to deliver next, or null if there is none or all are held back. */
-  next(): Claim | null {
+  next(): ClaimedEnd | null {
     const first = this.#claims.peek();
     if (first === undefined || this.#isFree(first)) return first ?? null;
     // The code has changed if the handler has begun work that followed the first claim. That may lead to what is missing.
     const claims = [...this.#claims.values()];
-    const isFirstOfItsTime = ({ entry: { after, order } }: Claim): boolean =>
+    const isFirstOfItsTime = ({ entry: { after, order } }: ClaimedEnd): boolean =>
       after >= first.entry.order && !claims.some(({ entry }) => after < entry.order && entry.order < order);
-    const isEarly = ({ operation }: Claim): boolean => operation.isUnprompted && !operation.isAdded;
+    const isEarly = ({ operation }: ClaimedEnd): boolean => operation.isUnprompted && !operation.isAdded;
     return (
       claims.find(
         (each) =>
@@ -141,7 +144,7 @@ export class Replay {
   }
 
   /** Call before delivering the claim that `next` has returned. */
-  take(claim: Claim): void {
+  take(claim: ClaimedEnd): void {
     const { entry, operation } = claim;
     if (this.#claims.peek() === claim) this.#claims.pop();
     else this.#claims.keep((each) => each !== claim);
@@ -154,7 +157,8 @@ export class Replay {
 
   /** Call for every delivery, recorded or new. */
   delivered(operation: Operation, order: number): void {
-    this.#lastOrder = order;
+    this.#wasReplayed = operation.state === 'replaying';
+    if (!operation.isAdded) this.#lastOrder = order;
     this.#lastAddedUntil = operation.isAdded ? this.#added.get(operation) : undefined;
     if (!operation.isAdded) this.position = Math.max(this.position, order);
   }
@@ -226,7 +230,7 @@ export class Replay {
   }
 
   /** Call when that time is over. Returns the open waits that the handler no longer begins. */
-  giveUpBeside(waiting: readonly Operation[]): Entry[] {
+  giveUpBeside(waiting: readonly Operation[]): RecordedWork[] {
     for (const each of waiting) this.#noteMissed(this.#missingFor(each, Infinity));
     return [...this.history.unclaimedOpen].filter(
       (each) => each.saved.kind !== recordKinds.try && !this.#awaitsTimer(each),
@@ -245,10 +249,12 @@ export class Replay {
   }
 
   #noteAdded(operation: Operation): void {
-    this.#added.set(operation, this.#lastAddedUntil ?? operation.startedAt + ADDED_WORK_MS_MAX);
+    const { startedAt } = operation;
+    const inherited = this.#lastAddedUntil ?? 0;
+    this.#added.set(operation, inherited > startedAt ? inherited : startedAt + ADDED_WORK_MS_MAX);
   }
 
-  #noteMissed(missing: readonly Entry[]): void {
+  #noteMissed(missing: readonly RecordedWork[]): void {
     for (const entry of missing) {
       if (entry.isSkipped || this.#missed.has(keyOf(entry))) continue;
       this.#missed.add(keyOf(entry));
@@ -256,7 +262,7 @@ export class Replay {
     }
   }
 
-  #isFree(claim: Claim): boolean {
+  #isFree(claim: ClaimedEnd): boolean {
     const { entry, operation } = claim;
     if (this.#overtakers.has(operation)) return true;
     const missing = this.#missingFor(operation, entry.order);
@@ -268,7 +274,7 @@ export class Replay {
   }
 
   /** Open work that a deployment has added in another branch, at a point that this claim's work had run past. */
-  #addedSince({ entry, operation }: Claim): Operation | undefined {
+  #addedSince({ entry, operation }: ClaimedEnd): Operation | undefined {
     if (this.#isInner || operation.isAdded) return undefined;
     for (const each of this.#added.keys())
       if (each.isAdded && each.deliveries > operation.deliveries && each.after >= entry.order) return each;
@@ -276,7 +282,7 @@ export class Replay {
   }
 
   /** The unclaimed work that holds back the end of this operation, which has or would get this order. */
-  #missingFor(operation: Operation, order: number): Entry[] {
+  #missingFor(operation: Operation, order: number): RecordedWork[] {
     const { after, saved, isAdded, startedAt } = operation;
     const isNew = order === Infinity && saved?.journal === undefined && !this.#repeated.has(operation);
     if (isNew || order <= 0 || this.#isReleased) return [];
@@ -287,19 +293,23 @@ export class Replay {
     return missing.filter((each) => !isAdded || each.order < order || startOf(each) >= startedAt);
   }
 
-  #awaitsTimer(entry: Entry): boolean {
+  #awaitsTimer(entry: RecordedWork): boolean {
     return entry.isUnprompted && !entry.isSkipped && !this.#firedAt.has(startOf(entry));
   }
 
   /** Once the grace has passed in vain, the code is known to have changed, and only recorded timers are still waited for. */
-  #graceFor(missing: readonly Entry[]): number {
+  #graceFor(missing: readonly RecordedWork[]): number {
     const expected = missing.filter((each) => !each.isSkipped && !this.#missed.has(keyOf(each)));
     if (expected.some((each) => this.#awaitsTimer(each))) return UNPROMPTED_GRACE_MS;
     return expected.length === 0 || this.#hasMissedMore ? 0 : GRACE_MS;
   }
 
   /** Work that may be added goes first, because it is the most likely to lead to what is missing. */
-  #nextOvertaker(blocked: readonly Operation[]): { operation: Operation; order: number; entry?: Entry } {
+  #nextOvertaker(blocked: readonly Operation[]): {
+    operation: Operation;
+    order: number;
+    entry?: RecordedWork;
+  } {
     const claims = [...this.#claims.values()].sort((a, b) => a.entry.order - b.entry.order);
     const candidates = [
       ...claims.map(({ operation, entry }) => ({ operation, order: entry.order, entry })),
@@ -313,7 +323,7 @@ export class Replay {
 }
 
 /** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */
-function markSkipped(begun: Entry): void {
+function markSkipped(begun: RecordedWork): void {
   let isCertain = true;
   for (let each = begun; each.cause?.state === 'unclaimed' && !each.cause.isSkipped; each = each.cause) {
     isCertain &&= !each.isUnprompted;
@@ -322,10 +332,10 @@ function markSkipped(begun: Entry): void {
   }
 }
 
-function keyOf({ name, order }: Entry): number | string {
+function keyOf({ name, order }: RecordedWork): number | string {
   return order === Infinity ? name : order;
 }
 
-function startOf({ saved }: Entry): number {
+function startOf({ saved }: RecordedWork): number {
   return saved.journal?.startedAt ?? 0;
 }

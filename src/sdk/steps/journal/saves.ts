@@ -4,16 +4,16 @@
  */
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import type { Value } from './operation.ts';
-import type { JournalParts, Sequencer } from './sequencer.ts';
+import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 
 export class Saves {
   readonly #parts: JournalParts;
-  readonly #handler: Sequencer;
+  readonly #handler: ScopeSequencer;
   readonly #held = new Map<string, { readonly value: unknown; readonly after: number }>();
   /** The names that this attempt has written. */
   readonly #written = new Set<string>();
 
-  constructor(parts: JournalParts, handler: Sequencer) {
+  constructor(parts: JournalParts, handler: ScopeSequencer) {
     this.#parts = parts;
     this.#handler = handler;
   }
@@ -27,7 +27,8 @@ export class Saves {
     const { attempt } = this.#parts;
     const { replay, delivered: after, isInDoubt } = this.#handler;
     // After its last record, the earlier attempt may have saved several times. But a handler that reads `saved` relies on each write.
-    const mayRepeat = replay !== null && !isLive && !attempt.isSavedRead;
+    const mayRepeat =
+      replay !== null && (replay.isBehind(attempt.now()) || (!isLive && !attempt.isSavedRead));
     const isStored = attempt.saved.has(name) && !this.#written.has(name);
     this.#held.delete(name);
     if (isInner || !(isInDoubt || (isStored && (mayRepeat || !this.#hasPassed(name)))))
@@ -39,12 +40,17 @@ export class Saves {
 
   /** Writes the held values whose stored one the replay has passed, or all if the handler has returned. Call before any new effect. */
   release(hasReturned: boolean): void {
-    const { outbox } = this.#parts;
+    const { attempt, outbox } = this.#parts;
     if (this.#held.size === 0 || this.#handler.isInDoubt) return;
     for (const [name, { value, after }] of this.#held) {
       if (!hasReturned && !this.#hasPassed(name)) continue;
       this.#held.delete(name);
-      const record = this.#recordOf(name, value, after, false);
+      // A replay does not run a step's function, and so does not repeat the later save that was made inside it.
+      const { journal } = attempt.saved.get(name) ?? {};
+      const record =
+        journal?.isInner === true && after <= journal.after
+          ? null
+          : this.#recordOf(name, value, after, false);
       if (record === null) continue;
       outbox.add({ values: [record] }, 'beforeEffects', Buffer.byteLength(toJsonText(value)));
       void outbox.flush();
@@ -55,21 +61,16 @@ export class Saves {
   #hasPassed(name: string): boolean {
     const { attempt } = this.#parts;
     const { replay } = this.#handler;
-    if (replay?.isBehind(attempt.now()) !== true) return true;
-    return (
-      !replay.hasClaims &&
-      replay.addedWorkUntil > 0 &&
-      (attempt.saved.get(name)?.journal?.after ?? Infinity) <= replay.position
-    );
+    if (replay === null) return true;
+    const { position, history, hasClaims } = replay;
+    const { after = Infinity } = attempt.saved.get(name)?.journal ?? {};
+    return after <= position ? !hasClaims : !history.hasEndAfter(position);
   }
 
   #recordOf(name: string, value: unknown, after: number, isInner: boolean): Value | null {
     const { attempt, recorder } = this.#parts;
     const saved = this.#written.has(name) ? undefined : attempt.saved.get(name);
-    // A replay does not run a step's function, and so does not repeat the later save that was made inside it.
-    const isOutdated =
-      !isInner && saved?.journal?.isInner === true && after <= saved.journal.after && !attempt.isSavedRead;
-    if (saved !== undefined && (isOutdated || toJsonText(value) === saved.stored)) return null;
+    if (saved !== undefined && toJsonText(value) === saved.stored) return null;
     this.#written.add(name);
     return { name, value, ...recorder.checkpoint(after, isInner) };
   }

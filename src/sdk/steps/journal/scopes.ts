@@ -1,21 +1,21 @@
 /** The scopes of an attempt: the handler, and each try of a step that begins inner steps. Each has a sequencer. */
 import type { Operation, StepTry } from './operation.ts';
-import { Sequencer, type JournalParts, type ScopeListener } from './sequencer.ts';
+import { ScopeSequencer, type JournalParts, type ScopeListener } from './sequencer.ts';
 import { enclosingScope, releaseScopes } from './step-scope.ts';
 
 /** Longest time that a failed try waits for its inner steps, so that their results are not lost. */
 const INNER_MS_MAX = 10_000;
 
 export class Scopes {
-  readonly handler: Sequencer;
+  readonly handler: ScopeSequencer;
   readonly #parts: JournalParts;
-  #inner: Map<StepTry, Sequencer> | undefined;
+  #inner: Map<StepTry, ScopeSequencer> | undefined;
   /** The try that got the latest inner end, until it has reacted. */
   #reacting: StepTry | null = null;
 
   constructor(parts: JournalParts, listener: ScopeListener) {
     this.#parts = parts;
-    this.handler = new Sequencer(parts, null, listener);
+    this.handler = new ScopeSequencer(parts, null, listener);
   }
 
   /** The try that the calling code belongs to, or null outside steps. */
@@ -31,7 +31,7 @@ export class Scopes {
     return this.#reacting?.state === 'ended' && this.handler.cause === null ? this.#reacting : null;
   }
 
-  sequencerOf(scope: StepTry | null): Sequencer {
+  sequencerOf(scope: StepTry | null): ScopeSequencer {
     return scope === null ? this.handler : (this.#inner?.get(scope) ?? this.#add(scope));
   }
 
@@ -97,7 +97,7 @@ export class Scopes {
     for (const inner of running?.inner ?? []) this.#releaseNames(inner);
   }
 
-  #add(scope: StepTry): Sequencer {
+  #add(scope: StepTry): ScopeSequencer {
     const listener: ScopeListener = {
       beforeTurn: () => {
         if (this.#reacting === scope) this.#reacting = null;
@@ -107,8 +107,8 @@ export class Scopes {
       },
       delivered: () => (this.#reacting = scope),
     };
-    const sequencer = new Sequencer(this.#parts, scope, listener, scope.operation.after);
-    (this.#inner ??= new Map<StepTry, Sequencer>()).set(scope, sequencer);
+    const sequencer = new ScopeSequencer(this.#parts, scope, listener, scope.operation.after);
+    (this.#inner ??= new Map<StepTry, ScopeSequencer>()).set(scope, sequencer);
     return sequencer;
   }
 }

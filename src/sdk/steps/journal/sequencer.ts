@@ -20,19 +20,19 @@ import {
   type EndRecord,
   type OpenWait,
   type Operation,
-  type Outcome,
+  type StepOutcome,
   type StepTry,
 } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
-import type { Records } from './records.ts';
+import type { StepRecords } from './records.ts';
 import { GRACE_MS, Replay, UNPROMPTED_GRACE_MS } from './replay.ts';
 
 /** What all scopes of an attempt share. None of these knows the sequencer. */
 export interface JournalParts {
   readonly attempt: WorkflowAttempt;
   readonly work: OpenWork;
-  readonly records: Records;
+  readonly records: StepRecords;
   readonly names: StepNames;
   readonly recorder: Recorder;
   readonly outbox: PendingChanges;
@@ -44,7 +44,7 @@ export interface JournalParts {
 /** An end as it is delivered, recorded or new. */
 export interface Delivery {
   readonly operation: Operation;
-  readonly outcome: Outcome;
+  readonly outcome: StepOutcome;
   readonly order: number;
   readonly record: Pick<EndRecord, 'mark' | 'message'> | null | undefined;
   readonly isReplayed: boolean;
@@ -60,7 +60,7 @@ export interface ScopeListener {
   idle?(waits: readonly OpenWait[]): void;
 }
 
-export class Sequencer {
+export class ScopeSequencer {
   /** Null if the scope has no records. */
   readonly replay: Replay | null;
   /** Null until the scope needs them. Only the handler's scope can wait. */
@@ -129,7 +129,7 @@ export class Sequencer {
     operation.hasRecordedEnd = true;
     this.#grace?.reset();
     const claim = this.replay?.beganRecorded(operation, name, this.cause !== null) ?? null;
-    const known = (outcome: Outcome): void => {
+    const known = (outcome: StepOutcome): void => {
       // The record of another scope has no order in this one.
       if (claim === null) this.#deliverRecorded(operation, saved, outcome, 0);
       else claim.outcome = outcome;
@@ -401,7 +401,7 @@ export class Sequencer {
     work.onProgress?.();
   }
 
-  #deliverRecorded(operation: Operation, saved: SavedValue, outcome: Outcome, order: number): void {
+  #deliverRecorded(operation: Operation, saved: SavedValue, outcome: StepOutcome, order: number): void {
     const { kind, journal: record } = saved;
     if (!operation.isOpen) {
       this.schedule();

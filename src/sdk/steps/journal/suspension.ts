@@ -6,12 +6,12 @@ import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { Wake } from '../../../wire/messages/workflows.ts';
 import type { OpenWait, Value } from './operation.ts';
 import { MISSED_NAME } from './replay.ts';
-import type { JournalParts, Sequencer } from './sequencer.ts';
+import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { watchTimeouts } from './wait-signals.ts';
 
 const NOTES_MAX = 5;
 
-export function suspend(parts: JournalParts, handler: Sequencer, waits: readonly OpenWait[]): void {
+export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: readonly OpenWait[]): void {
   const { attempt, outbox, late } = parts;
   const { mailbox, operations } = handler.openWaits();
   const taken = outbox.take();
@@ -32,7 +32,7 @@ export function suspend(parts: JournalParts, handler: Sequencer, waits: readonly
 }
 
 /** Records which work the code no longer has, so that later replays do not wait for it. Added work may still lead to it. */
-function findingsOf({ attempt, names, records }: JournalParts, handler: Sequencer): Value[] {
+function findingsOf({ attempt, names, records }: JournalParts, handler: ScopeSequencer): Value[] {
   const { replay } = handler;
   if (replay === null || replay.addedWorkUntil > attempt.now() || handler.isInDoubt) return [];
   const dormant = replay

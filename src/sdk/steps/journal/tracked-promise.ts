@@ -64,8 +64,8 @@ export class TrackedPromise extends Promise<unknown> {
   #chain(derive: () => Promise<unknown>): Promise<unknown> {
     isChaining = true;
     try {
-      const derived = derive() as TrackedPromise;
-      derived.#use = this.#use;
+      const derived = derive();
+      if (#use in derived) derived.#use = this.#use;
       return derived;
     } finally {
       isChaining = false;

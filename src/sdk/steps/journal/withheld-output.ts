@@ -1,11 +1,11 @@
 /** Output that a replay writes between two steps is withheld until it is known whether an earlier attempt has written it. */
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Sequencer } from './sequencer.ts';
+import type { ScopeSequencer } from './sequencer.ts';
 
 /** What came before a new operation is new, unless an earlier attempt got further. */
 export function noteBeginning(
   attempt: WorkflowAttempt,
-  { replay, delivered }: Sequencer,
+  { replay, delivered }: ScopeSequencer,
   isRecorded: boolean,
 ): void {
   if (!attempt.isReplaying) return;
@@ -15,7 +15,11 @@ export function noteBeginning(
 }
 
 /** What came before an end has been written. `order` is that of a recorded end, and null for a new one. */
-export function noteDelivery(attempt: WorkflowAttempt, { replay }: Sequencer, order: number | null): void {
+export function noteDelivery(
+  attempt: WorkflowAttempt,
+  { replay }: ScopeSequencer,
+  order: number | null,
+): void {
   if (order === null && !attempt.isReplaying) return;
   attempt.settleWithheld(false);
   attempt.isReplaying =

@@ -22,7 +22,7 @@ import { ChildFailed } from '../errors/child-failed.ts';
 import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import { changed, misuse } from '../journal/names.ts';
-import type { End, Operation, Outcome, OpenWait } from '../journal/operation.ts';
+import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, flagCheck, waitChecks } from './options.ts';
 import { bytesOf } from './parts.ts';
 import * as schemas from './schemas.ts';
@@ -67,7 +67,7 @@ export function call(
   });
 }
 
-async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<Outcome> {
+async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<StepOutcome> {
   const { journal, name } = call;
   const value = saved.value as SavedCall;
   const record = new CallRecord(journal, name, value);

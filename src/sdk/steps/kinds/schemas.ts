@@ -2,14 +2,14 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Journal } from '../journal/journal.ts';
-import type { Operation, Outcome } from '../journal/operation.ts';
+import type { Operation, StepOutcome } from '../journal/operation.ts';
 
 /** The outcome of a check that an earlier attempt passed. Rejects, which ends the attempt, if the schema has changed so that it fails. */
 export async function replayedThrough(
   { attempt }: Journal,
   { name }: Operation,
   checked: Promise<unknown>,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   try {
     return { value: await checked };
   } catch (error) {
@@ -28,7 +28,7 @@ export async function replayedInput(
   operation: Operation,
   saved: SavedValue,
   checked: Promise<unknown>,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   // Release 0.3.0 did not record whether the schema had refused it.
   if (saved.journal === undefined) return outcomeOf(checked);
   if (saved.journal.mark !== 'refused') return replayedThrough(journal, operation, checked);
@@ -42,7 +42,7 @@ export async function replayedInput(
   };
 }
 
-export function outcomeOf(checked: Promise<unknown>): Promise<Outcome> {
+export function outcomeOf(checked: Promise<unknown>): Promise<StepOutcome> {
   return checked.then(
     (value) => ({ value }),
     (error: unknown) => ({ error }),

@@ -16,7 +16,7 @@ import { received } from '../../tasks/standard-schema.ts';
 import { unstorable } from '../journal/lifecycle.ts';
 import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
 import type { Journal } from '../journal/journal.ts';
-import { forever, type End, type Operation, type Outcome, type StepTry } from '../journal/operation.ts';
+import { forever, type End, type Operation, type StepOutcome, type StepTry } from '../journal/operation.ts';
 import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
@@ -68,7 +68,7 @@ function replayed(
   { journal, schema, errors }: Step,
   saved: SavedValue,
   operation: Operation,
-): Outcome | Promise<Outcome> {
+): StepOutcome | Promise<StepOutcome> {
   // An inner step's record serves every try of its outer step.
   const isCopied = saved.journal?.hasErrors === true || operation.scope !== null;
   const value = !isCopied
@@ -97,7 +97,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
       noteTries(journal, operation, tries - 1, {});
     const barrier = outbox.beforeEffect();
     if (barrier !== null) await barrier;
-    if (!operation.isOpen || (attempt.isEnding && operation.scope === null)) return forever();
+    if (isDropped(operation) || (attempt.isEnding && operation.scope === null)) return forever();
     // Another attempt may be running the same step by now.
     if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
     const isCutOff = operation.saved !== undefined && until === undefined;
@@ -111,7 +111,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     } catch (thrown) {
       error = thrown;
     }
-    if (!operation.isOpen) return forever();
+    if (isDropped(operation)) return forever();
     if (deferralOf(error) !== null) return journal.fail(error, operation);
     if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
@@ -124,7 +124,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     const isLast = askedMs === false || (askedMs === undefined && tries > retries);
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
     else await journal.scopes.abandon(current, error);
-    if (!operation.isOpen) return forever();
+    if (isDropped(operation)) return forever();
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
       const end = { ...failedEnd(error, tries), writer: current };
@@ -196,7 +196,7 @@ async function succeeded(
   tries: number,
 ): Promise<End> {
   const { operation } = current;
-  if (!operation.isOpen) return forever();
+  if (isDropped(operation)) return forever();
   const found = { hasErrors: false };
   const convert = (value: object): unknown => {
     if (!isError(value)) return undefined;
@@ -241,6 +241,11 @@ function askedPause({ retryAfter }: Step, error: unknown): number | false | unde
 
 function isFinal({ failures }: Journal, error: unknown): boolean {
   return error instanceof DoNotRetry || failures.blame(error)?.isStored === true;
+}
+
+/** This can change at every `await`. */
+function isDropped({ state }: Operation): boolean {
+  return state === 'dropped';
 }
 
 function isOuterAborted(operation: Operation): boolean {

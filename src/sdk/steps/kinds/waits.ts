@@ -11,7 +11,7 @@ import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import { misuse } from '../journal/names.ts';
-import type { End, Operation, Outcome, OpenWait } from '../journal/operation.ts';
+import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
@@ -162,7 +162,7 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
       cancellable,
       needsOrder,
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
-      replay: (saved, operation): Outcome | Promise<Outcome> => {
+      replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         const found = messageIn(journal, saved);
         if (found === null || schema === undefined) return { value: found?.message ?? null };
         return replayedInput(journal, operation, saved, check(found.message));
