@@ -80,9 +80,9 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a replay goes on from a stored failure in another way',
-    file: 'src/sdk/steps/journal/divergence.ts',
-    find: 'if (unmatchedClassOf(error) === null) return;',
-    replace: 'if (step !== next) return;',
+    file: 'src/sdk/steps/journal/failures.ts',
+    find: 'if (saved.kind !== recordKinds.failure || replay === null) return;',
+    replace: 'if (replay === null || saved.kind !== undefined) return;',
     tests: of(
       'workflows/failures',
       'of a class that was renamed fails a replay that takes a different path %s',
@@ -136,7 +136,7 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, order',
     breaks: 'the loser of a decided race has its effect',
     file: 'src/sdk/steps/journal/replay.ts',
-    find: 'this.divergence.beganNew();',
+    find: 'if (!isPoolWork) this.divergence.beganNew();',
     replace: '',
     tests: of('workflows/decisions', 'is refused with %s, and goes on with the earlier code'),
   },

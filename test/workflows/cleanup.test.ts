@@ -115,6 +115,61 @@ test.each([
     ['pack', 'refund', 'unpack'],
   ],
   [
+    'the main branch, and not only the loser of an earlier race',
+    ({ act, wait }) =>
+      Promise.race([wait(), act('quote', 0)])
+        .then(() => Promise.all([act('pack')]))
+        .then(() => act('ship'))
+        .catch(() => act('refund')),
+    ['quote', 'pack', 'refund'],
+  ],
+  [
+    'each of several branches whose steps ran through it',
+    ({ act }) =>
+      Promise.allSettled(
+        [2, 3].map((i) => Promise.all([act(`pack-${i}`, 1_000 * i)]).then(() => act(`ship-${i}`))),
+      ),
+    ['pack-2', 'pack-3'],
+  ],
+  [
+    'an older wait, although a step never ends',
+    ({ act, wait }) =>
+      Promise.race([wait(), act('quote', 0).then(() => act('pack', DAY))]).catch(() => act('refund')),
+    ['quote', 'pack', 'refund'],
+  ],
+  [
+    'a step whose client answers the signal with an error of its own',
+    ({ act, step }) =>
+      step(
+        'get',
+        ({ signal }) =>
+          new Promise((_, reject) =>
+            signal.addEventListener('abort', () =>
+              reject(Object.assign(new Error('canceled'), { name: 'CanceledError' })),
+            ),
+          ),
+      ).catch(() => act('refund')),
+    ['refund'],
+  ],
+  [
+    'no step that a deployment has added before the work to undo',
+    async ({ act, wait, attempt }) => {
+      if (attempt > 1) await act('audit');
+      await act('create', 0);
+      await wait().finally(() => act('destroy'));
+    },
+    ['create', 'audit', 'destroy'],
+  ],
+  [
+    'a timeout only when the child beside it has cleaned up',
+    ({ act, call, sleep }) =>
+      Promise.race([call('child', { type: 'child' }), sleep('limit', 5_000)]).then(
+        () => act('ship'),
+        () => act('refund'),
+      ),
+    ['child', 'refund'],
+  ],
+  [
     'continueAsNew',
     ({ act, continueAsNew, sleep }) =>
       act('pack')
@@ -125,8 +180,14 @@ test.each([
 ])('Cancelled reaches %s', async (_name, work, expected) => {
   const effects = [];
   const simulation = await stage([
-    defineTask('order', { cleanupMs: HOUR }).handle((_, context) =>
+    defineTask('child', { cleanupMs: HOUR }).handle((_, { sleep, step }) =>
+      sleep('use', DAY).catch(() =>
+        sleep('drain', 20_000).then(() => step('undo', () => effects.push('child'))),
+      ),
+    ),
+    defineTask('order', { cleanupMs: HOUR }).handle(({ attempt }, context) =>
       work({
+        attempt,
         ...context,
         act: (name, ms = 3_000) => context.step(name, () => (effects.push(name), simulation.sleep(ms))),
         wait: () => context.receive('invoice'),

@@ -167,6 +167,20 @@ describe('an open task goes on when a deployment', () => {
     expect([status, effects.length, lastWakingMs < 1_000]).toEqual(['completed', 25, true]);
   });
 
+  test('shrinks a pool whose first item is still open', async () => {
+    const { status, effects } = await outcomeOf(async ({ act, sleep, isNew }) => {
+      const items = [0, 1, 2, 3, 4];
+      const worker = async () => {
+        for (let i = items.shift(); i !== undefined; i = items.shift()) {
+          await sleep(`wait-${i}`, (i % 3 === 0 ? 70 : i) * MINUTE);
+          await act(`mail-${i}`);
+        }
+      };
+      await Promise.all(Array.from({ length: isNew ? 1 : 3 }, worker));
+    });
+    expect([status, effects.length]).toEqual(['completed', 5]);
+  });
+
   test.each([
     ['removes quick', 0, () => null, 12],
     ['removes slow', 200, () => null, 12],

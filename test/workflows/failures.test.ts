@@ -442,3 +442,18 @@ test('a start that a catch block does not await still happens before its error e
     1,
   ]);
 });
+
+test('a catch that decides by a field which is not stored is refused before its other branch', async () => {
+  const ran = [];
+  const { outcome } = await stage({
+    work: async (_, { step, sleep }) => {
+      const name = await step('post', () =>
+        Promise.reject(Object.assign(new Error('timeout'), { request: Promise.resolve() })),
+      ).catch((error: unknown) => (error.request ? 'reconcile' : 'repeat'));
+      await step(name, () => ran.push(name));
+      await sleep('later', HOUR);
+    },
+  });
+  expect((await outcome('work')).error?.message).toContain('lacks the field request');
+  expect(ran).toEqual(['reconcile']);
+});

@@ -2,11 +2,20 @@
  * The graceful cancellation of a task with `cleanupMs`. Each branch of the handler gets `Cancelled` once, and what it begins after that is
  * its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the end that led to it.
  */
+import { waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../errors/cancelled.ts';
-import type { Operation } from './operation.ts';
+import type { OpenWait, Operation } from './operation.ts';
+
+/** The wait of an operation that began after the cancellation. It does nothing but throw in its turn. */
+export const notBegun: OpenWait = { note: 'is cancelled' };
+
+/** Longest time that a running step which ignores its signal delays the `Cancelled` of other branches. */
+const STEP_DELAY_MS_MAX = 60_000;
 
 export class GracefulCancellation {
+  cleanupMs = 0;
+  readonly #open: ReadonlySet<Operation>;
   readonly #attempt: WorkflowAttempt;
   /** Null until the first `Cancelled` is thrown. Then it has the operations that threw one, and those of cleanups. */
   #informed: WeakSet<Operation> | null = null;
@@ -19,7 +28,8 @@ export class GracefulCancellation {
   #isDirect = false;
   #isSignalled = false;
 
-  constructor(attempt: WorkflowAttempt) {
+  constructor(attempt: WorkflowAttempt, open: ReadonlySet<Operation>) {
+    this.#open = open;
     this.#attempt = attempt;
   }
 
@@ -28,9 +38,28 @@ export class GracefulCancellation {
     const { cancellation } = this.#attempt;
     if (cancellation === null || operation.behaviour.cancellable === false || operation.scope !== null)
       return null;
-    return this.#informed?.has(operation) === true
-      ? null
-      : Math.max(cancellation.at, operation.wait?.stoppedAt?.() ?? 0);
+    return this.#informed?.has(operation) === true || operation.precedesCancellation ? null : cancellation.at;
+  }
+
+  /**
+   * Returns the function that gives the ledger time at which a waiting operation throws `Cancelled`. That goes from the inside out:
+   *
+   * - Nothing throws before all cancelled children have ended. Until then the time is infinite.
+   * - A wait that is older than a running step may be the loser of an earlier race, whose `Cancelled` nobody would see. So it waits until
+   *   that step's branch has come to its next operation. So does an operation that began after the cancellation, for the other branches.
+   */
+  throwTimes(): (operation: Operation) => number {
+    const { at = Infinity } = this.#attempt.cancellation ?? {};
+    let [stoppedAt, latestStep] = [at, -1];
+    for (const each of this.#open) {
+      if (each.scope !== null || this.#informed?.has(each) === true) continue;
+      stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0);
+      if (each.kind === 'step' && (each.state === 'running' || each.state === 'finished'))
+        latestStep = Math.max(latestStep, each.deliveries);
+    }
+    const delayedUntil = Math.max(stoppedAt, at + Math.min(STEP_DELAY_MS_MAX, this.cleanupMs / 2));
+    return ({ deliveries, wait }) =>
+      deliveries < latestStep || (wait === notBegun && latestStep >= 0) ? delayedUntil : stoppedAt;
   }
 
   /** Whether code that runs in reaction to this end, or to plain I/O, has already had its `Cancelled`. */
@@ -43,6 +72,16 @@ export class GracefulCancellation {
     return this.#awaited.length > 0 && !this.#hasBegunCleanup && !this.#isDirect;
   }
 
+  /** Call for work that a deployment has added before steps that need cleaning up. A wait for a time or a person could outlast the cleanup. */
+  addedBefore(operation: Operation): void {
+    const { kind, name } = operation;
+    operation.precedesCancellation = (waitOf(kind) ?? 'children') === 'children';
+    if (!operation.precedesCancellation)
+      this.#attempt.warn(
+        `the new ${kind} ${name} throws Cancelled, so the cleanup does not know of the steps that had run after it`,
+      );
+  }
+
   begun(operation: Operation, cause: Operation | null): void {
     if (!this.isCleanup(cause)) return;
     this.#informed?.add(operation);
@@ -50,9 +89,9 @@ export class GracefulCancellation {
   }
 
   /** Call when the handler gets a `Cancelled`. `cause` is the operation whose end it is reacting to. */
-  thrown(error: unknown, cause: Operation | null, open: Iterable<Operation>): void {
+  thrown(error: unknown, cause: Operation | null): void {
     this.#informed ??= new WeakSet<Operation>();
-    this.#awaitsBefore ??= new Map(Array.from(open, (each) => [each, each.awaits]));
+    this.#awaitsBefore ??= new Map(Array.from(this.#open, (each) => [each, each.awaits]));
     if (cause !== null) this.#informed.add(cause);
     if (cause === null || cause.awaits > 0) this.#awaited.push(error);
     this.signal();

@@ -4,7 +4,6 @@
  * doubt, which the rest of the replay may resolve. While a doubt is open, nothing new runs and the task does not complete.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { unmatchedClassOf } from '../errors/stored-error.ts';
 import type { RecordedWork } from './history.ts';
 
 interface Doubt {
@@ -38,6 +37,12 @@ export class Divergence {
   /** The error for the oldest open doubt, or null. */
   refusal(): ConclaveError | null {
     return this.isInDoubt ? (this.#doubts[0]?.error() ?? null) : null;
+  }
+
+  /** Whether the handler has begun nothing since an overtaking of rivals, none of which is a plain timer. */
+  get isUnconfirmed(): boolean {
+    const rivals = this.#unconfirmed.flatMap((each) => each.rivals);
+    return rivals.length > 0 && !rivals.some(({ isUnprompted }) => isUnprompted);
   }
 
   overtook(overtaking: Overtaking): void {
@@ -87,19 +92,8 @@ export class Divergence {
     });
   }
 
-  /** Call when a stored failure is replayed. As long as its error lacks its class, the replay must go on as the first run did. */
-  replayedFailure(step: string, error: unknown, next: string | undefined, hasFollowed: () => boolean): void {
-    if (unmatchedClassOf(error) === null) return;
-    const first = next === undefined ? '' : `, which went on with ${next}`;
-    this.#doubts.push({
-      isResolved: () => unmatchedClassOf(error) === null || hasFollowed(),
-      error: () =>
-        new ConclaveError(
-          'CONFLICT',
-          `after the stored failure of step ${step}, the replay takes another way than the first run${first}; ` +
-            `list the error's class in the step's errors, as in { errors: [${unmatchedClassOf(error) ?? ''}] }, or retry the task with from`,
-        ),
-    });
+  raise(doubt: Doubt): void {
+    this.#doubts.push(doubt);
   }
 
   #doubtOrder(rival: RecordedWork, by: string, isResolved: () => boolean): void {

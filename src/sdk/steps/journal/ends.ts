@@ -1,7 +1,9 @@
 /** The ends that every kind of step shares, and what their records give on replay. */
+import { given } from '../../../domain/base/fields.ts';
 import { recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../errors/cancelled.ts';
+import { lossOf } from '../errors/losses.ts';
 import { chainOf } from '../errors/error-chain.ts';
 import type { FailureRecord } from './failures.ts';
 import type { End, Operation, StepOutcome } from './operation.ts';
@@ -12,7 +14,8 @@ const ERROR_BYTES = 40_000;
 
 /** The end of a step, `start` or `send` that threw. */
 export function failedEnd(error: unknown, tries = 1): End {
-  const value: FailureRecord = { error: storedError(error) };
+  const stored = storedError(error);
+  const value: FailureRecord = { error: stored, ...given({ lacks: lossOf(error, stored) }) };
   const record = { value, isFailure: true, ...(tries > 1 && { tries }) } as const;
   return { outcome: { error }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
 }

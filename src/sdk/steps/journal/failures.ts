@@ -3,9 +3,11 @@
  * and the task's retry may run the step again. Beginning other work is not enough, because a limiter does that while the error is still on
  * its way out of the handler. So that work is held until the end of the turn, and if the handler has thrown by then, it never runs.
  */
+import { ConclaveError } from '../../../domain/base/errors.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { chainOf } from '../errors/error-chain.ts';
+import { unmatchedClassOf } from '../errors/stored-error.ts';
 import type { StepNames } from './names.ts';
 import type { Operation, StepTry } from './operation.ts';
 import type { Replay } from './replay.ts';
@@ -14,6 +16,8 @@ import { ownRejections } from './unhandled.ts';
 /** The value of a failed step's record. */
 export interface FailureRecord {
   readonly error?: unknown;
+  /** See `lossOf`. */
+  readonly lacks?: string;
   /** The id of what the handler began next, if anything. */
   readonly next?: string;
   /** The step inside which it failed. */
@@ -59,18 +63,25 @@ export class Failures {
     this.#unstored.add(failure);
   }
 
+  /** If the restored error may answer otherwise than the thrown one, the replay must go on from it as the first run did. */
   replayed({ name, scope }: Operation, saved: SavedValue, error: unknown, replay: Replay | null): void {
     const { version, startVersion, isLowered } = this.#attempt;
     this.hasReplayed = true;
     this.#stored.set(error, name);
     if (saved.kind !== recordKinds.failure || replay === null) return;
-    const [, use, next] = /^(\d+):(.*)$/s.exec((saved.value as FailureRecord).next ?? '') ?? [];
+    const { next: id = '', lacks } = saved.value as FailureRecord;
+    const [, use, next] = /^(\d+):(.*)$/s.exec(id) ?? [];
     // Other code may rightly leave out later steps.
     const isSameCode = version === startVersion && !isLowered && scope === null;
-    const hasFollowed = (): boolean =>
-      (next === undefined || this.#names.usesOf(next) >= Number(use)) &&
-      !(isSameCode && replay.hasUnclaimedAhead);
-    replay.divergence.replayedFailure(name, error, next, hasFollowed);
+    const isResolved = (): boolean => {
+      const hasBegunNext = next === undefined || this.#names.usesOf(next) >= Number(use);
+      if (unmatchedClassOf(error) === null) return lacks === undefined || hasBegunNext;
+      return hasBegunNext && !(isSameCode && replay.hasUnclaimedAhead);
+    };
+    replay.divergence.raise({
+      isResolved,
+      error: () => otherPath(name, next, lacks, unmatchedClassOf(error)),
+    });
   }
 
   begun(operation: Operation): void {
@@ -128,4 +139,22 @@ export class Failures {
   #awaitedIn(scope: StepTry | null): Unstored[] {
     return [...this.#unstored].filter(({ operation }) => operation.scope === scope && operation.isObserved);
   }
+}
+
+function otherPath(
+  step: string,
+  next: string | undefined,
+  lacks: string | undefined,
+  lostClass: string | null,
+): ConclaveError {
+  const first = next === undefined ? '' : `, which went on with ${next}`;
+  const remedies = [
+    lostClass === null ? [] : `list the error's class in the step's errors, as in { errors: [${lostClass}] }`,
+    lacks === undefined ? [] : `decide by its name or code, because the stored error lacks ${lacks}`,
+    'guard a changed catch block with startVersion',
+  ];
+  return new ConclaveError(
+    'CONFLICT',
+    `after the stored failure of step ${step}, the replay takes another way than the first run${first}; ${remedies.flat().join('; or ')}`,
+  );
 }

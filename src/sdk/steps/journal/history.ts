@@ -93,6 +93,32 @@ export class History {
     return entry;
   }
 
+  /** Whether an unclaimed step has ended after this order, and before anything threw `Cancelled`. */
+  hasStepBeforeCancellation(after: number): boolean {
+    for (const { order, state, saved } of this.#ends) {
+      if (saved.journal?.mark === 'cancelled') break;
+      if (state === 'unclaimed' && saved.kind === 'step' && (after <= 0 || order > after)) return true;
+    }
+    return false;
+  }
+
+  /**
+   * Whether work of this name, apart from its numbers and ids, is recorded for two branches of which neither has led to the other. Then it
+   * is what each item of a pool does, and not what only the winner of a race does.
+   */
+  ranInSeveralBranches(name: string): boolean {
+    const pattern = patternOf(name);
+    const sorted = [...this.#byName.values()]
+      .filter((each) => each.cause !== undefined && patternOf(each.name) === pattern)
+      .sort((a, b) => a.after - b.after);
+    return sorted.slice(1).some((later, i) => {
+      const { after } = sorted[i] as RecordedWork;
+      let { cause } = later;
+      while (cause !== undefined && cause.order > after) ({ cause } = cause);
+      return cause?.order !== after;
+    });
+  }
+
   /** The unclaimed entries that ran beside this interval. */
   unclaimedBeside({ after, order }: Interval): RecordedWork[] {
     const found: RecordedWork[] = [];
@@ -107,6 +133,13 @@ export class History {
     }
     return found;
   }
+}
+
+/** `pay-17` and `pay-a3f9` are both `pay-#`. */
+function patternOf(name: string): string {
+  return name.replaceAll(/[a-z\d]+/gi, (word, at: number) =>
+    at > 0 && /\d/.test(word) ? '#' : word.replaceAll(/\d+/g, '#'),
+  );
 }
 
 /** `position` is negative, and grows in the order of the saves. It is the order of a record without a journal entry. */

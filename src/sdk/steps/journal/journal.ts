@@ -57,7 +57,7 @@ export class Journal implements JournalParts {
     });
     this.recorder = new Recorder(attempt, this.records, this.names, this.outbox);
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
-    this.cancellation = new GracefulCancellation(attempt);
+    this.cancellation = new GracefulCancellation(attempt, this.work.operations);
     this.late = new LateBranches(attempt);
     this.lifecycle = new Lifecycle(this);
     this.scopes = this.lifecycle.scopes;
@@ -164,6 +164,7 @@ export class Journal implements JournalParts {
     const { cleanupMs } = this.definition;
     if (this.#hasDeclared || cleanupMs === undefined) return null;
     this.#hasDeclared = true;
+    this.cancellation.cleanupMs = cleanupMs;
     this.outbox.add({ cleanupMs }, 'lazily');
     return this.recorder.require('cleanupMs');
   }

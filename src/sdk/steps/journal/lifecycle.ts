@@ -98,10 +98,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
 
   /** Call when the handler calls `continueAsNew`. Throws `Cancelled` if its branch has yet to learn of the cancellation. */
   continuing(continuation: Continuation): void {
-    const { attempt, cancellation, failures, work } = this.#parts;
+    const { attempt, cancellation, failures } = this.#parts;
     if (attempt.cancellation !== null && !cancellation.isCleanup(this.#cause)) {
       const error = cancellation.error();
-      cancellation.thrown(error, this.#cause, work.operations);
+      cancellation.thrown(error, this.#cause);
       failures.own(error);
       throw error;
     }
@@ -210,13 +210,12 @@ export class Lifecycle implements Supervisor, ScopeListener {
   }
 
   delivered({ operation, outcome, order, record, isReplayed }: Delivery): void {
-    const { attempt, cancellation, late, work, failures } = this.#parts;
+    const { attempt, cancellation, late, failures } = this.#parts;
     // An earlier error may pass through a `finally` that has waited for this end.
     if (failures.hasAny) attempt.expectRejections();
     this.isLive ||= !isReplayed;
     noteDelivery(attempt, this.#handler, isReplayed ? order : null);
-    if (record?.mark === 'cancelled' && 'error' in outcome)
-      cancellation.thrown(outcome.error, operation, work.operations);
+    if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
     late.ended(operation.name, !isReplayed);
     if (operation.kind !== 'step' || 'value' in outcome) this.#lastMessage = record?.message?.number;

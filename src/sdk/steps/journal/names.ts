@@ -59,16 +59,22 @@ export class StepNames {
    * record belongs to one that has completed, this is a new step, and its name begins with that of its own outer step.
    */
   recordedAs(name: string, scope: StepTry | null): string {
-    if (scope === null) return name;
-    const outer = scope.operation.name;
-    const qualified = qualifiedName(outer, name);
-    if (this.#ownerOf(qualified) === outer) return qualified;
+    if (scope === null && this.#records.get(name) === undefined) return name;
+    const outer = scope?.operation.name;
     const owner = this.#ownerOf(name);
-    if (owner === undefined || owner === outer) return name;
-    if (this.#hasCompleted(owner)) return qualified;
-    if (this.#records.get(name)?.kind === 'step' && !this.#used.has(name))
+    if (outer !== undefined) {
+      const qualified = qualifiedName(outer, name);
+      const isTaken = owner !== undefined && owner !== outer && this.#hasCompleted(owner);
+      if (isTaken || this.#ownerOf(qualified) === outer) return qualified;
+    }
+    if (
+      owner !== undefined &&
+      owner !== outer &&
+      this.#records.get(name)?.kind === 'step' &&
+      !this.#used.has(name)
+    )
       this.#attempt.warn(
-        `step ${name} inside ${outer} does not run, and gives the result that it had inside ${owner}; if it is other work, give it its own name`,
+        `step ${name} does not run, and gives the result that it had inside ${owner}; if it is other work, give it its own name`,
       );
     return name;
   }

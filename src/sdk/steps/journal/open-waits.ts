@@ -27,6 +27,8 @@ export class OpenWaits {
   readonly #onChange: () => void;
   readonly #waits = new Map<Operation, { readonly wait: OpenWait; readonly resume: () => void }>();
   readonly #alarm: Deadline;
+  /** The earliest time at which one of the waits ends that `due` has not returned. */
+  #nextAt = Infinity;
   #pollMs = POLL_MS.first;
   #stopPoll: (() => void) | null = null;
 
@@ -54,8 +56,12 @@ export class OpenWaits {
 
   /** Whether one of them ends so soon that the attempt should keep its slot. */
   get holdsSlot(): boolean {
-    return this.#some(
-      ({ isPause, until = Infinity }) => isPause === true && until - this.#attempt.now() <= HELD_PAUSE_MS_MAX,
+    return (
+      this.#attempt.cancellation === null &&
+      this.#some(
+        ({ isPause, until = Infinity }) =>
+          isPause === true && until - this.#attempt.now() <= HELD_PAUSE_MS_MAX,
+      )
     );
   }
 
@@ -63,6 +69,14 @@ export class OpenWaits {
   get knownUntil(): number {
     const needsMessages = this.#recorder.isOrdered && this.#some(({ arrivedAt }) => arrivedAt !== undefined);
     return needsMessages ? this.mailbox.completeUntil : Infinity;
+  }
+
+  /** What may wake the task. After a cancellation, the waits that it concerns wait only for the cancelled children. */
+  conditions(except: readonly Operation[] = []): OpenWait[] {
+    return [...this.#waits].flatMap(([operation, { wait }]) => {
+      const isOver = this.#cancellation.timeFor(operation) !== null && wait.stoppedAt?.() !== Infinity;
+      return isOver || except.includes(operation) ? [] : wait;
+    });
   }
 
   /** Resolves at `resume`. */
@@ -95,24 +109,28 @@ export class OpenWaits {
     const now =
       isOrdered && isBusy && this.knownUntil === Infinity ? this.#attempt.now() : this.mailbox.completeUntil;
     const due: DueWait[] = [];
+    const throwTimeOf = this.#attempt.cancellation === null ? null : this.#cancellation.throwTimes();
+    this.#nextAt = Infinity;
     for (const [operation, { wait }] of this.#waits) {
       const { until = Infinity, arrivedAt } = wait;
       // Without an order, only the record of its beginning lets every attempt agree that its time is up.
       const isUp = until <= now && (isOrdered || operation.saved !== undefined);
-      const cancelledAt = this.#cancellation.timeFor(operation) ?? Infinity;
-      const at = Math.min(arrivedAt?.() ?? Infinity, isUp ? until : Infinity, cancelledAt);
-      if (at < Infinity) due.push({ operation, at, isCancelled: at === cancelledAt });
+      const at = Math.min(arrivedAt?.() ?? Infinity, isUp ? until : Infinity);
+      const cancelledAt = this.#cancellation.timeFor(operation);
+      const throwsAt = cancelledAt === null ? undefined : throwTimeOf?.(operation);
+      // A wait that was due before the cancellation ends as it would have.
+      if (at < (cancelledAt ?? Infinity)) due.push({ operation, at, isCancelled: false });
+      else if (throwsAt !== undefined && throwsAt <= Math.max(now, this.mailbox.completeUntil))
+        due.push({ operation, at: throwsAt, isCancelled: true });
+      else this.#nextAt = Math.min(this.#nextAt, throwsAt ?? until);
     }
     return due.sort((a, b) => a.at - b.at);
   }
 
-  /** Sets the timers of an attempt that stays. `due` are held back by the caller, and `endedAt` is the time of an end that awaits its order. */
-  watch(due: readonly DueWait[], endedAt: number): void {
+  /** Sets the timers of an attempt that stays, after `due`. `endedAt` is the time of an end that awaits its order. */
+  watch(endedAt: number): void {
     if (!this.#recorder.isOrdered || this.mailbox.isFetching) return;
-    const held = new Set(due.map(({ operation }) => operation));
-    let next = Infinity;
-    for (const [operation, { wait }] of this.#waits)
-      if (!held.has(operation)) next = Math.min(next, wait.until ?? Infinity);
+    const next = this.#nextAt;
     const { knownUntil } = this;
     if (endedAt > knownUntil || next <= this.#attempt.now()) {
       this.#fetch();

@@ -124,6 +124,8 @@ export class Operation implements PromiseUse {
   beside: string | undefined;
   /** It had no record when it began although later work had, so a deployment has added it. */
   isAdded = false;
+  /** It was added before work that had ended when the task was cancelled. It runs, so that the replay reaches that work's cleanup. */
+  precedesCancellation = false;
   /** Null unless it is `waiting`. */
   wait: OpenWait | null = null;
   /** The latest call of a step's function. */

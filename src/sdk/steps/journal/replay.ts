@@ -78,6 +78,11 @@ export class Replay {
     return (history.unclaimed > 0 && hasEnds) || history.unclaimedOpen.size > 0;
   }
 
+  /** Whether the handler has yet to reach a step that had ended before any `Cancelled`. */
+  get hasStepAhead(): boolean {
+    return this.history.hasStepBeforeCancellation(this.#lastOrder);
+  }
+
   /** Whether an earlier attempt got further than the handler has now. */
   isBehind(now: number): boolean {
     const { history } = this;
@@ -111,7 +116,12 @@ export class Replay {
 
   /** Call when the handler begins an operation that has no record. */
   beganNew(operation: Operation): void {
-    this.divergence.beganNew();
+    // A smaller pool goes on with its first items before it reaches those that had ended earlier.
+    const isPoolWork =
+      this.divergence.isUnconfirmed &&
+      !this.#hasAddedWait &&
+      this.history.ranInSeveralBranches(operation.name);
+    if (!isPoolWork) this.divergence.beganNew();
     if (!this.isBehind(operation.startedAt)) return;
     const isCutOff = this.history.begunSteps.has(operation.name);
     this.#hasMetCutOff ||= isCutOff;
@@ -192,8 +202,7 @@ export class Replay {
     const { operation, order, entry } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order).filter(({ isSkipped }) => !isSkipped);
     const earlier = missing.filter((each) => each.order < order);
-    // An added wait that is still open may stand before the winner, or in its place.
-    const hasAddedWait = [...this.#added.keys()].some(({ state }) => state === 'waiting');
+    const hasAddedWait = this.#hasAddedWait;
     // If nothing else remains of the run, it was waiting for this end, which therefore has lost no race.
     const wasAwaited =
       isWait(operation.kind) &&
@@ -240,6 +249,13 @@ export class Replay {
   /** Call when the scope's function has ended, so that missing work can no longer change its outcome. */
   release(): void {
     this.#isReleased = true;
+  }
+
+  /** An added wait that is still open may stand before the winner of a race, or in its place. */
+  get #hasAddedWait(): boolean {
+    return [...this.#added.keys()].some(
+      ({ state, name }) => state === 'waiting' && !this.history.ranInSeveralBranches(name),
+    );
   }
 
   get #hasOpenAhead(): boolean {

@@ -5,7 +5,7 @@
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { GracefulCancellation } from './cancellation.ts';
+import { notBegun, type GracefulCancellation } from './cancellation.ts';
 import { Deadline } from './deadline.ts';
 import { interruptedEnd, replayedOutcome } from './ends.ts';
 import type { Failures } from './failures.ts';
@@ -165,7 +165,9 @@ export class ScopeSequencer {
     const { attempt, cancellation } = this.#parts;
     const { behaviour, saved } = operation;
     operation.state = 'running';
-    if (saved === undefined && cancellation.timeFor(operation) !== null) this.#cancel(operation);
+    if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasStepAhead === true)
+      cancellation.addedBefore(operation);
+    if (saved === undefined && cancellation.timeFor(operation) !== null) void this.park(operation, notBegun);
     else if (saved === undefined && behaviour.signal?.aborted === true) this.#withdraw(operation);
     else
       behaviour.run(operation).then(
@@ -286,10 +288,10 @@ export class ScopeSequencer {
     this.#ends.orderBefore(first?.at ?? Infinity, mayPass, waits);
     const { next } = this.#ends;
     if (next?.isStored === true) this.#deliverNew(next);
-    else if (next !== undefined) this.#watch(due);
+    else if (next !== undefined) this.#watch();
     else if (first !== undefined) this.#resume(first);
-    else if (this.#ends.finished.some(({ operation }) => mayPass(operation))) this.#watch(due);
-    else if (isStalled) this.#stalled(replay, blocked, due);
+    else if (this.#ends.finished.some(({ operation }) => mayPass(operation))) this.#watch();
+    else if (isStalled) this.#stalled(replay, blocked);
     else if (this.#held.length > 0) this.#awaitResolution();
     else if (waits !== null && waits.size > 0) this.#rest(waits);
   }
@@ -301,27 +303,25 @@ export class ScopeSequencer {
     return commits > 0 || this.waits?.holdsSlot === true;
   }
 
-  #stalled(replay: Replay, blocked: readonly Operation[], due: readonly DueWait[]): void {
+  #stalled(replay: Replay, blocked: readonly Operation[]): void {
     const { attempt } = this.#parts;
     const stall = replay.stall(blocked, attempt.now());
     if (stall.awaits === 'handler' && this.#hasWaited(stall.ms)) {
       replay.overtake(blocked);
       this.schedule();
-    } else if (stall.awaits === 'handler') this.#watch(due);
+    } else if (stall.awaits === 'handler') this.#watch();
     else if (this.#isBusy) {
       (this.#addedWorkLimit ??= new Deadline(attempt, 'ledger', () => this.schedule())).fireBy(stall.until);
-      this.#watch(due);
+      this.#watch();
     } else {
-      const added = this.openWaits().operations.flatMap((each) =>
-        blocked.includes(each) ? [] : (each.wait ?? []),
-      );
+      const added = this.openWaits().conditions(blocked);
       this.#listener.idle?.([...added, { until: stall.until, note: 'then continues its replay' }]);
     }
   }
 
   /** New work is held by a doubt, which only plain I/O or a running step can still resolve. */
   #awaitResolution(): void {
-    if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch([]);
+    if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch();
     else void this.#parts.work.fail(this.replay?.divergence.refusal(), this.#scope?.operation);
   }
 
@@ -329,8 +329,8 @@ export class ScopeSequencer {
     const { replay } = this;
     const { operations } = waits;
     const isComplete = replay === null || replay.addedWorkUntil > 0;
-    if (this.#isBusy || !this.#hasWaited(isComplete ? 0 : replay.graceBeside(operations))) this.#watch([]);
-    else this.#listener.idle?.(operations.flatMap(({ wait }) => wait ?? []));
+    if (this.#isBusy || !this.#hasWaited(isComplete ? 0 : replay.graceBeside(operations))) this.#watch();
+    else this.#listener.idle?.(waits.conditions());
   }
 
   /** Whether the code has had this long to reach recorded work, and no late branch is expected. If not, a turn follows when it has. */
@@ -345,31 +345,22 @@ export class ScopeSequencer {
   }
 
   /** The attempt stays, so it must itself notice what ends its waits. */
-  #watch(due: readonly DueWait[]): void {
+  #watch(): void {
     const { outbox } = this.#parts;
     if (this.waits === null || this.waits.size === 0) return;
     this.waits.recordBeginnings();
     if (outbox.isUrgent) void outbox.flush();
-    this.waits.watch(due, this.#ends.finished.at(-1)?.at ?? 0);
+    this.waits.watch(this.#ends.finished.at(-1)?.at ?? 0);
   }
 
   #resume(due: DueWait): void {
     const { operation, isCancelled } = due;
     if (isEnd(due)) this.#resuming = due;
     operation.state = 'running';
-    if (isCancelled) this.#cancel(operation);
+    if (isCancelled)
+      this.#finish(operation, interruptedEnd(operation, this.#parts.cancellation.error()), due.at);
     else this.waits?.resume(operation);
     this.schedule();
-  }
-
-  /** Waits that were due before the cancellation end first, and as they would have. */
-  #cancel(operation: Operation): void {
-    const { cancellation } = this.#parts;
-    this.#finish(
-      operation,
-      interruptedEnd(operation, cancellation.error()),
-      cancellation.timeFor(operation) ?? 0,
-    );
   }
 
   /** The end of the attempt also aborts signals, and must not be taken for the handler's wish. */

@@ -14,7 +14,7 @@ import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { plain } from '../../../wire/encoding/plain.ts';
 import { received } from '../../tasks/standard-schema.ts';
 import { unstorable } from '../journal/lifecycle.ts';
-import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
+import { asCancelled, failedEnd, interruptedEnd, isCancellation } from '../journal/ends.ts';
 import type { Journal } from '../journal/journal.ts';
 import { forever, type End, type Operation, type StepOutcome, type StepTry } from '../journal/operation.ts';
 import { checkedStepOptions, waitMs } from './options.ts';
@@ -109,7 +109,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     try {
       return await succeeded(step, current, await called(step, current, tries), tries);
     } catch (thrown) {
-      error = thrown;
+      error = isAnswerToCancellation(current, thrown) ? current.signal.reason : thrown;
     }
     if (isDropped(operation)) return forever();
     if (deferralOf(error) !== null) return journal.fail(error, operation);
@@ -241,6 +241,15 @@ function askedPause({ retryAfter }: Step, error: unknown): number | false | unde
 
 function isFinal({ failures }: Journal, error: unknown): boolean {
   return error instanceof DoNotRetry || failures.blame(error)?.isStored === true;
+}
+
+/** axios and some other clients answer an aborted signal with an error of their own, which lacks the signal's reason. */
+function isAnswerToCancellation(current: StepTry, thrown: unknown): boolean {
+  if (!current.isAborted || !isCancellation(current.signal.reason) || isCancellation(thrown)) return false;
+  return (
+    thrown instanceof Error &&
+    [thrown.name, thrown.constructor.name].some((name) => /^CanceledError$|AbortError$/.test(name))
+  );
 }
 
 /** This can change at every `await`. */
