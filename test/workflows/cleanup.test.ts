@@ -199,3 +199,32 @@ test.each([
   await task.cancel();
   expect([(await task.outcome()).status, effects]).toEqual(['cancelled', expected]);
 });
+
+test.each([
+  ['stop if they test the signal', true, [0, 1, 'refund']],
+  ['are named in the log otherwise', false, expect.arrayContaining([4])],
+])('the queued jobs of a limiter %s', async (_name, isTested, expected) => {
+  const effects = [];
+  const simulation = await stage([
+    defineTask('payouts', { cleanupMs: HOUR }).handle(async (_, { step, signal }) => {
+      const jobs = [];
+      for (let i = 0; i < 6; i += 1)
+        jobs[i] = Promise.allSettled([jobs[i - 2]]).then(() => {
+          if (isTested) signal.throwIfAborted();
+          return step(`pay-${i}`, () => (effects.push(i), simulation.sleep(3_000)));
+        });
+      await Promise.all(jobs).catch(() =>
+        step('refund', () => effects.push('refund'), { cancellable: false }),
+      );
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'payouts' });
+  await simulation.pass(1_000);
+  await task.cancel();
+  const pieces = [];
+  for await (const piece of task.output()) pieces.push(piece);
+  expect([effects, JSON.stringify(pieces).includes('pay-4 follows a Cancelled')]).toEqual([
+    expected,
+    !isTested,
+  ]);
+});

@@ -108,6 +108,16 @@ test('a loser that a deployment has shortened does not win', async () => {
   expect([error.code, effects]).toEqual(['CONFLICT', ['a', 'b', 'more', 'book-b']]);
 });
 
+test('a loser keeps its place when a deployment removes a step from its middle', async () => {
+  const { result } = await outcomeOf(async ({ act, isNew }) => {
+    const slow = act('a', 100)
+      .then(() => isNew || act('more', 2_000))
+      .then(() => act('last'));
+    return act(`book-${await Promise.race([slow, act('b', 1_000)])}`);
+  });
+  expect(result).toBe('book-b');
+});
+
 describe('a plain timer', () => {
   const expense = ({ receive, io, act }) =>
     Promise.race([receive('approval', { type: 'approve' }), io(5_000)]).then((won) =>

@@ -5,6 +5,7 @@
 import { waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../errors/cancelled.ts';
+import { patternOf } from './names.ts';
 import type { OpenWait, Operation } from './operation.ts';
 
 /** The wait of an operation that began after the cancellation. It does nothing but throw in its turn. */
@@ -23,6 +24,8 @@ export class GracefulCancellation {
   #awaited: unknown[] = [];
   /** For the work that was open at the first throw, how often it had been awaited by then. */
   #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
+  /** The patterns of the names of ordinary work that ran beside other work. */
+  #parallelWork: Set<string> | undefined;
   #hasBegunCleanup = false;
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
   #isDirect = false;
@@ -83,7 +86,17 @@ export class GracefulCancellation {
   }
 
   begun(operation: Operation, cause: Operation | null): void {
-    if (!this.isCleanup(cause)) return;
+    if (this.cleanupMs === 0 && this.#informed === null) return;
+    const { kind, name, behaviour } = operation;
+    if (!this.isCleanup(cause)) {
+      if (this.#open.size > 1) (this.#parallelWork ??= new Set<string>()).add(patternOf(name));
+      return;
+    }
+    // Nothing but its name tells the next job of a limiter from a cleanup, and a name is too little to withhold a cleanup.
+    if (behaviour.cancellable !== false && this.#parallelWork?.delete(patternOf(name)) === true)
+      this.#attempt.warn(
+        `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted()`,
+      );
     this.#informed?.add(operation);
     this.#hasBegunCleanup = true;
   }

@@ -65,7 +65,10 @@ export class Divergence {
     if (by !== undefined && entry.isUnprompted) this.#doubtOrder(entry, by, () => false);
     // The work that the winner led to now follows from the loser, perhaps with other arguments.
     const { cause } = entry;
-    const instead = cause === undefined || prompt === 'added' ? undefined : this.#overtaken.get(cause);
+    const instead =
+      cause === undefined || cause.state === 'done' || prompt === 'added'
+        ? undefined
+        : this.#overtaken.get(cause);
     if (cause !== undefined && instead !== undefined)
       this.#doubtOrder(cause, instead, () => this.#reordered.has(cause));
   }

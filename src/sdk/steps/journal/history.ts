@@ -4,6 +4,7 @@
  */
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { patternOf } from './names.ts';
 import type { StepRecords } from './records.ts';
 
 export interface Interval {
@@ -133,13 +134,6 @@ export class History {
     }
     return found;
   }
-}
-
-/** `pay-17` and `pay-a3f9` are both `pay-#`. */
-function patternOf(name: string): string {
-  return name.replaceAll(/[a-z\d]+/gi, (word, at: number) =>
-    at > 0 && /\d/.test(word) ? '#' : word.replaceAll(/\d+/g, '#'),
-  );
 }
 
 /** `position` is negative, and grows in the order of the saves. It is the order of a record without a journal entry. */

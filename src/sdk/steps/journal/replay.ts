@@ -8,6 +8,7 @@ import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { Divergence } from './divergence.ts';
 import { History, type RecordedWork } from './history.ts';
+import { isSameItem } from './names.ts';
 import type { Operation, StepOutcome } from './operation.ts';
 import type { StepRecords } from './records.ts';
 
@@ -15,6 +16,8 @@ import type { StepRecords } from './records.ts';
 export interface ClaimedEnd {
   readonly entry: RecordedWork;
   readonly operation: Operation;
+  /** The replay's position when the handler began it. */
+  readonly position: number;
   /** Null until it is known: a schema may be asynchronous. */
   outcome: StepOutcome | null;
 }
@@ -46,6 +49,7 @@ export class Replay {
   readonly #added = new Map<Operation, number>();
   /** Steps without a record that an earlier attempt has, or may have, begun beside recorded work. */
   readonly #repeated = new Set<Operation>();
+  readonly #poolWork = new Set<Operation>();
   readonly #overtakers = new Set<Operation>();
   /** When the unprompted records began that have been claimed. Others of the same instant have no timer of their own to wait for. */
   readonly #firedAt = new Set<number>();
@@ -55,7 +59,8 @@ export class Replay {
   #isReleased = false;
   /** The order of the latest delivery that was not of added work. */
   #lastOrder = 0;
-  /** Of the latest delivery: whether it was recorded, and its time in `#added` if it was of added work. */
+  /** Of the latest delivery: its name, whether it was recorded, and its time in `#added` if it was of added work. */
+  #lastName = '';
   #wasReplayed = false;
   #lastAddedUntil: number | undefined;
 
@@ -109,7 +114,7 @@ export class Replay {
     if (!isPrompted) this.#missed.delete(keyOf(entry));
     markSkipped(entry);
     if (!isEnd) return null;
-    const claim = { entry, operation, outcome: null };
+    const claim = { entry, operation, position: this.position, outcome: null };
     this.#claims.push(claim);
     return claim;
   }
@@ -120,8 +125,10 @@ export class Replay {
     const isPoolWork =
       this.divergence.isUnconfirmed &&
       !this.#hasAddedWait &&
+      isSameItem(this.#lastName, operation.name) &&
       this.history.ranInSeveralBranches(operation.name);
-    if (!isPoolWork) this.divergence.beganNew();
+    if (isPoolWork) this.#poolWork.add(operation);
+    else this.divergence.beganNew();
     if (!this.isBehind(operation.startedAt)) return;
     const isCutOff = this.history.begunSteps.has(operation.name);
     this.#hasMetCutOff ||= isCutOff;
@@ -139,16 +146,18 @@ export class Replay {
   next(): ClaimedEnd | null {
     const first = this.#claims.peek();
     if (first === undefined || this.#isFree(first)) return first ?? null;
-    // The code has changed if the handler has begun work that followed the first claim. That may lead to what is missing.
+    // Work that an earlier deployment added comes later in the history, and may lead to what is missing. Release 0.4.0 did not mark it, so
+    // any later work is tried that began in the place of an earlier end. `take` has the handler's reaction checked then.
     const claims = [...this.#claims.values()];
-    const isFirstOfItsTime = ({ entry: { after, order } }: ClaimedEnd): boolean =>
-      after >= first.entry.order && !claims.some(({ entry }) => after < entry.order && entry.order < order);
-    const isEarly = ({ operation }: ClaimedEnd): boolean => operation.isUnprompted && !operation.isAdded;
+    const missing = this.#missingFor(first.operation, first.entry.order);
+    const gaps = new Set(missing.filter(({ order }) => order < first.entry.order).map(({ after }) => after));
+    const mayGoFirst = ({ entry: { after, order }, operation, position }: ClaimedEnd): boolean =>
+      (operation.isAdded || (gaps.has(position) && !operation.isUnprompted)) &&
+      after >= first.entry.order &&
+      !claims.some(({ entry }) => after < entry.order && entry.order < order);
     return (
       claims.find(
-        (each) =>
-          this.#overtakers.has(each.operation) ||
-          (!isEarly(each) && isFirstOfItsTime(each) && this.#isFree(each)),
+        (each) => this.#overtakers.has(each.operation) || (mayGoFirst(each) && this.#isFree(each)),
       ) ?? null
     );
   }
@@ -159,7 +168,13 @@ export class Replay {
     if (this.#claims.peek() === claim) this.#claims.pop();
     else this.#claims.keep((each) => each !== claim);
     entry.state = 'done';
-    if (entry.followers.length === 0 || this.#addedSince(claim)?.state !== 'held') return;
+    if (!operation.isAdded && (this.#claims.peek()?.entry.order ?? Infinity) < entry.order) {
+      const passed = Array.from(this.#claims.values(), (each) => each.entry);
+      const rivals = passed.filter(({ order, followers }) => order < entry.order && followers.length > 0);
+      this.divergence.overtook({ by: operation.name, rivals });
+      operation.isAdded = true;
+    }
+    if (entry.followers.length === 0 || this.#addedSince(claim, false)?.state !== 'held') return;
     const [missing] = this.#missingFor(operation, entry.order);
     if (missing !== undefined && entry.followers.every(({ state }) => state === 'unclaimed'))
       this.divergence.expectReaction(entry, missing);
@@ -167,6 +182,7 @@ export class Replay {
 
   /** Call for every delivery, recorded or new. */
   delivered(operation: Operation, order: number): void {
+    this.#lastName = operation.name;
     this.#wasReplayed = operation.state === 'replaying';
     if (!operation.isAdded) this.#lastOrder = order;
     this.#lastAddedUntil = operation.isAdded ? this.#added.get(operation) : undefined;
@@ -253,9 +269,7 @@ export class Replay {
 
   /** An added wait that is still open may stand before the winner of a race, or in its place. */
   get #hasAddedWait(): boolean {
-    return [...this.#added.keys()].some(
-      ({ state, name }) => state === 'waiting' && !this.history.ranInSeveralBranches(name),
-    );
+    return [...this.#added.keys()].some((each) => each.state === 'waiting' && !this.#poolWork.has(each));
   }
 
   get #hasOpenAhead(): boolean {
@@ -286,14 +300,24 @@ export class Replay {
     if (missing.some((each) => each.order < entry.order || this.#awaitsTimer(each))) return false;
     // Added work must not let another branch win by being slow, so it goes first. But if it stands in place of work that this end
     // has beaten, it must not win by being quick.
-    return this.#addedSince(claim) === undefined || (missing.length > 0 && entry.followers.length > 0);
+    return (
+      this.#addedSince(claim, missing.length > 0) === undefined ||
+      (missing.length > 0 && entry.followers.length > 0)
+    );
   }
 
-  /** Open work that a deployment has added in another branch, at a point that this claim's work had run past. */
-  #addedSince({ entry, operation }: ClaimedEnd): Operation | undefined {
+  /**
+   * Open work that a deployment has added in another branch, at a point that this claim's work had run past. A step that a crash may have
+   * cut off counts only if missing work shows that the code has changed.
+   */
+  #addedSince({ entry, operation }: ClaimedEnd, isCodeChanged: boolean): Operation | undefined {
     if (this.#isInner || operation.isAdded) return undefined;
     for (const each of this.#added.keys())
-      if (each.isAdded && each.deliveries > operation.deliveries && each.after >= entry.order) return each;
+      if (
+        each.deliveries > operation.deliveries &&
+        (isCodeChanged || (each.isAdded && each.after >= entry.order))
+      )
+        return each;
     return undefined;
   }
 
