@@ -47,6 +47,18 @@ test('the fleet is healthy again once the task of an unreadable record is delete
   expect(await reasons()).toBe('');
 });
 
+test('the task of an unreadable record can be found, awaited and cancelled by its name', async () => {
+  const { fleet, waiting, damage, pass } = await damagedFleet();
+  const { repair } = damage(await waiting('a core', 'hurt', { name: 'ann' }), 'a core', 'is missing');
+  const named = fleet.named('keep', 'ann');
+  expect(await named.status()).toBe('suspended');
+  const outcome = named.outcome();
+  await pass(MINUTE);
+  expect(await named.cancel()).toBe('cancelled');
+  repair();
+  expect(await outcome).toMatchObject({ status: 'cancelled' });
+});
+
 test('a view keeps the preview of an unreadable result, and `result` waits for it', async () => {
   const { fleet, shelf, pass } = await damagedFleet();
   const task = await fleet.submit({ type: 'make', payload: 20_000 });

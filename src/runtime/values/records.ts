@@ -6,6 +6,7 @@ import { bySequence, holdersOf, needsOfSegments, needsOfValues } from '../../dom
 import type { Need } from '../../domain/values/values-model.ts';
 import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
 import { answerTo, available, type Coroutine } from '../../coroutine.ts';
+import { namesAndRest } from '../../lib/name-list.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
 
 /**
@@ -62,7 +63,7 @@ export function* inspectValues(
   return { stream: found, problems: isThorough ? yield* unreadableMessages(stream, known.id, state) : [] };
 }
 
-/** Reads each live message once, and reports the first task that it fails. */
+/** Reads each live message once, and reports the tasks that it fails. */
 function* unreadableMessages(stream: ValueStream, id: string, state: FleetState): Coroutine<string[]> {
   const all = [...needsOfValues(state), ...(yield* needsInPacks(state, new Set(state.packs.keys())))];
   const problems: string[] = [];
@@ -70,10 +71,10 @@ function* unreadableMessages(stream: ValueStream, id: string, state: FleetState)
     const read = available(yield* answerTo<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
     const message = read.kind === 'message' ? read.data : null;
     const failed = needs.filter(({ part }) => typeof partIn(message, part) === 'string');
-    const [task] = holdersOf(state, failed);
+    const tasks = holdersOf(state, failed);
     const flaw = message === null ? 'missing' : 'damaged';
-    if (task !== undefined)
-      problems.push(`message ${sequence} of the value stream, which task ${task} needs, is ${flaw}`);
+    const who = tasks.length === 1 ? `task ${tasks.join()} needs` : `tasks ${namesAndRest(tasks)} need`;
+    if (tasks.length > 0) problems.push(`message ${sequence} of the value stream, which ${who}, is ${flaw}`);
   }
   return problems;
 }

@@ -1,5 +1,5 @@
 /** Calls on tasks that wait: handles by name, and reading what a task keeps. */
-import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { NAME_LENGTH_MAX, NO_MESSAGE } from '../../domain/base/workflow-bounds.ts';
 import { invalidField, renamed } from '../../domain/base/errors.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
 import type { WorkflowQuery } from '../../wire/messages/send.ts';
@@ -34,8 +34,7 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
   if (typeof type !== 'string' || !isTypeName(type)) throw invalidField('type', nameProblem('type'));
   if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
     throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
-  // No message has this number, so the reply lists nothing.
-  const find = () => session.caller.call('workflow', { type, name, message: Number.MAX_SAFE_INTEGER });
+  const find = () => session.caller.call('workflow', { type, name, message: NO_MESSAGE });
   const current = async (): Promise<TaskHandle> => taskHandle(session, (await find()).id, definition);
   const currentFor = (options: ResultOptions | undefined): Promise<TaskHandle> => {
     const signal = signalIn(options);

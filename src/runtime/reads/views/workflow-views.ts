@@ -17,6 +17,7 @@ import {
 import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState, type Proposal, type Task } from '../../../domain/base/state.ts';
 import { bytesToRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
+import { NO_MESSAGE } from '../../../domain/base/workflow-bounds.ts';
 import { retryAdviceOf } from '../../../domain/tasks/decide-retry.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../../wire/views/views.ts';
@@ -75,7 +76,10 @@ export function workflowView(
   cut: Cut,
   cold: ColdReader,
 ): WorkflowView {
-  const task = cold.whole(addressedTask(state, query));
+  const addressed = addressedTask(state, query);
+  // A task whose data cannot be read must still be found by its name, to be cancelled or awaited.
+  const isLookup = query.message === NO_MESSAGE && query.value === undefined;
+  const task = isLookup ? addressed : cold.whole(addressed);
   const { spec, status, durable } = task;
   const { preview, limit = PAGE_ITEMS_MAX, cursor = '0' } = query;
   if (!/^\d{1,9}$/.test(cursor)) throw invalidField('cursor', 'is not a cursor of this list');
