@@ -263,8 +263,9 @@ export class Fleet {
    * Removes an ended task at once, with the tasks that it continued and a machine's ended actor tasks, but no other children. Its bytes
    * leave the streams within `ledgerKeptMs` and a day. Throws `NOT_FOUND`, or `CONFLICT` if the task is open.
    */
-  delete(id: string): Promise<void> {
-    return deleteTask(this.#session, id);
+  delete(id: string): Promise<void>;
+  delete(id: string, options?: unknown): Promise<void> {
+    return deleteTask(this.#session, id, options);
   }
 
   /** Deletes the selected ended tasks, in batches like `cancelMany`. A chain of tasks is selected by its latest task. */

@@ -116,6 +116,21 @@ test('an ended task is deleted over HTTP and by the command, and an open one is 
   expect((await fleet.tasks()).tasks).toMatchObject([{ id: open.id }]);
 });
 
+test('a call that has no dry run refuses to be asked for one', async () => {
+  const { call, fleet, ended } = await start();
+  const id = await ended('saga');
+  const before = await fleet.task(id);
+  for (const [path, json] of [
+    [`${id}/delete`, { dry_run: true }],
+    [`${id}/retry`, { dryRun: true }],
+    [`${id}/delete?dry_run=true`, {}],
+    ['delete?dry_run=true', { ids: [id] }],
+  ] as const)
+    expect((await call(`${root}/tasks/${path}`, { json })).status).toBe(400);
+  await expect(fleet.delete(id, { dryRun: true })).rejects.toMatchObject({ fields: [{ field: 'dryRun' }] });
+  expect(await fleet.task(id)).toEqual(before);
+});
+
 test('ended tasks are deleted by filter over HTTP and by the command, which counts and asks first', async () => {
   const { call, fleet, run, ended } = await start();
   const [first, open] = [await ended('saga'), await fleet.submit({ type: 'unhandled' })];

@@ -21,6 +21,7 @@ import { keysOf, ownKey } from '../requests/writes.ts';
 import { explainOlderDelete } from '../../compat/older-leader.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { whenOf } from '../schemas/moment-query.ts';
+import { refusingDryRun } from '../requests/stray-dry-run.ts';
 
 const path = '/coordination/tasks';
 const oneTask = { ...shapes.taskInput.schema, title: 'one task' };
@@ -257,17 +258,20 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
   };
   app.post<ById & { Body: (RetryRequest & { dry_run?: boolean }) | null | undefined }>(
     `${path}/:task_id/retry`,
-    writing('operate', {
-      operationId: 'retryTask',
-      tags: ['tasks'],
-      summary: 'Retry a failed task, or a suspended one from a step',
-      params: byId('task_id'),
-      body,
-      response: {
-        200: answers('queued again, or unchanged after a dry run', retried),
-        ...problems(404, 409),
-      },
-    }),
+    {
+      ...writing('operate', {
+        operationId: 'retryTask',
+        tags: ['tasks'],
+        summary: 'Retry a failed task, or a suspended one from a step',
+        params: byId('task_id'),
+        body,
+        response: {
+          200: answers('queued again, or unchanged after a dry run', retried),
+          ...problems(404, 409),
+        },
+      }),
+      preHandler: refusingDryRun(['dryRun', 'dry-run']),
+    },
     async (request, reply) => {
       const { task_id: id } = request.params;
       const asked = request.body ?? {};

@@ -13,6 +13,7 @@ import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 import { PROBLEM_TYPE } from '../requests/problem.ts';
 import { asOf, exactly, shapes } from './schemas.ts';
+import { refusingDryRun } from '../requests/stray-dry-run.ts';
 
 const problemSchema: JsonSchema = {
   type: 'object',
@@ -127,7 +128,8 @@ export function writing(
     Pick<FastifyContextConfig, 'echoes' | 'showsState' | 'taskToken'> & { readonly response: Responses },
 ) {
   const config = { scope, ...given({ echoes, showsState, taskToken }) };
-  return { config, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
+  const preHandler = schema.body === undefined ? refusingDryRun() : refusingDryRun([]);
+  return { config, preHandler, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }
 
 /** Error responses for exactly these statuses. */

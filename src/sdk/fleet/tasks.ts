@@ -114,7 +114,14 @@ export async function cancelTask(
   return answer.status;
 }
 
-export async function deleteTask({ caller, random }: FleetSession, id: string): Promise<void> {
+/** It has no options, but a caller without types may ask for the dry run of `deleteMany`. */
+export async function deleteTask(
+  { caller, random }: FleetSession,
+  id: string,
+  options: unknown,
+): Promise<void> {
+  if (isRecord(options) && options['dryRun'] === true)
+    throw invalidField('dryRun', 'is not an option of delete; use deleteMany({ ids }, { dryRun: true })');
   await caller.call('delete', { id, key: random.id(), delete: true }).catch((error: unknown) => {
     throw explainOlderDelete(error);
   });
