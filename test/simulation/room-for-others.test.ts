@@ -63,6 +63,13 @@ describe('ended tasks in the value stream', () => {
     expect((await fleet.status()).tasks.droppedEarly).toBe(3);
   });
 
+  test('of about one size go oldest first, which frees the start of the stream', async () => {
+    const { ended, upload, kept } = await start();
+    const ids = [await ended('length', textOf(200_000, 'a')), await ended('length', textOf(200_010, 'b'))];
+    for (const share of [0.14, 0.14, 0.1]) await upload(share);
+    expect(kept(ids)).toEqual([false, true]);
+  });
+
   test('give way as small runs only until these hold a tenth', async () => {
     const { ended, upload, kept, state, pass } = await start();
     const ids = [await ended('order', 'fails')];

@@ -22,6 +22,8 @@ import { dropTasks, JUST_ENDED_MS } from './decide-drops.ts';
 
 /** Tasks that one call of `measure` looks at. */
 const MEASURED_MAX = 1_000;
+/** The sizes of one class differ by less than this factor. */
+const SIZE_CLASS_RATIO = 1.1;
 
 /** What dropping an ended task frees in the stream. */
 interface Holder {
@@ -183,6 +185,11 @@ function isLarger(a: Holder, b: Holder): boolean {
   return a.bytes === b.bytes ? a.key < b.key : a.bytes > b.bytes;
 }
 
+/**
+ * Of tasks of about one size the oldest goes first. Its bytes are nearest to the start of the stream, where compaction can remove them
+ * without first copying the others, which takes several graces in a full stream.
+ */
 function byTurn(a: Holder, b: Holder): number {
-  return Number(a.isFailed) - Number(b.isFailed) || (isLarger(a, b) ? -1 : 1);
+  const classOf = ({ bytes }: Holder): number => Math.floor(Math.log(bytes) / Math.log(SIZE_CLASS_RATIO));
+  return Number(a.isFailed) - Number(b.isFailed) || classOf(b) - classOf(a) || (a.key < b.key ? -1 : 1);
 }
