@@ -23,6 +23,23 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     replace: 'new Set([',
     tests: of('unit/value-stream-creation', 'a creation that meets "%s" is %s'),
   },
+  {
+    breaks: 'a write on a slow link is taken for dropped',
+    file: 'src/nats/streams/dropped-writes.ts',
+    find: "if (kind === 'answer')",
+    replace: "if (kind !== 'fault')",
+    tests: of('unit/dropped-writes', 'an unanswered write %s'),
+  },
+  {
+    breaks: 'each attempt tries a failing stream in its slot',
+    file: 'src/runtime/leader/values/uploads.ts',
+    find: "role === 'agent' && this.#keeper.writeFault !== null",
+    replace: 'false',
+    tests: of(
+      'simulation/stream-waits',
+      'a stream that acknowledges no write does not cost each task a timeout in its slot',
+    ),
+  },
 ];
 
 export const streams: readonly Mutant[] = rows.map((row) => ({ rule: 'streams', ...row }));

@@ -233,3 +233,19 @@ test('an agent at its bound takes only those tasks of the waiting types that can
   await pass(5 * SECOND);
   expect([state.counts.tasks.pending, new Set(runs.values())]).toEqual([0, new Set([1])]);
 });
+
+test('a stream that acknowledges no write does not cost each task a timeout in its slot', async () => {
+  const { fleet, shelf, pass, reasons, state } = await valueFleet({ slots: 1 });
+  await (await fleet.submit({ type: 'make', payload: 20_000 })).result();
+  shelf.write = () => undefined;
+  await fleet.submitMany(
+    Array.from({ length: 20 }, (_, i) => ({ type: 'make', payload: 20_001 + i, maxRetries: 0 })),
+  );
+  const small = await fleet.submit({ type: 'echo', payload: 1 });
+  await pass(40 * SECOND);
+  expect(await small.status()).toBe('completed');
+  expect(await reasons()).toMatch(/cannot be used.*20 tasks cannot continue/);
+  Reflect.deleteProperty(shelf, 'write');
+  await pass(MINUTE);
+  expect(state.counts.tasks.completed).toBe(22);
+});

@@ -13,9 +13,11 @@ import type {
 } from '../../ports.ts';
 import { answerTo, run, type Coroutine } from '../../coroutine.ts';
 import type { Subjects } from '../../wire/subjects.ts';
+import { realClock } from '../clock.ts';
 import type { JetStreamFault } from '../errors.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { limitsOf } from '../streams/account.ts';
+import { endingDroppedWrites } from '../streams/dropped-writes.ts';
 import {
   askJetStream,
   callApi,
@@ -129,7 +131,8 @@ export class NatsValueStream implements ValueStream {
   *#write({ id, data }: { id: string; data: Uint8Array }): Coroutine<ValueWriteOutcome> {
     const { request, subjects } = this.#options;
     const message = { subject: subjects.values(id), data, timeoutMs: MESSAGE_TIMEOUT_MS };
-    const answer = yield* answerTo(askJetStream.bind(null, request, message));
+    const send = endingDroppedWrites(request, subjects.valueStream, realClock);
+    const answer = yield* answerTo(askJetStream.bind(null, send, message));
     if (answer.kind !== 'answer') return { kind: 'unavailable', reason: whyNot(answer) };
     const sequence = answer.body['stream'] === subjects.valueStream ? numberAt(answer.body, 'seq') : null;
     if (sequence !== null) return { kind: 'stored', sequence };

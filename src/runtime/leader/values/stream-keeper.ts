@@ -137,9 +137,7 @@ export class StreamKeeper {
         `${this.#mismatch}, so cold tasks and those with large values wait`,
         damageRemedy(fleet, name),
       );
-    const fault = [...this.#faults.values()].find(
-      ({ since, at }) => at - since >= FAULT_MS && this.#now - at < REMEMBERED_MS,
-    );
+    const fault = [...this.#faults.values()].find((each) => this.#isLasting(each));
     if (fault !== undefined)
       return about(`cannot be used: ${fault.reason}`, `run ${commandText(fleet, 'doctor')}`);
     const damage = this.damageFinding(FAULT_MS);
@@ -154,6 +152,14 @@ export class StreamKeeper {
       `${why}, so it ${takesTasks ? 'refuses large values' : 'takes neither large values nor idle tasks'}`,
       `enlarge it with \`nats stream edit ${name} --max-bytes\`, or wait until ended tasks have been collected`,
     );
+  }
+
+  /** Why every write has failed for longer than a fail-over of the broker takes, or null. */
+  get writeFault(): Unavailable | null {
+    const fault = this.#faults.get('write');
+    return fault !== undefined && this.#isLasting(fault)
+      ? { kind: 'unavailable', reason: fault.reason }
+      : null;
   }
 
   /** The live records that have been unreadable for at least this long, or null. */
@@ -321,6 +327,10 @@ export class StreamKeeper {
 
   get #now(): number {
     return this.#leader.options.clock.now();
+  }
+
+  #isLasting({ since, at }: Fault): boolean {
+    return at - since >= FAULT_MS && this.#now - at < REMEMBERED_MS;
   }
 
   *#usable(): Coroutine<{ readonly id: string; readonly last: number }> {

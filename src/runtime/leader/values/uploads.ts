@@ -9,7 +9,7 @@ import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
 import { lackOfRoom, roomOf, streamShares, type StreamWriter } from '../../../domain/values/stream-room.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import type { Incoming } from '../../../ports.ts';
+import type { Incoming, Unavailable } from '../../../ports.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
 import type { UploadMessage, UploadReply } from '../../../wire/messages/values.ts';
@@ -193,9 +193,19 @@ export class Uploads {
         'TOO_LARGE',
         `the value has ${bytes} bytes; the limit is ${bytesMax}, a fifth of the value stream; enlarge the stream`,
       );
+    // A write may take many seconds to fail, and one at a time is enough to find out when the stream works again.
+    const { writeFault } = this.#keeper;
+    if (writeFault !== null && peers.some(({ waiting }) => waiting.length > 0))
+      return this.#refusalOfWrite(role, writeFault);
     const full = this.#refusalOfFull(writerOf(from), bytes);
     // An agent does not wait in its slot for a stream that is full.
     return full !== null && role === 'agent' ? { ...full, isLasting: true } : full;
+  }
+
+  /** An agent does not wait in its slot for a stream that keeps failing. */
+  #refusalOfWrite(role: Uploader['role'], failure: Unavailable): Problem {
+    const isLasting = role === 'agent' && this.#keeper.writeFault !== null;
+    return { ...unusable(failure), ...(isLasting && { isLasting }) };
   }
 
   #refusalOfFull(writer: StreamWriter, bytes: number): Problem | null {
@@ -238,7 +248,7 @@ export class Uploads {
       const reply: UploadReply = { received: upload.received, partBytes: this.#partBytes };
       for (const each of upload.waiting.splice(0)) {
         if (failed === undefined) requestQueue.answer(each, reply);
-        else requestQueue.refuse(each, unusable(failed));
+        else requestQueue.refuse(each, this.#refusalOfWrite(upload.role, failed));
       }
     });
   }
