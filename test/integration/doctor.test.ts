@@ -1,4 +1,5 @@
 /** `conclave doctor` on real servers: no findings on a healthy one, and the cause and the fix on each faulty one. */
+import { readFileSync } from 'node:fs';
 import { connect, type ConnectionOptions, type NatsConnection, type StreamConfig } from 'nats';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
@@ -7,6 +8,7 @@ import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { realClock } from '../../src/nats/clock.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { startAgent, endAgents } from '../support/agent-process.ts';
+import { blockFilesIn, flipBit } from '../support/block-files.ts';
 import { conclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { probingSettings } from '../support/patient-settings.ts';
@@ -14,6 +16,7 @@ import { startRawServer, type RawServer } from '../support/raw-server.ts';
 import { until } from '../support/until.ts';
 
 const server = withServer();
+const damaged = withServer();
 const agents: Agent[] = [];
 const connections: NatsConnection[] = [];
 const servers: RawServer[] = [];
@@ -368,4 +371,22 @@ describe.concurrent('a process', () => {
       });
     }
   });
+});
+
+test('an entry that the server cannot read is an error', async () => {
+  const agent = await join({ servers: damaged().url });
+  await agent.fleet.submit({ type: 'unhandled', payload: 'to be damaged' });
+  await agent.leave();
+  // A running server would answer from its cache.
+  await damaged().kill('SIGINT');
+  for (const path of blockFilesIn(damaged().storeDir)) {
+    const offset = readFileSync(path).indexOf('to be damaged');
+    if (offset >= 0) flipBit(path, offset);
+  }
+  await damaged().restart();
+  await expect
+    .poll(() => examine({ servers: damaged().url, listenMs: 10 }))
+    .toContainEqual(
+      expect.objectContaining({ verdict: 'error', found: expect.stringContaining('cannot read it') }),
+    );
 });

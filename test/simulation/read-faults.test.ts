@@ -78,6 +78,13 @@ test.each(cases)('verify reports no loss while %s', async (_, { settings, begin 
   expect(await fleet.verify()).toMatchObject({ problems: [] });
 });
 
+test('verify names an unreadable last entry instead of waiting for it', async () => {
+  const { stage, ledger, verify } = await worked({});
+  const { sequence } = stage.ledger;
+  ledger.stream.reads.damage([sequence], 1);
+  await expect(verify()).rejects.toThrow(`holds entry ${sequence} of the ledger, but cannot read it`);
+});
+
 test('a snapshot whose chunk cannot be read is neither relied on nor dropped', async () => {
   const { stage, ledger, ports } = await worked(often);
   const snapshots = ledger.snapshots.complete;

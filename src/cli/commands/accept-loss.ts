@@ -9,7 +9,7 @@ import type { AcceptLossMessage } from '../../wire/messages/values.ts';
 import type { AnswerTo } from '../../wire/operations.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
-import { printAnswer } from '../output/terminal.ts';
+import { printAnswer, printWarnings } from '../output/terminal.ts';
 
 type LossReply = AnswerTo<'acceptLoss'>;
 
@@ -20,6 +20,8 @@ stream, and 11 s more if a record is missing. It refuses while nats-server canno
 Try a healthy replica and a backup first, as \`conclave doctor\` describes. This cannot be undone: a task that needs lost data fails,
 and a lost result cannot be read. With an intact stream, it changes nothing.`;
 
+const ONE_REPLICA =
+  'only the replica that leads the value stream was read; if there are others, try each first with `nats stream cluster step-down`';
 const TIMEOUT_MS = 15_000;
 const POLL_MS = 250;
 
@@ -48,6 +50,7 @@ async function acceptLoss(
       if (!dryRun || holders.length === 0) return summary;
       return `${summary}, needed by: ${namesAndRest(holders, holdersTotal, holders.length)}`;
     });
+    if (dryRun && loss.lost > 0) printWarnings(shared.isJson, [ONE_REPLICA]);
   } finally {
     await client.close();
   }

@@ -3,7 +3,7 @@ import type { Entry } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { errorMessage } from '../../lib/error-message.ts';
-import { UNREADABLE_REMEDY } from '../../domain/health/ledger-fault-text.ts';
+import { isUnreadableText, UNREADABLE_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import { usableSnapshots, type LedgerSource, newestBase, unshortened } from '../../runtime/reads/index.ts';
 import { withArchive } from '../../sdk/archive/ledger-archive.ts';
 import type { ConnectOptions } from '../../index.ts';
@@ -38,6 +38,10 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
     // A misconfigured stream has its own finding.
     if (failure instanceof ConclaveError && failure.code === 'LEDGER_MISCONFIGURED') return [];
     const reason = errorMessage(failure);
+    if (isUnreadableText(reason))
+      return [
+        error('ledger entries', reason, 'without a healthy replica, restore the streams from a backup'),
+      ];
     return [
       unknown('snapshots', `the ledger was not read: ${reason}`, 'see the result for the ledger stream'),
     ];
@@ -137,6 +141,7 @@ function causeOf({ events: [head] }: Entry): string | null {
 function requireKnownFormat(archive: LedgerSource): Promise<FleetState> {
   return unshortened(async () => {
     const { first, last } = await archive.ends();
+    await archive.requireReadable(last);
     const checker = new HistoryChecker(charts);
     const base = await newestBase(archive, { first, last });
     if (base !== null) checker.begin(base);

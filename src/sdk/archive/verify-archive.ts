@@ -31,6 +31,7 @@ export async function verifyArchive(
 async function check(archive: LedgerSource, { onEntry, onProgress }: VerifyOptions): Promise<HistoryReport> {
   const checker = new HistoryChecker(charts);
   const { first, last } = await archive.ends();
+  await archive.requireReadable(last);
   if (first > 1) {
     // The oldest snapshot leaves the most entries to verify.
     const base = await oldestBase(archive, first);

@@ -1,6 +1,6 @@
 /** Read-only access to a ledger's bounds, snapshots and entries. Failures throw `NO_NATS`, or the error of a broken stream. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { unreadableText } from '../../../domain/health/ledger-fault-text.ts';
+import { isUnreadableText, unreadableText } from '../../../domain/health/ledger-fault-text.ts';
 import type {
   Ledger,
   LedgerConnection,
@@ -103,6 +103,14 @@ export class LedgerSource implements PastSource {
     if (read?.kind === 'compacted') return null;
     const why = read?.kind === 'unavailable' ? `: ${read.reason}` : '';
     throw new ConclaveError('NO_NATS', `entry ${sequence} of the ledger cannot be read${why}`);
+  }
+
+  /** Throws if the broker holds this entry and cannot read it. `read` would wait for such an entry if no later one shows the gap. */
+  async requireReadable(sequence: number): Promise<void> {
+    const connection = sequence > 0 ? await this.#open() : null;
+    const read = connection && (await answerOf(connection.readSlot.bind(connection, sequence)));
+    if (read?.kind === 'unavailable' && isUnreadableText(read.reason))
+      throw new ConclaveError('NO_NATS', read.reason);
   }
 
   /** Streams entries in order through `to`, or until `take` returns `enough`. Throws `Shortened`. */
