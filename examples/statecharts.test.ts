@@ -1,8 +1,8 @@
 /** The examples of the guide to statecharts, in a simulated fleet. */
 import { expect, test } from 'vitest';
-import { assign, fromPromise, sendTo, setup } from 'xstate';
+import { assign, createActor, fromPromise, sendTo, setup } from 'xstate';
 import { z } from 'zod';
-import { defineMachine, named } from 'conclave/machines';
+import { defineMachine, eventTime, fromSnapshot, named } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
 const bookParcel = (item: string) => Promise.resolve(`parcel of ${item}`);
@@ -147,4 +147,34 @@ test('a new version renames a state', async () => {
 
   await fleet.named(order2, 'order-17').send({ type: 'paid' });
   expect(await fleet.named(order2, 'order-17').result()).toBe('parcel of tea');
+});
+
+test('a bid has the time at which it was stored, however late an agent comes', async () => {
+  const auctionMachine = setup({}).createMachine({
+    context: { lastBidAt: 0 },
+    on: { bid: { actions: assign({ lastBidAt: () => eventTime() }) } },
+  });
+  const auction = defineMachine('auction', auctionMachine);
+  const { joinFleet, connectFleet, pass } = simulateFleet({ seed: 1 });
+  await joinFleet({ id: 'leader', tasks: [] });
+  const instance = (await connectFleet()).named(auction, 'vase');
+  await instance.send({ type: 'bid' }, { orStart: {} });
+  const [stored] = (await instance.workflow()).messages;
+
+  await pass(5_000);
+  await joinFleet({ id: 'ada', tasks: [auction.handle()] });
+
+  expect((await instance.snapshot()).context).toEqual({ lastBidAt: stored?.at });
+});
+
+test('an order that has run elsewhere moves in', async () => {
+  const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
+  await joinFleet({ id: 'ada', tasks: [order.handle()] });
+  const fleet = await connectFleet();
+  const actor = createActor(orderMachine, { input: { item: 'tea' } });
+
+  await fleet.submit(fromSnapshot(order, actor.getPersistedSnapshot(), { name: 'order-17' }));
+
+  await fleet.named(order, 'order-17').send({ type: 'paid' });
+  expect(await fleet.named(order, 'order-17').result()).toBe('parcel of tea');
 });

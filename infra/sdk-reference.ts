@@ -28,7 +28,9 @@ const sources = [
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/tasks/task-type.ts',
-  ...['define', 'actors', 'instance', 'wait-limit', 'chart'].map((name) => `src/machines/${name}.ts`),
+  ...['define', 'event-time', 'actors', 'instance', 'wait-limit', 'chart'].map(
+    (name) => `src/machines/${name}.ts`,
+  ),
   'src/sdk/options/options.ts',
   'src/sdk/fleet/proposal.ts',
   'src/sdk/fleet/bulk.ts',
@@ -75,7 +77,7 @@ const serverFunctions = [
 ];
 
 /** Of `conclave/machines`. Their examples are in the guide. */
-const machineFunctions = ['defineMachine', 'fromTask', 'fromVote', 'named'];
+const machineFunctions = ['defineMachine', 'fromTask', 'fromVote', 'named', 'eventTime', 'fromSnapshot'];
 
 /** Tables of fields. Each lists an interface, followed by the interfaces whose fields it inherits. */
 const given: readonly (readonly [heading: string, about: string, ...interfaces: string[]])[] = [

@@ -1,9 +1,9 @@
-/** Works with a leader of release 0.3.0 or earlier, which rejects the fields that ask for a version before it stores anything. */
+/** Works with an older leader, which rejects a request with fields that it does not know: versions before 0.4.0, and marks before 0.5.0. */
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 
-/** If `error` is such a rejection, returns the request without `machineVersion`, and otherwise null. Throws `CONFLICT` for `minVersion`. */
-export function withoutVersions(request: object, error: unknown): object | null {
+/** If `error` is such a rejection, returns the request without the fields that it can do without, and otherwise null. Throws `CONFLICT` for `minVersion`. */
+export function withoutNewerFields(request: object, error: unknown): object | null {
   if (!(error instanceof ConclaveError) || error.code !== 'INVALID') return null;
   const isUnknown = (name: string): boolean =>
     error.fields.some(
@@ -14,20 +14,28 @@ export function withoutVersions(request: object, error: unknown): object | null 
       'the version of a task type (minVersion) is not supported by the leader, which runs an older release: upgrade the electable agents';
     throw new ConclaveError('CONFLICT', message, { cause: error });
   }
-  return isUnknown('machineVersion') && has(request, 'machineVersion') ? (stripped(request) as object) : null;
+  const unknown = ['machineVersion', ...markFields].filter((name) => isUnknown(name) && has(request, name));
+  return unknown.length > 0 ? withoutFields(request, unknown) : null;
 }
 
-/** The fields of a request that hold a task or a message, or a list of them. */
-const holders = new Set(['task', 'tasks', 'messages']);
+export const markFields = ['inputMarks', 'eventMarks'];
+
+/** The fields of a request or report that hold a task or a message, or a list of them. */
+const holders = new Set(['task', 'tasks', 'messages', 'orStart', 'children', 'starts', 'sends']);
 
 function has(value: unknown, field: string): boolean {
   if (Array.isArray(value)) return value.some((each) => has(each, field));
   return isRecord(value) && (field in value || [...holders].some((name) => has(value[name], field)));
 }
 
-function stripped(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(stripped);
-  if (!isRecord(value)) return value;
-  const kept = Object.entries(value).filter(([name]) => name !== 'machineVersion');
-  return Object.fromEntries(kept.map(([name, each]) => [name, holders.has(name) ? stripped(each) : each]));
+/** Removes these fields from every task and message in a request, or in the changes of a report. */
+export function withoutFields<T>(value: T, fields: readonly string[]): T {
+  if (!fields.some((field) => has(value, field))) return value;
+  if (Array.isArray(value)) return value.map((each: unknown) => withoutFields(each, fields)) as T;
+  const kept = Object.entries<unknown>(value as Record<string, unknown>).filter(
+    ([name]) => !fields.includes(name),
+  );
+  return Object.fromEntries(
+    kept.map(([name, each]) => [name, holders.has(name) ? withoutFields(each, fields) : each]),
+  ) as T;
 }

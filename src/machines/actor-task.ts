@@ -16,8 +16,10 @@ import type { ActorMessage } from './effects.ts';
 import { kindOf } from './sources.ts';
 import type { Serialized } from './stored.ts';
 import { unsupported } from './unsupported.ts';
-import { serialize, deserialize, type Serializer, type Deserializer } from './values.ts';
+import { serializeResult, type Serializer } from './values.ts';
+import { deserialize, type Deserializer } from './deserialize.ts';
 import * as xstate from './xstate-internals.ts';
+import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
 
 export interface ActorPayload {
   /** Leads to its logic: see `Sources`. */
@@ -127,13 +129,13 @@ class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
       ...(serialized && { thrown: serialized }),
     };
     await durable.commit({ values: [{ name: ACTOR_ERROR, value: failure }] });
-    throw error;
+    throw this.#refusal === null ? error : finalIfLasting(error);
   }
 
   #start(): void {
     const { logic, payload, durable, context } = this.#options;
     const system = new xstate.System(this);
-    const parent = { system, send: (event: AnyEventObject) => this.#post({ event }) };
+    const parent = this.#asReference({ system }, (event) => this.#post({ event }));
     const input = deserialize(payload.input, 'input', this);
     const actor = (this.#actor = xstate.newActor(logic, { id: payload.id, parent, input }));
     xstate.scopeOf(actor).emit = context.write;
@@ -262,7 +264,7 @@ class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
 
   #serialize(value: unknown, field: string): Serialized | undefined {
     try {
-      return serialize(value, field, this, this.errors);
+      return serializeResult(value, field, this, this.errors);
     } catch (error) {
       this.#refuse(error as Error);
       return undefined;
@@ -335,8 +337,19 @@ class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
   }
 
   revived(to: object): object {
-    return Object.defineProperties(to, {
-      send: { value: (event: AnyEventObject) => this.#post({ to, event }) },
+    return this.#asReference(to, (event) => this.#post({ to, event }));
+  }
+
+  refuse(error: Error): never {
+    throw this.#refuse(error);
+  }
+
+  /** Gives the object the members of another actor. Without them, the actor would throw a `TypeError` that an `onError` takes. */
+  #asReference<T extends object>(object: T, send: (event: AnyEventObject) => void): T {
+    return Object.defineProperties(object, {
+      send: { value: send },
+      getPersistedSnapshot: { value: () => this.#unavailable('the snapshot of another actor') },
+      on: { value: () => this.#unavailable('a subscription to another actor') },
       getSnapshot: { value: () => this.#unavailable('the snapshot of another actor') },
       subscribe: { value: () => this.#unavailable('a subscription to another actor') },
     });

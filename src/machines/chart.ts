@@ -45,6 +45,7 @@ export interface ChartSettings {
   readonly actorType: string;
   readonly actors: Readonly<Record<string, ActorOptions>>;
   readonly errors: readonly ErrorClass[];
+  readonly systemId?: string | undefined;
   /** Absent if a cancellation ends an instance at once. */
   readonly cleanup?: CleanupSettings | undefined;
 }

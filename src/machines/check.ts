@@ -6,14 +6,14 @@ import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import type { CheckOptions, CheckReport, StuckInstance } from '../sdk/fleet/statecharts.ts';
 import { readTask } from '../sdk/fleet/tasks.ts';
-import { received } from '../sdk/tasks/standard-schema.ts';
-import { PAGE_ITEMS_MAX } from '../wire/views/views.ts';
+import { type TaskView, PAGE_ITEMS_MAX } from '../wire/views/views.ts';
 import type { CompiledChart } from './chart.ts';
 import { checkKnown } from './known.ts';
 import { readingSite, restore } from './restore.ts';
 import { storedIn } from './state-watch.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
 import { convert } from './versions.ts';
+import { startOf } from './start.ts';
 
 const EXAMPLES_MAX = 5;
 /** Instances that are read at once. */
@@ -84,10 +84,10 @@ async function verdictOn(
 ): Promise<Stuck | 'fits' | 'ended'> {
   const instance = await readInstance(session, id);
   if (instance === null) return 'ended';
-  const { name, stored, input } = instance;
+  const { name, stored, task } = instance;
   try {
-    await session.wait(
-      stored === undefined ? received(chart.input, input, 'input') : load(chart, id, stored),
+    await session.wait<unknown>(
+      stored === undefined ? startOf(chart, task?.payload, task ?? {}) : load(chart, id, stored),
     );
     return 'fits';
   } catch (error) {
@@ -98,17 +98,17 @@ async function verdictOn(
   }
 }
 
-/** Null if the instance has ended since it was listed. `input` is read only if it has not started. */
+/** Null if the instance has ended since it was listed. `task` is read only if it has not started. */
 async function readInstance(
   session: FleetSession,
   id: string,
-): Promise<{ name: string | null; stored: StoredMachine | undefined; input: unknown } | null> {
+): Promise<{ name: string | null; stored: StoredMachine | undefined; task: TaskView | undefined } | null> {
   try {
     const view = await session.caller.call('workflow', { id, value: MACHINE });
     if ((endStatuses as readonly string[]).includes(view.status)) return null;
     const stored = storedIn(view);
-    const input = stored === undefined ? (await readTask(session, id)).payload : undefined;
-    return { name: view.name, stored, input };
+    const task = stored === undefined ? await readTask(session, id) : undefined;
+    return { name: view.name, stored, task };
   } catch (error) {
     if (error instanceof ConclaveError && error.code === 'NOT_FOUND') return null;
     throw error;

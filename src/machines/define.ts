@@ -14,6 +14,7 @@ import { extendNamed, type NamedHandle, type NamingType } from '../sdk/tasks/nam
 import { callback, flag, wholeNumber } from '../sdk/options/option-values.ts';
 import { isStandardSchema, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import {
+  type TypedTask,
   cleanupTime,
   defineTask,
   versionFieldsOf,
@@ -33,6 +34,9 @@ import { runActorTask } from './actor-task.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { createHash } from 'node:crypto';
 import { instanceOf, type InstanceHandle } from './instance.ts';
+import { markingKey, type Marking } from '../sdk/tasks/marked-values.ts';
+import { marksOf, receivedWithMarks } from './sent-values.ts';
+import { checkedSnapshot } from './start.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
@@ -55,7 +59,9 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
    * machine of the tree. Default: no retry and no time limit.
    */
   readonly actors?: Readonly<Record<string, ActorOptions>> | undefined;
-  /** Classes of errors that `instanceof` must still find after they have been stored. Default: only the built-in ones. */
+  /** The `systemId` of the instance's own machine, as in the options of `createActor`. Default none. */
+  readonly systemId?: string | undefined;
+  /** Classes that stored errors get at once. Any other class comes back at the first `instanceof` with it. Default: the built-in ones. */
   readonly errors?: readonly ErrorClass[] | undefined;
   /**
    * Makes a cancellation or expiry graceful: the machine gets `cancelEvent`, and has this long to reach a final state, at most a year.
@@ -120,6 +126,7 @@ export function defineMachine<
     actors,
     errors,
     cleanup,
+    systemId: options.systemId,
   });
   const shape = shapeOf(machine, version);
   const handler: Handler = (task, context) =>
@@ -135,7 +142,7 @@ export function defineMachine<
   const definition: MachineType<Machine, Input, Event, Output> = {
     ...taskType,
     task: (sent, more) =>
-      Object.assign({}, versionFieldsOf(definition), taskType.task(sent, more), {
+      Object.assign(inputMarksOf(sent), versionFieldsOf(definition), taskType.task(sent, more), {
         [taskTypeKey]: definition,
       }),
     machine,
@@ -157,10 +164,50 @@ export function defineMachine<
   charts.set(definition, chart);
   const check: MachineCheck = (session, checkOptions) =>
     checkInstances(session, chartsFrom(type, chart), checkOptions);
-  return Object.assign(definition, { [checkKey]: check });
+  const marking: Marking = {
+    eventMarks: (event) => marksOf(event, 'event'),
+    checkPayload: (json, task, field) =>
+      receivedWithMarks(
+        task.fromSnapshot === true ? null : chart.input,
+        { json, marks: task.inputMarks, field },
+        chart.errors,
+      ),
+  };
+  if (typeof defaults === 'object') fixedDefaults.set(definition, defaults);
+  return Object.assign(definition, { [checkKey]: check, [markingKey]: marking });
+}
+
+/**
+ * A task for `fleet.submit` that continues an actor which has run elsewhere, from the value of its `getPersistedSnapshot()`. There is
+ * no input, so neither the `input` schema nor a function in `defaults` applies. Needs ledger format 5. Throws `INVALID` if the snapshot
+ * does not fit the machine.
+ */
+export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Output>(
+  type: MachineType<Machine, Input, Event, Output>,
+  snapshot: unknown,
+  options: TaskOptions = {},
+): TypedTask<Output> {
+  const chart = charts.get(type);
+  if (chart === undefined) throw invalidField('type', 'must be what defineMachine returns');
+  const payload = checkedSnapshot(chart, snapshot);
+  return {
+    ...versionFieldsOf(type),
+    ...fixedDefaults.get(type),
+    ...given(options),
+    ...inputMarksOf(payload),
+    type: type.type,
+    payload,
+    fromSnapshot: true,
+    [taskTypeKey]: type,
+  };
+}
+
+function inputMarksOf(payload: unknown): Pick<TaskOptions, 'inputMarks'> {
+  return given({ inputMarks: marksOf(payload, 'payload') });
 }
 
 const charts = new WeakMap<object, CompiledChart>();
+const fixedDefaults = new WeakMap<object, TaskOptions>();
 
 /** By task type: this chart, and those of the machines that it runs as tasks, at any depth. */
 function chartsFrom(type: string, chart: CompiledChart): Map<string, CompiledChart> {
@@ -198,6 +245,8 @@ function checkDefinition(machine: unknown, options: unknown): void {
     migrate: callback,
     cleanupMs: cleanupTime,
     cancelEvent: true,
+    systemId: (value: unknown) =>
+      typeof value === 'string' && value !== '' ? null : 'must be a string that is not empty',
     actors: (value: unknown) => (isRecord(value) ? null : 'must be an object of options by actor'),
     errors: (value: unknown) =>
       Array.isArray(value) && value.every((each) => typeof each === 'function')

@@ -1,5 +1,5 @@
 /**
- * One attempt of an instance: takes its timers and messages in the order of their ledger times, and stores what came of them with one
+ * One attempt of an instance: takes its timers and messages in the order of `agenda.ts`, and stores what came of them with one
  * suspension. It has no I/O of its own, and no clock.
  */
 import type { DroppedEvent } from '../wire/messages/instances.ts';
@@ -14,7 +14,6 @@ import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { HAND_BACK_MS, NeedsVersion } from '../runtime/agent/attempts/versions.ts';
 import { RetryLater } from '../runtime/agent/attempts/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
-import { received } from '../sdk/tasks/standard-schema.ts';
 import type { Cancellation, Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
@@ -26,11 +25,14 @@ import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs
 import { restore } from './restore.ts';
 import { save } from './save.ts';
 import { forReaders, MACHINE, type StoredMachine } from './stored.ts';
-import { earliest } from './timers.ts';
-import type { StepSite } from './tree-model.ts';
+import { type StepTime, type StepSite } from './tree-model.ts';
 import { ActorTree } from './tree.ts';
 import { migrated } from './versions.ts';
 import { withMoves, withStoredMove, type Cause } from './moves.ts';
+import { Agenda, type NextInput } from './agenda.ts';
+import { catchUpOf, isFallingBehind } from './catch-up.ts';
+import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
+import { startOf } from './start.ts';
 
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;
@@ -49,6 +51,9 @@ export interface InstanceAttempt {
     | 'suspend'
     | 'completeWith'
     | 'blame'
+    | 'instance'
+    | 'freeSlot'
+    | 'setTimer'
   >;
   readonly write: (value: unknown) => void;
   readonly log: StepSite['log'];
@@ -65,13 +70,15 @@ const BATCH_EFFECTS_MAX = 32_000;
 const BATCH_MOVES_SHARE = 0.25;
 /** Characters of state and output that no limit refuses. */
 const SAFE_STATE_MAX = 32_000;
+/** An attempt gives up its slot when it has awaited actions for this long in all. That costs a write, which quick actions are spared. */
+const SLOT_KEPT_MS = 20;
 
 /** Resolves with the machine's output if it is done. Otherwise it suspends the attempt, or rejects. */
 export function runInstance(chart: CompiledChart, attempt: InstanceAttempt): Promise<unknown> {
   const batch = new Batch(chart, attempt);
   return batch.run().catch((error: unknown) => {
     attempt.durable.blame(given({ message: batch.suspect }));
-    throw error;
+    throw batch.hasRunCode ? finalIfLasting(error) : error;
   });
 }
 
@@ -80,7 +87,11 @@ class Batch implements StepSite {
   readonly name: string | null;
   readonly parent: string | undefined;
   readonly hasTreeFormat: boolean;
+  readonly hasEventTimes: boolean;
   readonly log: StepSite['log'];
+  time: StepTime | null = null;
+  /** Whether actions may have run. Before that, another try does no harm, and an agent with other code may accept the input. */
+  hasRunCode = false;
   /** Number of the message that is being taken or stored. Undefined for the start, a migration or a timer. */
   suspect: number | undefined;
   readonly #chart: CompiledChart;
@@ -88,6 +99,10 @@ class Batch implements StepSite {
   readonly #steps: MachineTransition[] = [];
   /** Null also if it came after the assignment: earlier messages may be missing then, and the leader wakes the task again. */
   readonly #cancellation: Cancellation | null;
+  readonly #stored: StoredMachine | undefined;
+  readonly #agenda: Agenda;
+  /** Null once the slot has been given up. */
+  #awaitedMs: number | null = 0;
   #isCleaningUp = false;
   #childCount = 0;
   /** The latest dropped messages, and how many of them this attempt has dropped. */
@@ -104,6 +119,41 @@ class Batch implements StepSite {
     this.log = attempt.log;
     const { cancellation, at } = attempt.durable;
     this.#cancellation = cancellation !== null && cancellation.at <= at ? cancellation : null;
+    this.hasEventTimes = attempt.durable.reachableFormat >= formatFor.eventTimes;
+    this.#stored = attempt.durable.saved.get(MACHINE)?.value as StoredMachine | undefined;
+    this.#agenda = this.#newAgenda();
+  }
+
+  #newAgenda(): Agenda {
+    const { messages, at, instance = {} } = this.#attempt.durable;
+    const [stored, cancellation] = [this.#stored, this.#cancellation];
+    const isBehind = isFallingBehind(stored?.catchUp, messages, at);
+    if (isBehind)
+      this.log(
+        'events arrive faster than the instance catches up, so they no longer wait for its late actors',
+      );
+    return new Agenda({
+      messages,
+      knownUntil: (this.#chart.cleanup === undefined ? cancellation?.at : undefined) ?? at,
+      delayedActors: instance.delayedActors ?? [],
+      // Waiting would use up the time for a cleanup.
+      waitsForActors: this.hasEventTimes && cancellation === null && !isBehind,
+      startedAt: stored === undefined ? Math.min(instance.dueAt ?? at, at) : (stored.startedAt ?? 0),
+    });
+  }
+
+  async awaitActions(actions: Promise<unknown>): Promise<unknown> {
+    if (this.#awaitedMs === null) return actions;
+    const { durable } = this.#attempt;
+    const since = this.now();
+    const stopTimer = durable.setTimer(SLOT_KEPT_MS - this.#awaitedMs, 'local', () => {
+      this.#awaitedMs = null;
+      durable.freeSlot();
+    });
+    return actions.finally(() => {
+      stopTimer();
+      if (this.#awaitedMs !== null) this.#awaitedMs += this.now() - since;
+    });
   }
 
   now(): number {
@@ -115,14 +165,15 @@ class Batch implements StepSite {
   async run(): Promise<unknown> {
     const { durable } = this.#attempt;
     const steps = this.#steps;
-    let stored = durable.saved.get(MACHINE)?.value as StoredMachine | undefined;
+    let stored = this.#stored;
     this.#dropped = stored?.dropped ?? [];
     this.#isCleaningUp = stored?.isCleaningUp === true;
     if (stored?.version === this.#chart.version) checkKnown(this.#chart, stored);
     else stored = this.#add(this.#begun(stored, await this.#begin(stored)));
-    let isCut: boolean;
+    this.hasRunCode = true;
+    let wakeAt: number | undefined | 'cut';
     try {
-      isCut = await this.#takeAll(stored);
+      wakeAt = await this.#takeAll(stored);
     } catch (error) {
       await this.#commit(steps);
       throw error;
@@ -136,12 +187,12 @@ class Batch implements StepSite {
       return last.output;
     }
     // Its parent has stopped it, and it has taken its last messages.
-    if (this.#cancellation !== null && this.#chart.cleanup === undefined && !isCut) {
+    if (this.#cancellation !== null && this.#chart.cleanup === undefined && wakeAt !== 'cut') {
       durable.completeWith(stoppedChangesOf(steps));
       return null;
     }
     // Messages that this attempt was shown do not wake the task.
-    const at = isCut ? durable.at : earliest((last?.stored ?? stored).timers)?.at;
+    const at = wakeAt === 'cut' ? durable.at : wakeAt;
     const changes = this.#changesOf(steps);
     const wake = at === undefined ? {} : { at };
     return durable.suspend(this.#isCleaningUp ? { ...changes, isCancelSeen: true } : changes, wake);
@@ -155,14 +206,19 @@ class Batch implements StepSite {
 
   #add(step: MachineTransition): StoredMachine {
     const readable = forReaders(this.#chart, step.stored, this.#dropped);
-    const stored: StoredMachine = this.#isCleaningUp ? { ...readable, isCleaningUp: true } : readable;
+    const more = given({
+      isCleaningUp: this.#isCleaningUp || undefined,
+      startedAt: this.#agenda.startedAt,
+      catchUp: catchUpOf(this.#stored?.catchUp, readable, this.#attempt.durable.at),
+    });
+    const stored: StoredMachine = Object.keys(more).length === 0 ? readable : { ...readable, ...more };
     this.#steps.push({ ...step, stored });
     return stored;
   }
 
   #begun(before: StoredMachine | undefined, step: MachineTransition): MachineTransition {
     if (!this.hasTreeFormat) return step;
-    const { at } = this.#attempt.durable;
+    const { at } = this.time ?? this.#attempt.durable;
     if (before === undefined) return withMoves(before, step, { kind: 'start', type: 'xstate.init', at });
     const type = `version ${before.version} to ${this.#chart.version}`;
     return withMoves(before, step, { kind: 'migration', type, at });
@@ -186,62 +242,65 @@ class Batch implements StepSite {
         message: `the instance needs version ${stored.version} of its machine, and this agent has version ${chart.version}`,
       });
     const { task, durable } = this.#attempt;
-    const input = await received(chart.input, task.payload, 'input');
+    const start = await startOf(chart, task.payload, durable.instance ?? {});
     // From its first action on, the machine may have something to clean up.
     if (chart.cleanup !== undefined) await durable.commit(this.#changesOf([]));
     const tree = new ActorTree(chart, this);
-    await tree.step(() => tree.start(tree.references.fromOutside(input) ?? undefined));
+    this.time = this.#agenda.timeAt(0);
+    this.hasRunCode = true;
+    await tree.step(() => start(tree));
     const step = await save(tree, []);
     // A retry with `fresh` leaves the children of the earlier run open.
     const orphans = [...durable.open].map((key) => ({ kind: 'cancel', key }) as const);
     return { ...step, effects: [...orphans, ...step.effects] };
   }
 
-  /** Returns whether the batch ended before its last message or due timer. */
-  async #takeAll(first: StoredMachine): Promise<boolean> {
-    const { messages, at: assignedAt, changesBytesMax } = this.#attempt.durable;
-    const { cleanup } = this.#chart;
-    const at = (cleanup === undefined ? this.#cancellation?.at : undefined) ?? assignedAt;
-    let [stateSize, effectsSize, movesSize, next] = [0, 0, 0, 0];
+  /** Returns when there will be more to take, or `cut` if the batch has ended before that. */
+  async #takeAll(first: StoredMachine): Promise<number | undefined | 'cut'> {
+    const { changesBytesMax } = this.#attempt.durable;
+    let [stateSize, effectsSize, movesSize] = [0, 0, 0];
     for (let stored = first; stored.snapshot.status === 'active';) {
-      const message = messages[next];
-      const cancellation = this.#cancellationBefore(message);
-      const timer = earliest(stored.timers);
-      // A timer after `at` must wait, since an earlier message may have been stored since then.
-      const due =
-        timer !== undefined && timer.at <= ((cancellation ?? message)?.at ?? at) ? timer : undefined;
-      if ((due ?? cancellation ?? message) === undefined) break;
+      const planned = this.#agenda.next(stored);
+      const next = this.#cancellationBefore(planned) ?? planned;
+      if ('wakeAt' in next) return next.wakeAt;
       const previous = this.#steps.at(-1);
       if (previous !== undefined) {
+        // Clients get to see the state that the latest event has led to, even if its delay has already passed.
+        if ('timer' in next && next.timer.late !== undefined && this.#agenda.firstUnread === undefined)
+          return 'cut';
         stateSize += stepSizeOf(previous);
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
-        if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
+        if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return 'cut';
         movesSize += sizeOf(previous.moves ?? null);
-        if (movesSize > BATCH_MOVES_SHARE * changesBytesMax) return true;
-        if (this.#dropCount >= DROPS_KEPT) return true;
+        if (movesSize > BATCH_MOVES_SHARE * changesBytesMax) return 'cut';
+        if (this.#dropCount >= DROPS_KEPT) return 'cut';
       }
-      this.suspect = (due ?? cancellation) === undefined ? message?.number : undefined;
-      if (due !== undefined) {
-        stored = this.#add(await this.#take(stored, takeTimer(due), due));
-      } else if (cancellation !== undefined) {
-        const step = await this.#take(stored, cancellation.input, cancellation);
+      this.suspect = 'message' in next ? next.message.number : undefined;
+      this.time = next.time;
+      if ('timer' in next) {
+        stored = this.#add(await this.#take(stored, takeTimer(next.timer), next.timer));
+      } else if ('message' in next) {
+        const { message } = next;
+        this.#agenda.remove(message);
+        stored = this.#add(Object.assign({ read: message.number }, await this.#read(stored, message)));
+      } else {
+        const step = await this.#take(stored, next.input, next);
         this.#isCleaningUp = true;
         stored = this.#add(step);
-      } else if (message !== undefined) {
-        stored = this.#add(Object.assign({ read: message.number }, await this.#read(stored, message)));
-        next += 1;
       }
     }
-    return false;
+    return undefined;
   }
 
-  /** The `cancelEvent`, if the machine is yet to take it, and must do so before this message. */
-  #cancellationBefore(message: MailboxMessage | undefined): { at: number; input: Input } | undefined {
+  /** The `cancelEvent`, if the machine is yet to take it, and must do so first. */
+  #cancellationBefore(next: NextInput): { at: number; time: StepTime; input: Input } | undefined {
     const [cancellation, { cleanup }] = [this.#cancellation, this.#chart];
     if (cancellation === null || cleanup === undefined || this.#isCleaningUp) return undefined;
-    if (message !== undefined && message.at <= cancellation.at) return undefined;
+    if ('time' in next && ('timer' in next ? next.timer : next.message).at <= cancellation.at)
+      return undefined;
     return {
       at: cancellation.at,
+      time: this.#agenda.timeAt(cancellation.at),
       input: takeCancellation(cleanup, cancellation.isExpiry, this.#attempt.durable),
     };
   }
@@ -254,7 +313,7 @@ class Batch implements StepSite {
       return this.#take(stored, takeMessage(stored, message.data as ActorMessage), message);
     let event: AnyEventObject;
     try {
-      event = await checkedEvent(this.#chart, message.data);
+      event = await checkedEvent(this.#chart, message.data, message.marks);
     } catch (error) {
       if (!(error instanceof ConclaveError)) throw error;
       // Its sender bypassed the typed `send`. Failing would let one bad message stop the instance.

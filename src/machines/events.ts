@@ -9,12 +9,17 @@ import { ActorError, type ActorWork } from './actors.ts';
 import type { ErrorCause } from '../domain/base/events.ts';
 import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { CompiledChart } from './chart.ts';
+import { receivedWithMarks } from './sent-values.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
-export async function checkedEvent({ events }: CompiledChart, value: unknown): Promise<AnyEventObject> {
+export async function checkedEvent(
+  { events, errors }: CompiledChart,
+  value: unknown,
+  marks: string | undefined,
+): Promise<AnyEventObject> {
   checkType(value);
-  if (events === null) return value;
-  const event = await received(events, value, 'event');
+  if (events === null && marks === undefined) return value;
+  const event = await receivedWithMarks(events, { json: value, marks, field: 'event' }, errors);
   checkType(event);
   return event;
 }

@@ -7,7 +7,6 @@ import {
   type ContextFrom,
   type EventFromLogic,
   type OutputFrom,
-  type StateValue,
   type TagsFrom,
 } from 'xstate';
 import { errorText } from '../domain/base/error-text.ts';
@@ -32,10 +31,11 @@ import { firstUnknown } from './known.ts';
 import { restoredSnapshot } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { listeningMark, storedIn, untilInState } from './state-watch.ts';
-import { MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
+import { isStateValue, MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
 import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
+import { marksOf, withMarks } from './sent-values.ts';
 
 /** An instance as the ledger has it. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -179,9 +179,9 @@ export function instanceOf(
     checkType(event);
     if (chart.events === null) return send(event);
     // A copy, because the caller may change the event while an asynchronous schema checks it.
-    const copy = asSent(event, 'event');
-    await session.wait(checkedEvent(chart, copy));
-    return send(copy);
+    const [marks, json] = [marksOf(event, 'event'), asSent(event, 'event')];
+    await session.wait(checkedEvent(chart, json, marks));
+    return send(withMarks({ json, marks, field: 'event' }, chart.errors));
   };
   const members: Omit<InstanceHandle, Exclude<keyof NamedHandle, 'send'>> = {
     send: (event, options) =>
@@ -336,11 +336,9 @@ function snapshotOf(chart: CompiledChart, stored: InstanceRecord): MachineInstan
 
 /** A misspelt state would wait for ever. */
 function pathsOf(known: ReadonlyMap<string, AnyStateNode>, state: unknown): string[] {
-  const isValue = (value: unknown): boolean =>
-    typeof value === 'string' || (isRecord(value) && Object.values(value).every(isValue));
-  if (!isValue(state))
+  if (!isStateValue(state))
     throw invalidField('state', "must be a state, such as 'open.urgent' or { open: 'urgent' }");
-  const paths = statePaths(state as StateValue);
+  const paths = statePaths(state);
   const unknown = paths.find((path) => !known.has(path));
   if (unknown !== undefined)
     throw invalidField('state', `${unknown} ${unknownText(unknown, [...known.keys()])}`);

@@ -90,7 +90,10 @@ export function firstUnknown(
   return null;
 }
 
-function unknownIn(tables: MachineTables, { value, historyValue = {} }: PersistedState): string | null {
+export function unknownIn(
+  tables: MachineTables,
+  { value, historyValue = {} }: Pick<PersistedState, 'value' | 'historyValue'>,
+): string | null {
   const state = unknownState(tables, tables.machine.root, value, false);
   if (state !== null) return state;
   for (const [history, states] of Object.entries(historyValue)) {

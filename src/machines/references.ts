@@ -1,5 +1,4 @@
 /** References to actors in the values of an instance: how they are stored, and what they become when they leave it. */
-import { lostClassOf } from '../sdk/steps/errors/stored-error.ts';
 import { forEachAddress, withoutStarts } from './outside-data.ts';
 import type { AnyActor, AnyEventObject } from 'xstate';
 import { ConclaveError } from '../domain/base/errors.ts';
@@ -11,7 +10,8 @@ import { isAddress, type TaskAddress } from './actors.ts';
 import { ROOT, type Serialized } from './stored.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
-import { serialize, deserialize, withoutMembers, type Serializer, type Deserializer } from './values.ts';
+import { serialize, type Serializer } from './values.ts';
+import { lostClassAt, deserialize, withoutMembers, type Deserializer } from './deserialize.ts';
 import { isRunning } from './xstate-internals.ts';
 
 /** The key of an actor that the instance no longer has. */
@@ -100,14 +100,9 @@ export class References implements Serializer, Deserializer {
 
   /** Deserializes what the task of a promise or listener has sent, which may hold data from outside. */
   received({ value, marks }: Serialized, field: string): unknown {
-    for (const [path, kind, data] of marks ?? []) {
-      const lost =
-        kind === 'Error'
-          ? lostClassOf(data, this.errors)
-          : kind === 'instance'
-            ? (data as string[])[0]
-            : null;
-      if (typeof lost === 'string') this.losesClass(lost, [field, ...path].join('.'));
+    for (const mark of marks ?? []) {
+      const lost = lostClassAt(mark, this.errors);
+      if (lost !== null) this.losesClass(lost, [field, ...mark[0]].join('.'));
     }
     return this.deserialize({ value: withoutStarts(value), ...(marks && { marks }) }, field);
   }
@@ -148,6 +143,10 @@ export class References implements Serializer, Deserializer {
         `${field} is a ${name}, and instanceof would not find that class once it is stored: ${remedy}`,
       );
     site.log(`${field} is stored without its class ${name}: ${remedy}`);
+  }
+
+  refuse(error: Error): never {
+    return this.#tree.refuse(error);
   }
 
   referenceTo(json: unknown, key: string | undefined): unknown {

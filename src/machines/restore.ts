@@ -9,7 +9,7 @@ import { ROOT, type PersistedState, type StoredActor, type StoredMachine } from 
 import type { StepSite, TreeNode } from './tree-model.ts';
 import { ActorTree } from './tree.ts';
 import { unsupported } from './unsupported.ts';
-import { withoutMembers } from './values.ts';
+import { withoutMembers } from './deserialize.ts';
 import { locate } from './known.ts';
 import { scopeOf, setActiveNodes, setLogic, setSnapshot } from './xstate-internals.ts';
 
@@ -75,7 +75,17 @@ export function restoredSnapshot(
 /** For a tree that takes no events. */
 export function readingSite(taskId: string): StepSite {
   const none = (): string => '';
-  return { taskId, name: null, hasTreeFormat: true, now: () => 0, nextSuffix: none, log: none };
+  return {
+    taskId,
+    name: null,
+    hasTreeFormat: true,
+    hasEventTimes: false,
+    time: null,
+    awaitActions: (actions) => actions,
+    now: () => 0,
+    nextSuffix: none,
+    log: none,
+  };
 }
 
 function childSnapshot(tree: ActorTree, node: TreeNode, record: StoredActor, children: Children): unknown {
@@ -105,24 +115,31 @@ function machineSnapshot(
   { state, nodes }: { readonly state: PersistedState; readonly nodes: readonly string[] | undefined },
   children: Children,
 ): AnyMachineSnapshot {
-  const { status, value, context, marks, historyValue = {} } = state;
+  const { status, value, context, marks, historyValue } = state;
   const bare = { status, value, context: {}, children: {}, output: undefined, error: undefined };
   const snapshot = tables.machine.restoreSnapshot(bare, scopeOf(node.actor)) as AnyMachineSnapshot;
   const field = node.key === ROOT ? 'context' : `${node.actor.id}.context`;
   snapshot.context = tree.references.deserialize({ value: context, ...given({ marks }) }, field);
   snapshot.children = children;
-  // XState would look the states up by a path, which fails for an id with a dot.
-  snapshot.historyValue = Object.fromEntries(
-    Object.entries(historyValue).map(([key, states]) => [
-      key,
-      states.flatMap(({ id }) => tables.nodes.get(id) ?? []),
-    ]),
-  );
+  snapshot.historyValue = historyIn(tables, historyValue);
   const known = nodes?.flatMap((id) => tables.nodes.get(id) ?? []);
   // New code may have given a state another id, or added a region.
   if (known?.length === nodes?.length && known !== undefined && isSame(snapshot.value, value))
     setActiveNodes(snapshot, known);
   return snapshot;
+}
+
+/** XState would look the states up by a path, which fails for an id with a dot. */
+export function historyIn(
+  tables: MachineTables,
+  historyValue: PersistedState['historyValue'] = {},
+): AnyMachineSnapshot['historyValue'] {
+  return Object.fromEntries(
+    Object.entries(historyValue).map(([key, states]) => [
+      key,
+      states.flatMap(({ id }) => tables.nodes.get(id) ?? []),
+    ]),
+  );
 }
 
 function isSame(a: unknown, b: unknown): boolean {

@@ -17,6 +17,7 @@ import type { TreeNode } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
 import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts';
 import { activeNodes, isRunning, subscriptionsOf, syncsSnapshots } from './xstate-internals.ts';
+import { latenessAt } from './deadlines.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
 const ENDED_KEPT = 100;
@@ -156,6 +157,7 @@ function recordOf(tree: ActorTree, node: TreeNode, listedAs: string | undefined)
     listedAs: listedAs === id ? undefined : listedAs,
     systemId: hasTreeFormat ? tree.system.systemIdOf(actor) : undefined,
     syncs: (hasTreeFormat && syncsSnapshots(actor)) || undefined,
+    late: isOpenTask(node) ? (node.stored === null ? latenessAt(tree.site) : node.stored.late) : undefined,
   }) as StoredActor;
 }
 

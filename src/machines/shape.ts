@@ -35,6 +35,9 @@ export function withShape(
   return {
     ...{ at, saved, messages, open, isLowered, reachableFormat, changesBytesMax, cancellation },
     now: () => durable.now(),
+    instance: durable.instance,
+    freeSlot: () => durable.freeSlot(),
+    setTimer: (ms, clock, run) => durable.setTimer(ms, clock, run),
     blame: (blame) => durable.blame(blame),
     commit: (changes) => durable.commit({ ...changes, chart }),
     suspend: (changes, wake) => durable.suspend({ ...changes, chart }, wake),

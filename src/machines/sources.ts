@@ -8,7 +8,7 @@ import { unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
 import { workOf } from './actors.ts';
 import type { StoredActor } from './stored.ts';
-import { isPromiseLogic, spawnedBy } from './xstate-internals.ts';
+import { ownCodeOf, isPromiseLogic, spawnedBy } from './xstate-internals.ts';
 
 /** The lookup tables of one machine. */
 export interface MachineTables {
@@ -18,7 +18,12 @@ export interface MachineTables {
   /** Every state that can be active, by its dotted path. */
   readonly paths: ReadonlyMap<string, AnyStateNode>;
   /** Every `after` by the id of its timer. */
-  readonly delays: ReadonlyMap<string, { readonly node: AnyStateNode; readonly label: string }>;
+  readonly delays: ReadonlyMap<
+    string,
+    { readonly node: AnyStateNode; readonly label: string; readonly isConstant: boolean }
+  >;
+  /** The delays of `raise` and `sendTo` that the definition gives as numbers. XState does not tell how it came by a delay. */
+  readonly constantDelays: ReadonlySet<number>;
   /** For the id of each `invoke`, the names of its actors. Several states may use one id. */
   readonly invokes: ReadonlyMap<string, ReadonlySet<string>>;
   /** The named actors, and the inline ones under names that follow from their places. */
@@ -47,6 +52,7 @@ export function tablesOf(machine: AnyStateMachine): MachineTables {
   const hasHistory = all.some(({ type }) => type === 'history');
   const named = Object.entries<unknown>(machine.implementations.actors);
   const inline = usesIn(machine).map(({ name, src }) => [name, src] as const);
+  const { delays } = machine.implementations;
   const made: MachineTables = {
     machine,
     nodes: new Map(all.map((node) => [node.id, node])),
@@ -55,9 +61,17 @@ export function tablesOf(machine: AnyStateMachine): MachineTables {
     ),
     delays: new Map(
       all.flatMap((node) =>
-        node.after.map(({ eventType, delay }) => [eventType, { node, label: labelOf(delay) }]),
+        node.after.map(({ eventType, delay }) => [
+          eventType,
+          {
+            node,
+            label: labelOf(delay),
+            isConstant: typeof (typeof delay === 'string' ? delays[delay] : delay) === 'number',
+          },
+        ]),
       ),
     ),
+    constantDelays: constantDelaysOf(machine),
     invokes,
     logics: new Map(
       [...named, ...inline].flatMap(([name, logic]) => (isLogic(logic) ? [[name, logic]] : [])),
@@ -74,6 +88,19 @@ export function tablesOf(machine: AnyStateMachine): MachineTables {
 
 function descendants(node: AnyStateNode): AnyStateNode[] {
   return [node, ...Object.values(node.states).flatMap(descendants)];
+}
+
+function constantDelaysOf(machine: AnyStateMachine): Set<number> {
+  // Inside `enqueueActions`, only the source shows them.
+  const literals = [...codeOf(machine).matchAll(/\bdelay:\s*(\d[\d_.e*\s]*)[,}]/g)].map(([, text = '']) =>
+    text.split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1),
+  );
+  const all = [
+    ...literals,
+    ...fieldsNamed('delay', machine),
+    ...Object.values(machine.implementations.delays),
+  ];
+  return new Set(all.filter((each) => typeof each === 'number'));
 }
 
 function labelOf(delay: unknown): string {
@@ -191,12 +218,21 @@ export class Sources {
 
   /** Whether a function in the machines' definitions has `instanceof` with this class. It cannot see the functions that those call. */
   testsClass(name: string): boolean {
-    this.#code ??= this.#machines()
-      .map(({ machine: { config, implementations } }) =>
-        codeIn([config, { ...implementations, actors: null }]),
-      )
-      .join('\n');
-    return [...this.#code.matchAll(/instanceof\s+(?:[\w$]+\.)*([\w$]+)/g)].some(([, each]) => each === name);
+    return [...this.#source().matchAll(/instanceof\s+(?:[\w$]+\.)*([\w$]+)/g)].some(
+      ([, each]) => each === name,
+    );
+  }
+
+  /** False if no `invoke` or spawn in the machines' definitions gives an actor this `systemId`. */
+  mayRegister(systemId: string): boolean {
+    const declared = this.#machines().flatMap(({ machine }) => fieldsNamed('systemId', machine));
+    return declared.includes(systemId) || this.#source().includes('systemId');
+  }
+
+  #source(): string {
+    return (this.#code ??= this.#machines()
+      .map(({ machine }) => codeOf(machine))
+      .join('\n'));
   }
 
   /** What is wrong with the machines' actors, and with the names in the option `actors`. */
@@ -251,11 +287,28 @@ function runsAsActorTask(logic: AnyActorLogic | undefined): boolean {
   return logic !== undefined && (kindOf(logic) === 'promise' || kindOf(logic) === 'listener');
 }
 
-/** XState's built-in actions and guards are functions that hold the user's functions as fields. */
-function codeIn(value: unknown, seen = new Set<unknown>()): string {
-  if ((typeof value !== 'object' && typeof value !== 'function') || value === null) return '';
-  if (seen.has(value) || isLogic(value)) return '';
-  seen.add(value);
-  const own = typeof value === 'function' ? Function.prototype.toString.call(value) : '';
-  return [own, ...Object.values(value).map((each) => codeIn(each, seen))].join('\n');
+/** The objects and functions of a definition. XState's built-in actions and guards are functions that hold the user's values as fields. */
+function partsOf({ config, implementations }: AnyStateMachine): object[] {
+  const { context, ...rest } = config as { readonly context?: unknown };
+  const parts = new Set<object>([
+    rest,
+    { ...implementations, actors: null },
+    [typeof context === 'function' && context],
+  ]);
+  for (const part of parts)
+    for (const { value } of Object.values<{ value?: unknown }>(Object.getOwnPropertyDescriptors(part)))
+      if (Object(value) === value && !isLogic(value)) parts.add(value as object);
+  return [...parts];
+}
+
+function fieldsNamed(name: string, machine: AnyStateMachine): unknown[] {
+  return partsOf(machine).map((part): unknown => Object.getOwnPropertyDescriptor(part, name)?.value);
+}
+
+function codeOf(machine: AnyStateMachine): string {
+  const functions = partsOf(machine).filter((part) => typeof part === 'function');
+  const builtIn = new Set(functions.flatMap(ownCodeOf));
+  return functions
+    .flatMap((each) => (builtIn.has(each) ? [] : Function.prototype.toString.call(each)))
+    .join('\n');
 }

@@ -14,6 +14,7 @@ import { taskSnapshot, type References } from './references.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
 import { deliver, STOP } from './xstate-internals.ts';
+import { eventMarksFor } from '../sdk/tasks/marked-values.ts';
 
 interface Host extends TreeView {
   readonly references: References;
@@ -41,6 +42,10 @@ export function standIn(tree: Host, node: TreeNode, logic: AnyActorLogic): AnyAc
       input = given;
       if (work !== null) return shown({ status: 'active' });
       return logic.getPersistedSnapshot(logic.getInitialSnapshot(scope, input)) as AnySnapshot;
+    },
+    restoreSnapshot: (snapshot: AnySnapshot) => {
+      input = snapshot.input;
+      return work === null ? snapshot : shown({ status: snapshot.status });
     },
     start: () => {
       const effect = tree.guarded(() =>
@@ -135,6 +140,9 @@ function send(tree: Host, node: TreeNode, work: ActorWork | null, event: AnyEven
     if (isReserved(event.type))
       throw unsupported(`sendTo cannot send ${event.type}: types that start with xstate. are reserved`);
     const message = tree.references.sent(event, 'event');
-    tree.effects.push({ kind: 'send', send: { to, message, ...versionFieldsOf(work.type) } });
+    tree.effects.push({
+      kind: 'send',
+      send: { to, message, ...eventMarksFor(work.type, event), ...versionFieldsOf(work.type) },
+    });
   }
 }

@@ -1,6 +1,7 @@
 /** What an instance keeps in the ledger: one saved value, which only the SDK, the command and the console read. */
 import type { AnyEventObject, AnyStateNode, StateValue } from 'xstate';
 import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
 
 export { MACHINE } from '../wire/messages/instances.ts';
@@ -14,15 +15,38 @@ export type Path = readonly (string | number)[];
 export type Mark = readonly [
   path: Path,
   kind:
-    | ('undefined' | 'number' | 'bigint' | 'actor' | 'same' | 'instance')
+    | ('undefined' | 'number' | 'bigint' | 'actor' | 'same' | 'instance' | 'primitive')
     | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array'),
   data?: unknown,
+  /** Of an error: `instanceof` cannot give it its class. */
+  needsListing?: true,
 ];
 
 /** A value as JSON, with marks where it is more than that. */
 export interface Serialized {
   readonly value: unknown;
   readonly marks?: readonly Mark[];
+}
+
+/** Of an actor or timer that an agent started well after the event that asked for it. See `agenda.ts`. */
+export interface Lateness {
+  /** When a live actor would have started it. */
+  readonly at: number;
+  /** How much later than in a live actor its messages come, or it fires. */
+  readonly lagMs: number;
+  /** Ledger time until which other events wait for it. Absent if they do not. */
+  readonly until?: number;
+  /** The timers whose firing has led to it. One that is set again is a repeating timer. */
+  readonly fired?: readonly string[];
+}
+
+/** Kept while an instance has late actors, to tell whether it is catching up. */
+export interface CatchUp {
+  /** When the lag was last measured, and what it was. */
+  readonly since: number;
+  readonly lagMs: number;
+  /** Time of the latest attempt. */
+  readonly seenAt: number;
 }
 
 /** A pending `after`, or a delayed `raise` or `sendTo`. */
@@ -44,6 +68,7 @@ export interface StoredTimer {
   readonly isUnhandled?: true;
   /** Another timer took over the id. As in XState, this one still fires, and `cancel` does not reach it. */
   readonly isReplaced?: true;
+  readonly late?: Lateness;
 }
 
 /** An invoked or spawned actor that runs, or to which the instance still refers. */
@@ -77,6 +102,7 @@ export interface StoredActor {
   readonly snapshot?: Serialized;
   /** The fields that were too large to keep in `snapshot`. */
   readonly omitted?: readonly string[];
+  readonly late?: Lateness;
 }
 
 /** XState's persisted snapshot, without its children. */
@@ -110,6 +136,9 @@ export interface StoredMachine extends ReadableState {
   readonly nodes?: readonly string[];
   /** The machine has been given its `cancelEvent`. */
   readonly isCleaningUp?: true;
+  /** Time of the start, while events that were stored before it are unread. */
+  readonly startedAt?: number;
+  readonly catchUp?: CatchUp;
 }
 
 /** Adds what clients cannot work out without the machine's code. An instance without tags or drops stores nothing for them. */
@@ -160,6 +189,10 @@ export function needsTreeFormat({ snapshot, timers, actors }: StoredMachine): bo
 /** The paths that fit into a report. */
 export function reportable(paths: readonly string[]): string[] {
   return paths.filter((path) => path !== '' && path.length <= NAME_LENGTH_MAX).slice(0, STATES_MAX);
+}
+
+export function isStateValue(value: unknown): value is StateValue {
+  return typeof value === 'string' || (isRecord(value) && Object.values(value).every(isStateValue));
 }
 
 /** The leaf states of a state value, as dotted paths. */

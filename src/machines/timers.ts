@@ -18,6 +18,11 @@ export function ownerOf(timer: StoredTimer): string {
   return timer.owner ?? ROOT;
 }
 
+/** The same each time that the machine sets this timer. The id of a `raise` may be computed, and the key of a child is new on each visit. */
+export function nameOfTimer({ id, event }: StoredTimer): string {
+  return event?.type ?? id;
+}
+
 export function withTimer(timers: Timers, timer: StoredTimer): Timers {
   if (timers.length >= TIMERS_MAX)
     throw new ConclaveError(

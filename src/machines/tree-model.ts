@@ -2,7 +2,21 @@
 import type { AnyActor, AnyActorLogic, AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import type { CompiledChart } from './chart.ts';
 import type { ActorKind } from './sources.ts';
-import type { StoredActor } from './stored.ts';
+import { type Lateness, type StoredActor } from './stored.ts';
+
+/** When the event of a step has happened, in ledger time. */
+export interface StepTime extends Pick<Lateness, 'until'> {
+  /** Constant delays count from it. */
+  readonly at: number;
+  /** When a live actor would have got the event. It is before `at` only for the message of a late actor, or a late timer. */
+  readonly liveAt: number;
+  /** See `Lateness`. */
+  readonly fired: readonly string[];
+  /** When the latest event from outside was stored. */
+  readonly lastEventAt: number;
+  /** Whether events may wait for the actors that the step starts. */
+  readonly waitsForActors: boolean;
+}
 
 /** The attempt in which steps run. */
 export interface StepSite {
@@ -12,6 +26,12 @@ export interface StepSite {
   readonly parent?: string | undefined;
   /** Whether the fleet can store what release 0.3.0 cannot read. */
   readonly hasTreeFormat: boolean;
+  /** Whether delays may count from `time`. In a fleet below format 5, they all count from `now`. */
+  readonly hasEventTimes: boolean;
+  /** That of the current step. Null for a migration. */
+  readonly time: StepTime | null;
+  /** Waits for asynchronous actions. */
+  awaitActions(actions: Promise<unknown>): Promise<unknown>;
   /** Ledger time. */
   now(): number;
   /** Returns a text that no other child of this task has in its key. */

@@ -20,6 +20,9 @@ import { afterFiring, dueAt, ownerOf, withoutTimers, withTimer } from './timers.
 import type { StepSite, TreeNode, TreeView } from './tree-model.ts';
 import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts';
 import * as xstate from './xstate-internals.ts';
+import { withDeadlines, type NewTimer } from './deadlines.ts';
+import { atEventTime } from './event-time.ts';
+import { marksIn, marksOf } from './sent-values.ts';
 
 /** Leaves room in a key for its unique suffix. */
 const KEY_ID_LENGTH_MAX = Math.floor((NAME_LENGTH_MAX - 32) / 2);
@@ -47,6 +50,10 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   /** Set while an actor is restored. */
   #restoredKey: string | null = null;
   #isStepping = false;
+  /** Ledger time at which the current step began to await its actions, or null. */
+  #awaitingSince: number | null = null;
+  /** A `systemId` that the current action has looked up, and that no actor can have. */
+  #unknownSystemId: string | null = null;
   /** The actors that the current step has created, and that run as tasks. */
   #newTasks = 0;
   /** Kept apart, because XState would hand it to an `onError`. */
@@ -77,16 +84,19 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     this.#newTasks = 0;
     this.#isStepping = true;
     try {
-      begin();
+      atEventTime(this.site.time?.at, begin);
       this.#check();
       while (this.#promises.length > 0) {
-        await Promise.all(this.#promises.splice(0));
+        this.#awaitingSince ??= this.site.now();
+        await this.site.awaitActions(Promise.all(this.#promises.splice(0)));
         this.#check();
       }
+      if (this.timers.length > 0) this.timers = withDeadlines(this, this.timers, this.effects);
     } catch (error) {
       throw this.#refusal === null ? error : this.#refusal.error;
     } finally {
       this.#isStepping = false;
+      this.#awaitingSince = null;
     }
   }
 
@@ -96,7 +106,11 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
   }
 
   rootSettings(): xstate.ActorSettings {
-    return { id: this.site.name ?? this.site.taskId, parent: { system: this.system } };
+    return {
+      id: this.site.name ?? this.site.taskId,
+      systemId: this.chart.systemId,
+      parent: { system: this.system },
+    };
   }
 
   /** Adds an actor that has no logic or snapshot yet. */
@@ -188,6 +202,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
 
   microstep(actor: AnyActor, { value }: AnyMachineSnapshot, isTransition: boolean): void {
     this.isHandled ||= isTransition;
+    this.#unknownSystemId = null;
     this.#count(actor, () => `the last to ${statePaths(value as StateValue).join(', ')}`);
   }
 
@@ -196,7 +211,11 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       const { key, logic } = present(this.nodeOf(source), 'owner of a timer');
       const tables = tablesOfLogic(logic);
       const after = tables?.delays.get(id);
-      const timer = { id, at: dueAt(this.site.now(), delay), label: after?.label ?? event.type };
+      const label = after?.label ?? event.type;
+      if (Number.isNaN(delay)) throw unsupported(`the delay of the timer ${label} ${advice.notANumber}`);
+      const now = this.site.now();
+      const setting = { delay, now, awaitedMs: now - (this.#awaitingSince ?? now) };
+      const timer: NewTimer = { id, at: dueAt(now, delay), label, setting };
       if (key !== ROOT) Object.assign(timer, { owner: key });
       if (after === undefined) {
         const { value, marks } = this.references.serialize(event, 'event');
@@ -221,6 +240,19 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
 
   checkLookUp(): void {
     if (!this.site.hasTreeFormat) this.refuse(needsFormat('system.get and system.getAll'));
+  }
+
+  missed(systemId: string): void {
+    if (systemId === this.chart.systemId || this.chart.sources.mayRegister(systemId)) return;
+    this.#unknownSystemId = systemId;
+    this.site.log(`no actor has the systemId ${systemId}: ${advice.rootSystemId}`);
+  }
+
+  resolved(actor: AnyActor, isSendToSelf: boolean): void {
+    const systemId = this.#unknownSystemId;
+    this.#unknownSystemId = null;
+    if (systemId !== null && isSendToSelf && actor !== this.root.actor)
+      this.refuse(unsupported(`sendTo finds no actor with the systemId ${systemId}: ${advice.rootSystemId}`));
   }
 
   lacks(method: string): never {
@@ -282,7 +314,14 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     }
     const sent = this.references.sent(event, 'event');
     const { actor, ...to } = { actor: undefined, ...address };
-    const content = actor === undefined ? { message: sent } : actorMessage({ actor, event: { value: sent } });
+    const eventMarks = marksOf(event, 'event');
+    const content =
+      actor === undefined
+        ? { message: sent, ...given({ eventMarks }) }
+        : actorMessage({
+            actor,
+            event: { value: sent, ...(eventMarks !== undefined && { marks: marksIn(eventMarks) }) },
+          });
     this.effects.push({
       kind: 'send',
       send: { to, ...content, ...versionFieldsAt(target), ...given({ orStart }) },

@@ -15,6 +15,10 @@ export const advice = {
     'is an actor of this process, which cannot be stored: spawn it in the machine, or use named(type, name)',
   subscribed:
     'has a subscriber, which cannot be stored: instead of subscribe and on, use onSnapshot, syncSnapshot or sendParent',
+  notANumber:
+    'is NaN: check the values that it is computed from; a date that came as JSON is text, and needs new Date(text)',
+  rootSystemId:
+    "if it is that of the instance's own machine, give it to defineMachine as the option systemId",
   late: 'was sent after its action had returned, and is lost: return a promise from the action, or use a delay or fromCallback',
 } as const;
 

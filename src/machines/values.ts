@@ -1,17 +1,20 @@
 /**
  * Values inside an instance. Each is stored as the JSON that readers outside get, with marks at the places where that JSON is not the
  * value: a `Date`, a `Map`, a reference to an actor, and so on. A value that is plain data has no marks.
+ *
+ * Agents and clients of release 0.4.0 fail at a kind of mark that they do not know. So an omitted value is an `undefined` with data,
+ * `Headers` are an `instance`, and the mark `primitive` lies below its JSON, where they do not look.
  */
-import { isAddress } from './actors.ts';
 import { fieldNameOf } from '../compat/values.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { reservedKeys } from '../lib/reserved-keys.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { isError, lostClassOf, restored, storedError } from '../sdk/steps/errors/stored-error.ts';
+import { isError, lostClassOf, storedError } from '../sdk/steps/errors/stored-error.ts';
 import { hasLoneSurrogate, hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import type { Mark, Serialized, Path } from './stored.ts';
 import { unsupported } from './unsupported.ts';
+import { behind, convertibleOf, type Convertible, type OmittedValue } from './placeholders.ts';
 
 export interface Serializer {
   /** The JSON of a reference to an actor, with what finds the actor again if the JSON does not. Undefined for any other object. */
@@ -21,14 +24,8 @@ export interface Serializer {
   ): { readonly json: unknown; readonly key?: string } | undefined;
   /** The value at `field` comes back without its class. */
   losesClass(name: string, field: string): void;
-}
-
-export interface Deserializer {
-  /** `key` is undefined for a reference that has no mark. */
-  referenceTo(json: unknown, key: string | undefined): unknown;
-  /** Gives an address the methods of a reference. */
-  revived(address: object): object;
-  readonly errors: readonly ErrorClass[];
+  /** An object that converts itself, such as a decimal, comes back as its JSON, and not as a placeholder. */
+  readonly prefersJson?: true;
 }
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
@@ -41,10 +38,30 @@ export function serialize(
   return new Serialization(value, field, serializer, errors).result();
 }
 
+/**
+ * For what an actor returns, throws or sends. Its effect has happened, and the machine may never read the value. So each part that
+ * cannot be stored is left out, and is refused only where it is used.
+ */
+export function serializeResult(
+  ...[value, field, serializer, errors]: Parameters<typeof serialize>
+): Serialized {
+  try {
+    return serialize(value, field, serializer, errors);
+  } catch {
+    return new Serialization(value, field, serializer, errors).partialResult();
+  }
+}
+
+/** HTTP and database clients keep their credentials in fields of these names, which are therefore stored whole or not at all. */
+const clientFields = /^(_.*|config|options|request|req|client|connection)$/;
+const responseFields = ['status', 'statusText', 'ok', 'url', 'redirected', 'type', 'headers'] as const;
+/** The name in the mark of `Headers`. No class can have it. */
+export const HEADERS = '[object Headers]';
+const PRIMITIVE = 'valueOf';
 /** Bounds the work for a value that holds the same objects many times. */
 const VALUES_MAX = 8_000_000;
 /** The objects that stand for instances of classes, each with its mark's data. */
-const flattened = new WeakMap<object, readonly string[]>();
+export const flattened = new WeakMap<object, readonly string[]>();
 
 class Serialization {
   readonly #value: unknown;
@@ -55,10 +72,13 @@ class Serialization {
   readonly #marks: Mark[] = [];
   /** For each object, where it was first seen. Paths share their beginnings, so that this costs little. */
   readonly #places = new Map<object, Place>();
+  /** The keys of `#places`, in order. */
+  readonly #seen: object[] = [];
   #place: Place = null;
   /** Above 0 inside an object that has been seen before, whose marks are at its first place. */
   #repeating = 0;
   #count = 0;
+  #mayOmit = false;
 
   constructor(value: unknown, field: string, serializer: Serializer, errors: readonly ErrorClass[]) {
     this.#value = value;
@@ -70,6 +90,11 @@ class Serialization {
   result(): Serialized {
     const value = this.#any(this.#value);
     return this.#marks.length === 0 ? { value } : { value, marks: this.#marks };
+  }
+
+  partialResult(): Serialized {
+    this.#mayOmit = true;
+    return this.result();
   }
 
   readonly #where = (): string => [this.#field, ...this.#path].join('.');
@@ -109,15 +134,59 @@ class Serialization {
       case 'undefined':
         return this.#mark(null, 'undefined');
       case 'object':
-        return value === null ? null : this.#object(value);
+      case 'function':
+        if (value === null) return null;
+        return this.#mayOmit ? this.#objectOrOmitted(value) : this.#object(value);
       default:
-        throw unsupported(
-          `${this.#where()} is a ${typeof value}, which cannot be stored: keep a name or plain data there, and the code in setup()`,
-        );
+        throw this.#notData(value);
     }
   }
 
+  #notData(value: unknown): Error {
+    return unsupported(
+      `${this.#where()} is a ${typeof value}, which cannot be stored: keep a name or plain data there, and the code in setup()`,
+    );
+  }
+
+  #objectOrOmitted(value: object): unknown {
+    const [depth, marks, places, place, repeating] = [
+      this.#path.length,
+      this.#marks.length,
+      this.#seen.length,
+      this.#place,
+      this.#repeating,
+    ];
+    this.#mayOmit = !clientFields.test(String(this.#path.at(-1))) && !('emit' in value && 'on' in value);
+    try {
+      return this.#object(value);
+    } catch (error) {
+      if (this.#count > VALUES_MAX && depth > 0) throw error;
+      [this.#path.length, this.#marks.length, this.#place, this.#repeating] = [
+        depth,
+        marks,
+        place,
+        repeating,
+      ];
+      for (const each of this.#seen.splice(places)) this.#places.delete(each);
+      return this.#placeholder({ name: typeof value === 'function' ? 'function' : classNameOf(value) });
+    } finally {
+      this.#mayOmit = true;
+    }
+  }
+
+  #placeholder(original: Convertible | OmittedValue): unknown {
+    if (!('json' in original)) return this.#mark(null, 'undefined', original.name);
+    const { name, json, text, primitive } = original;
+    this.#path.push(PRIMITIVE);
+    this.#mark(json, 'primitive', [name, text, typeof primitive, String(primitive)]);
+    this.#path.pop();
+    return json;
+  }
+
   #object(value: object): unknown {
+    const original = behind(value);
+    if (original !== undefined) return this.#placeholder(original);
+    if (typeof value === 'function') throw this.#notData(value);
     const isPlain = Array.isArray(value) || isPlainObject(value);
     const reference = isPlain ? undefined : this.#serializer.referenceIn(value, this.#where);
     if (reference !== undefined)
@@ -129,8 +198,10 @@ class Serialization {
     const outer = this.#place;
     const first = this.#places.get(value);
     this.#place = { outer, value, step: this.#path[this.#path.length - 1] ?? '' };
-    if (first === undefined) this.#places.set(value, this.#place);
-    else this.#repeat(value, outer, first);
+    if (first === undefined) {
+      this.#places.set(value, this.#place);
+      this.#seen.push(value);
+    } else this.#repeat(value, outer, first);
     const json = isPlain ? this.#plain(value) : this.#special(value);
     if (first !== undefined) this.#repeating -= 1;
     this.#place = outer;
@@ -149,7 +220,8 @@ class Serialization {
     const lost = flattened.get(value);
     if (lost !== undefined) return this.#mark(this.#fields(value), 'instance', lost);
     // Its own rules apply to an object that has `toJSON` or symbols.
-    const isOdd = typeof (value as { toJSON?: unknown }).toJSON === 'function' || hasSymbols(value);
+    const isOdd =
+      typeof (value as { toJSON?: unknown }).toJSON === 'function' || (!this.#mayOmit && hasSymbols(value));
     return isOdd ? this.#converted(value, 'object with toJSON') : this.#fields(value);
   }
 
@@ -174,9 +246,16 @@ class Serialization {
 
   #special(value: object): unknown {
     if (isError(value)) return this.#error(value);
-    const name = (value.constructor as { readonly name?: string } | undefined)?.name ?? '';
+    const name = classNameOf(value);
     // By tag, since a value may come from another realm.
     const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+    if (tag === 'Headers')
+      return this.#mark(
+        Object.fromEntries([...(value as Headers).keys()].map((key) => [key, (value as Headers).get(key)])),
+        'instance',
+        [HEADERS],
+      );
+    if (tag === 'Response') return this.#response(value as Response);
     if (name !== tag && !Buffer.isBuffer(value)) return this.#instance(value, name, tag);
     switch (name) {
       case 'Date':
@@ -193,6 +272,13 @@ class Serialization {
       default:
         return this.#converted(value, name);
     }
+  }
+
+  /** Its body is a stream, and is not stored. */
+  #response(response: Response): unknown {
+    const fields = Object.fromEntries(responseFields.map((key) => [key, response[key]]));
+    const members = membersOf(response).filter((each) => !(each in fields));
+    return this.#mark(this.#fields(fields), 'instance', ['Response', ...members]);
   }
 
   /** An object if the keys can be names of fields, and otherwise a list of pairs. */
@@ -214,7 +300,7 @@ class Serialization {
 
   #error(error: Error): unknown {
     const stored = storedError(error);
-    const lost = lostClassOf(stored, this.#errors);
+    const lost = isFoundByInstanceof(error) ? null : lostClassOf(stored, this.#errors);
     if (lost !== null) this.#serializer.losesClass(lost, this.#where());
     let json: unknown;
     try {
@@ -223,7 +309,9 @@ class Serialization {
       // Its cause is not data.
       json = [error.name, error.message, null];
     }
-    return this.#mark(json, 'Error', stored);
+    if (lost === null) return this.#mark(json, 'Error', stored);
+    if (this.#repeating === 0) this.#marks.push([[...this.#path], 'Error', stored, true]);
+    return json;
   }
 
   /** Keeps the fields, and the names of the methods and getters, so that using one fails with advice. */
@@ -236,8 +324,10 @@ class Serialization {
   #converted(value: object, name: string): unknown {
     const json = asSent(value, this.#where());
     this.#serializer.losesClass(name, this.#where());
-    const members = membersOf(value).filter((each) => !isRecord(json) || !(each in json));
-    return isRecord(json) ? this.#mark(json, 'instance', [name, ...members]) : json;
+    if (isRecord(json))
+      return this.#mark(json, 'instance', [name, ...membersOf(value).filter((each) => !(each in json))]);
+    const convertible = this.#serializer.prefersJson ? undefined : convertibleOf(value, name, json);
+    return convertible === undefined ? json : this.#placeholder(convertible);
   }
 }
 
@@ -245,6 +335,16 @@ type Place = { readonly outer: Place; readonly value: object; readonly step: str
 
 function pathOf(place: Place): Path {
   return place === null || place.outer === null ? [] : [...pathOf(place.outer), place.step];
+}
+
+function classNameOf(value: object): string {
+  return (value.constructor as { readonly name?: string } | undefined)?.name ?? '';
+}
+
+/** A restored error gets its class through a method of `Error`, which only a class that was declared with `extends` inherits. */
+function isFoundByInstanceof({ constructor }: Error): boolean {
+  const inherits = Object.prototype.isPrototypeOf.call(Error, constructor) && Object.isExtensible(Error);
+  return inherits || Object.hasOwn(constructor, Symbol.hasInstance);
 }
 
 /** The methods and getters that a copy of the fields lacks. */
@@ -261,120 +361,8 @@ function membersOf(value: object): string[] {
   return [...names].filter((name) => !['constructor', 'toJSON', 'then'].includes(name));
 }
 
-function put(object: Record<string, unknown>, key: string, value: unknown): void {
+export function put(object: Record<string, unknown>, key: string, value: unknown): void {
   if (!reservedKeys.has(key)) object[key] = value;
   // Assigning to `__proto__` would change the prototype.
   else Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true });
-}
-
-/** The marks at one place and below it. */
-interface MarkNode {
-  mark?: Mark;
-  readonly below: Map<string, MarkNode>;
-  made?: { readonly value: unknown };
-}
-
-/** Returns a new value each time, which the machine may mutate. */
-export function deserialize(
-  { value, marks }: Serialized,
-  field: string,
-  deserializer: Deserializer,
-): unknown {
-  if (marks === undefined) return copyOf(value, deserializer);
-  const root: MarkNode = { below: new Map() };
-  const nodeAt = (path: Path): MarkNode =>
-    path.reduce((node: MarkNode, step) => {
-      const next = node.below.get(String(step)) ?? { below: new Map() };
-      node.below.set(String(step), next);
-      return next;
-    }, root);
-  for (const mark of marks) {
-    nodeAt(mark[0]).mark = mark;
-    if (mark[1] === 'same') nodeAt(mark[2] as Path);
-  }
-  const jsonAt = (path: Path): unknown => path.reduce((json, step) => Reflect.get(Object(json), step), value);
-  const make = (json: unknown, node: MarkNode | undefined): unknown => {
-    if (node === undefined) return copyOf(json, deserializer);
-    const [path = [], kind, data] = node.mark ?? [];
-    const contents = (): unknown => {
-      if (Array.isArray(json)) return json.map((each, i) => make(each, node.below.get(String(i))));
-      if (!isRecord(json)) return json;
-      const copy = {};
-      for (const key of new Set([...Object.keys(json), ...node.below.keys()]))
-        put(copy, key, make(json[key], node.below.get(key)));
-      return copy;
-    };
-    if (kind === 'same') return make(jsonAt(data as Path), nodeAt(data as Path));
-    const where = (): string => [field, ...path].join('.');
-    node.made ??= {
-      value: kind === undefined ? contents() : makers[kind]({ json, data, contents, where, deserializer }),
-    };
-    return node.made.value;
-  };
-  return make(value, root);
-}
-
-function copyOf(json: unknown, deserializer: Deserializer): unknown {
-  if (typeof json !== 'object' || json === null) return json;
-  if (Array.isArray(json)) return json.map((each) => copyOf(each, deserializer));
-  const fields = json as Readonly<Record<string, unknown>>;
-  if (fields['xstate$$type'] === 1 && typeof fields['id'] === 'string')
-    return deserializer.referenceTo(json, undefined);
-  const copy = {};
-  for (const key of Object.keys(fields)) put(copy, key, copyOf(fields[key], deserializer));
-  return isAddress(copy) && !('send' in copy) && !('getSnapshot' in copy) ? deserializer.revived(copy) : copy;
-}
-
-interface Marked {
-  readonly json: unknown;
-  readonly data: unknown;
-  /** The list or object that `json` is, with its items deserialized. */
-  readonly contents: () => unknown;
-  readonly where: () => string;
-  readonly deserializer: Deserializer;
-}
-
-const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unknown>> = {
-  undefined: () => undefined,
-  number: ({ data }) => Number(data),
-  bigint: ({ json }) => BigInt(json as string | number),
-  Date: ({ json }) => new Date((json as string | null) ?? NaN),
-  RegExp: ({ json }) => new RegExp(...(json as [string, string])),
-  URL: ({ json }) => new URL(json as string),
-  Buffer: ({ json }) => Buffer.from(json as number[]),
-  Uint8Array: ({ json }) => Uint8Array.from(json as number[]),
-  Set: ({ contents }) => new Set(contents() as unknown[]),
-  Map: ({ data, contents, deserializer }) => {
-    const held = contents() as [unknown, unknown][] | Record<string, unknown>;
-    if (Array.isArray(held)) return new Map(held);
-    const keys =
-      data === undefined
-        ? Object.keys(held)
-        : (deserialize(data as Serialized, '', deserializer) as unknown[]);
-    return new Map(keys.map((key) => [key, held[String(key)]]));
-  },
-  Error: ({ data, deserializer }) => restored(data, deserializer.errors),
-  actor: ({ json, data, deserializer }) => deserializer.referenceTo(json, data as string),
-  instance: ({ data, contents, where }) => {
-    const object = contents() as object;
-    const [name, ...members] = data as string[];
-    flattened.set(object, data as string[]);
-    return withoutMembers(object, members, (member) => {
-      throw unsupported(
-        `${where()} was a ${name}, and ${member} is not stored with it: keep plain data there, and build the ${name} where it is used`,
-      );
-    });
-  },
-};
-
-/** Makes reading these members call `refuse`. They are not enumerable, so copying the object does not read them. */
-export function withoutMembers<T extends object>(
-  object: T,
-  members: readonly string[],
-  refuse: (member: string) => never,
-): T {
-  for (const member of members)
-    if (!Object.hasOwn(object, member))
-      Object.defineProperty(object, member, { get: () => refuse(member), configurable: true });
-  return object;
 }

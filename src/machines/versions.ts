@@ -1,5 +1,5 @@
 /** Migrates an instance that an earlier version stored. */
-import type { AnyActor, AnyStateNode } from 'xstate';
+import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { present } from '../lib/assert.ts';
@@ -12,9 +12,10 @@ import { save } from './save.ts';
 import { cancelOf } from './stand-ins.ts';
 import { ROOT, type StoredActor, type StoredMachine } from './stored.ts';
 import { ownerOf } from './timers.ts';
-import type { StepSite } from './tree-model.ts';
+import { type TreeNode, type StepSite } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
-import { serialize, deserialize, type Serializer, type Deserializer } from './values.ts';
+import { serialize, type Serializer } from './values.ts';
+import { deserialize, type Deserializer } from './deserialize.ts';
 import { activeNodes, newActor } from './xstate-internals.ts';
 
 /**
@@ -59,14 +60,7 @@ function complete(tree: ActorTree, active: readonly AnyStateNode[]): void {
   tree.timers = tree.timers.filter(
     ({ id, event, owner }) => (event ?? owner) !== undefined || afters.some((each) => each.eventType === id),
   );
-  const scope = { context: snapshot.context as unknown, event: { type: 'xstate.init' }, self };
-  const resolved = (value: unknown): unknown =>
-    typeof value === 'function' ? (value as (argument: unknown) => unknown)(scope) : value;
-  for (const { eventType: id, delay } of afters) {
-    if (tree.timers.some((timer) => timer.id === id && timer.owner === undefined)) continue;
-    const ms = resolved(typeof delay === 'string' ? chart.machine.implementations.delays[delay] : delay);
-    tree.schedule({ source: self, target: self, event: { type: id }, delay: Number(ms), id });
-  }
+  setMissingTimers(tree, tree.root);
   const children = snapshot.children as Record<string, AnyActor>;
   const missing = active.flatMap((node) => node.invoke).filter(({ id }) => !Object.hasOwn(children, id));
   const started = missing.map(({ id, src, input, systemId, onSnapshot }) => {
@@ -78,9 +72,28 @@ function complete(tree: ActorTree, active: readonly AnyStateNode[]): void {
       parent: self,
       syncSnapshot: onSnapshot !== undefined,
     };
-    return (children[id] = newActor(logic, { ...settings, input: resolved(input) }));
+    return (children[id] = newActor(logic, { ...settings, input: resolvedFor(self, input) }));
   });
   for (const actor of started) actor.start();
+}
+
+/** Starts each `after` of this machine's active states that has no timer. */
+export function setMissingTimers(tree: ActorTree, { actor: self, key }: TreeNode): void {
+  const snapshot = self.getSnapshot() as AnyMachineSnapshot;
+  const { delays } = (snapshot.machine as AnyStateMachine).implementations;
+  for (const node of activeNodes(snapshot))
+    for (const { eventType: id, delay } of node.after as { eventType: string; delay: unknown }[]) {
+      if (tree.timers.some((timer) => timer.id === id && ownerOf(timer) === key)) continue;
+      const ms = resolvedFor(self, typeof delay === 'string' ? delays[delay] : delay);
+      tree.schedule({ source: self, target: self, event: { type: id }, delay: Number(ms ?? 0), id });
+    }
+}
+
+/** A delay or an input, which may be a function of the context. */
+function resolvedFor(self: AnyActor, value: unknown): unknown {
+  if (typeof value !== 'function') return value;
+  const { context } = self.getSnapshot() as { readonly context: unknown };
+  return (value as (argument: unknown) => unknown)({ context, event: { type: 'xstate.init' }, self });
 }
 
 /** To `migrate`, a reference to an actor is an object that it can move, and nothing else. */

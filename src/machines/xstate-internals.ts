@@ -59,6 +59,8 @@ export interface SystemHost {
   log(...values: unknown[]): void;
   /** Throws if actors cannot be found by `systemId`. */
   checkLookUp(): void;
+  /** `system.get` has found no actor. */
+  missed?(systemId: string): void;
   /** The machine has called a method of the system that this one lacks. */
   lacks(method: string): never;
 }
@@ -81,7 +83,11 @@ export class System {
     cancel: (source: AnyActor, id = '') => this.#host.cancel(source, id),
     cancelAll: (source: AnyActor) => this.#host.cancel(source),
   };
-  readonly get = (systemId: string): AnyActor | undefined => this.#lookUp().get(systemId);
+  readonly get = (systemId: string): AnyActor | undefined => {
+    const actor = this.#lookUp().get(systemId);
+    if (actor === undefined) this.#host.missed?.(systemId);
+    return actor;
+  };
   readonly getAll = (): Record<string, AnyActor> => Object.fromEntries(this.#lookUp());
   readonly start = ignore;
   readonly _logger = (...values: unknown[]): void => this.#host.log(...values);
@@ -148,6 +154,7 @@ export interface ActorSettings {
   readonly systemId?: string | undefined;
   readonly syncSnapshot?: boolean | undefined;
   readonly input?: unknown;
+  readonly snapshot?: unknown;
 }
 
 export function newActor(logic: AnyActorLogic, settings: ActorSettings): AnyActor {
@@ -222,6 +229,8 @@ export interface ActionHooks {
   isGone(actor: unknown): boolean;
   /** `spawnChild` has named an actor that the machine does not have. */
   spawnedUnknown(src: unknown): void;
+  /** Called after each action is resolved. XState turns a `sendTo` without a target into one to its sender. */
+  resolved?(actor: AnyActor, isSendToSelf: boolean): void;
 }
 
 export function watchActions(actor: AnyActor, hooks: ActionHooks): void {
@@ -229,7 +238,12 @@ export function watchActions(actor: AnyActor, hooks: ActionHooks): void {
   const execute = scope.actionExecutor;
   scope.actionExecutor = (action: ExecutableActionObject) => {
     const exec = action.exec as ((info: unknown, params: unknown) => unknown) | undefined;
-    const params = action.params as { readonly actorRef?: unknown; readonly src?: unknown };
+    const params = action.params as {
+      readonly actorRef?: unknown;
+      readonly src?: unknown;
+      readonly to?: unknown;
+    };
+    hooks.resolved?.(actor, action.type === 'xstate.sendTo' && params.to === actor);
     if (action.type === 'xstate.spawnChild' && params.actorRef === undefined)
       hooks.spawnedUnknown(params.src);
     if (action.type === 'xstate.stopChild' && hooks.isGone(params)) return;
@@ -251,6 +265,12 @@ export function setActiveNodes(snapshot: AnyMachineSnapshot, nodes: AnyStateNode
 export function spawnedBy(action: unknown): unknown {
   const { type, src } = (typeof action === 'function' ? action : {}) as { type?: unknown; src?: unknown };
   return type === 'xstate.spawnChild' ? src : undefined;
+}
+
+/** The functions that XState itself puts on a built-in action. */
+export function ownCodeOf(action: object): unknown[] {
+  const { resolve, execute } = action as { resolve?: unknown; execute?: unknown };
+  return [resolve, execute];
 }
 
 /** Whether the logic comes from `fromPromise`, which only its behaviour tells. */

@@ -1,9 +1,7 @@
 /** Promises, callbacks, observables and separate instances as actors, in a simulated fleet. */
 import { describe, expect, test } from 'vitest';
 import {
-  assign,
   createMachine,
-  forwardTo,
   fromCallback,
   fromEventObservable,
   fromObservable,
@@ -11,66 +9,10 @@ import {
   sendParent,
   sendTo,
 } from 'xstate';
-import { defineMachine, fromTask } from '../../src/machines/index.ts';
+import { fromTask } from '../../src/machines/index.ts';
 import { handlersOf } from '../../src/sdk/options/options.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
-
-const log = { debug() {}, info() {}, warn() {}, error() {} };
-const never = () => new Promise<never>(() => undefined);
-const note = (pick: (args: any) => unknown) =>
-  assign((args: any) => ({ notes: [...args.context.notes, pick(args)] }));
-const typeOf = (name: string, config: any, actors: any = {}, options: any = {}) =>
-  defineMachine(name, createMachine({ context: { notes: [] }, ...config }, { actors }), options);
-
-/** One agent with one slot, and an instance named `one`. */
-async function running(thing: any, ...others: any[]) {
-  const simulation = simulateFleet({ seed: 1 });
-  const tasks = [thing, ...others].map((each) => each.handle());
-  const join = (id: string, more = {}) => simulation.joinFleet({ id, log, tasks, ...more });
-  const ada = await join('ada');
-  const fleet = await simulation.connectFleet({ log });
-  const { id } = await fleet.submit(thing, null, { name: 'one', maxRetries: 0 });
-  const instance: any = fleet.named(thing, 'one');
-  const after = async (ms: number, ...events: string[]) => {
-    for (const type of events) await instance.send({ type });
-    await simulation.pass(ms);
-    const { value, context } = await instance.snapshot();
-    expect(simulation.report().ok).toBe(true);
-    return { value, notes: context.notes };
-  };
-  const actorTasks = async () => (await fleet.tasks({ type: 'thing:actor' })).tasks;
-  await simulation.pass(1_000);
-  return { ...simulation, ada, join, fleet, id, instance, after, actorTasks };
-}
-
-const invoking = (src: unknown, more: object = {}, options: object = {}) =>
-  typeOf(
-    'thing',
-    {
-      initial: 'working',
-      states: {
-        working: {
-          invoke: {
-            id: 'it',
-            src: 'work',
-            input: ({ self }: any) => ({ when: new Date(5), parent: self }),
-            onDone: {
-              target: 'done',
-              actions: note(({ event }) => event.output?.get?.('ms') ?? event.output),
-            },
-            onError: { target: 'failed', actions: note(({ event }) => event.error.message) },
-          },
-          on: { leave: 'left', ping: { actions: forwardTo('it') }, pong: { actions: note(() => 'pong') } },
-          ...more,
-        },
-        done: {},
-        failed: {},
-        left: {},
-      },
-    },
-    { work: src },
-    options,
-  );
+import { invoking, log, never, note, running, typeOf } from './support/in-fleet.ts';
 
 describe('a promise', () => {
   test('gets rich input, returns rich output, and writes what it emits', async () => {
@@ -108,9 +50,10 @@ describe('a promise', () => {
     expect([(await after(60_000)).notes, runs]).toEqual([[[true, 7, 'RangeError']], 1]);
   });
 
-  test('whose error has a class that the machine tests and does not list fails the instance', async () => {
-    class Declined extends Error {}
-    const src = fromPromise(() => Promise.reject(new Declined('no')));
+  test('whose error has an unlisted class without extends, which the machine tests, fails the instance', async () => {
+    function Declined() {}
+    Object.setPrototypeOf(Declined.prototype, Error.prototype);
+    const src = fromPromise(() => Promise.reject(new (Declined as any)() as Error));
     const guard = ({ event }: any) => event.error instanceof Declined;
     const { fleet, id } = await running(typeOf('thing', { invoke: { src, onError: [{ guard }, {}] } }));
     expect((await fleet.task(id)).error?.message).toMatch(/is a Declined, .* the option errors/);
@@ -171,7 +114,8 @@ describe('a promise', () => {
   test.each([
     [({ system }: any) => system.get('x'), 'system.get is not available in the actor it'],
     [({ self }: any) => self.send({ type: 'x' }), 'self.send is not available in the actor it'],
-    [() => ({ call: () => 1 }), 'it.output.call is a function'],
+    [({ self }: any) => self._parent.getSnapshot(), 'the snapshot of another actor is not available'],
+    [() => Symbol('done'), 'it.output is a symbol'],
   ])('that does what it cannot fails the instance, whatever onError says: %#', async (run, message) => {
     const { fleet, id } = await running(invoking(fromPromise(async (args) => run(args))));
     expect(await fleet.task(id)).toMatchObject({
@@ -210,16 +154,6 @@ describe('a promise', () => {
     await fleet.resume('type:thing:actor');
     expect(await after(5_000)).toEqual({ value: 'done', notes: ['new'] });
     expect((await actorTasks())[0]!.attempts.map(({ agent }) => agent)).toEqual(['a-old', 'b-new']);
-  });
-
-  test('over the first 100 of an agent uses a slot', async () => {
-    let runs = 0;
-    const src = fromPromise(() => ((runs += 1), never()));
-    const { after } = await running(
-      typeOf('thing', { invoke: Array.from({ length: 110 }, () => ({ src })) }),
-    );
-    await after(1_000);
-    expect(runs).toBe(101);
   });
 
   test('whose output is too large fails the instance', async () => {

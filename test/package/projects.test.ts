@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fileSchema } from '../../src/cli/commands/config.ts';
-import { otherNode } from '../support/other-runtimes.ts';
-import { installPackage } from '../support/packed-package.ts';
+import { otherNode, otherXState } from '../support/other-runtimes.ts';
+import { installPackage, packedArchive } from '../support/packed-package.ts';
 
 const root = join(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'conclave-projects-'));
@@ -171,6 +171,23 @@ test.for([22, 24])('the same programs run on Node %i', async (version, { skip })
   for (const kind of kinds) expect(await run(node, await compiledProject(kind))).toBe(printed);
 });
 
+// The other projects name no XState, and so have the newest.
+test('a project with the oldest XState shares it with the package, and its typed machine compiles and runs', async ({
+  skip,
+}) => {
+  const version = '5.19.0';
+  if ((await otherXState(version)) === null) skip();
+  const cwd = mkdtempSync(join(folder, 'old-xstate-'));
+  write(cwd, 'package.json', { name: 'theirs', private: true, dependencies: { xstate: version } });
+  await execa(
+    'npm',
+    ['install', '--prefer-offline', '--ignore-scripts', '--no-audit', await packedArchive()],
+    { cwd },
+  );
+  const project = await compile('CommonJS', cwd);
+  expect((await execa(process.execPath, ['dist/machine.js'], { cwd: project })).stdout).toBe('42 true');
+});
+
 /** The folder of the project. It is compiled for the first test that asks. */
 function compiledProject(kind: Kind): Promise<string> {
   const project = compiled.get(kind) ?? compile(kind);
@@ -178,9 +195,9 @@ function compiledProject(kind: Kind): Promise<string> {
   return project;
 }
 
-async function compile(kind: Kind): Promise<string> {
+async function compile(kind: Kind, holder = installed): Promise<string> {
   const { type, ...options } = projects[kind];
-  const project = join(installed, kind.replaceAll(' ', '-'));
+  const project = join(holder, kind.replaceAll(' ', '-'));
   mkdirSync(join(project, 'node_modules'), { recursive: true });
   write(project, 'package.json', { name: 'theirs', private: true, type });
   symlinkSync(join(root, 'node_modules/@types'), join(project, 'node_modules/@types'));

@@ -7,6 +7,7 @@
  */
 export const actorRoles = ['promise', 'listener', 'machine'] as const;
 export type ActorRole = (typeof actorRoles)[number];
+export type RunningRole = Exclude<ActorRole, 'machine'>;
 
 /** The type of a machine's promises and listeners is its own with this ending. */
 export const ACTOR_SUFFIX = ':actor';
@@ -21,12 +22,19 @@ export const ACTOR_ERROR = 'error';
 /** How long a stopped actor has to start and to take its last messages. */
 export const STOPPED_ACTOR_MS = 3_600_000;
 /**
- * Promises that an agent runs without using a slot. If each took one, it could keep its own instance from taking the timeout that
- * should end it.
+ * How many listeners an agent runs without using a slot, and how many promises and asynchronous actions. If each took one, it could
+ * keep its own instance from taking the timeout that should end it. They are bounded because heartbeats list them all.
  */
-export const FREE_PROMISES = 100;
-/** Listeners that an agent runs without using a slot. Its heartbeats list them all. */
-export const FREE_LISTENERS = 5_000;
+export const SLOTLESS_MAX = 5_000;
+/** The bound for promises in format 4. */
+const SLOTLESS_PROMISES_MAX = 100;
+
+/** An actor is late if it begins this long after the event that started it. Less is the ordinary cost of running it as a task. */
+export const LATE_ACTOR_MS = 50;
+/** The longest time that an event waits for a late actor, and that an actor waits for its turn to start. */
+export const ACTOR_WAIT_MS = 10_000;
+/** Characters of the marks of one input or event: see `src/machines/sent-values.ts`. */
+export const MARKS_LENGTH_MAX = 65_536;
 
 /** Whether a message of this type is one of XState's own, which agents before release 0.4.0 would drop. */
 export function isXStateType(type: string | null): boolean {
@@ -36,18 +44,42 @@ export function isXStateType(type: string | null): boolean {
 /** `promise` or `listener` if the task runs such an actor. */
 export function runningRoleOf(spec: {
   readonly parent?: { readonly actor?: ActorRole };
-}): 'promise' | 'listener' | undefined {
+}): RunningRole | undefined {
   const role = spec.parent?.actor;
   return role === 'machine' ? undefined : role;
 }
 
-/** How many slots these attempts leave free, given how many of them run promises and listeners. */
-export function slotlessOf({
-  promises = 0,
-  listeners = 0,
-}: {
-  readonly promises?: number;
-  readonly listeners?: number;
-}): number {
-  return Math.min(listeners, FREE_LISTENERS) + Math.min(promises, FREE_PROMISES);
+/** How many of an agent's attempts may run without a slot, by kind. A count of zero is absent. */
+export interface SlotlessCounts {
+  /** Only in format 4. */
+  promises?: number;
+  /** Format 4. */
+  listeners?: number;
+  /** Promises, and instances that await an asynchronous action. Format 5. */
+  waits?: number;
+}
+
+/** How many of these attempts use no slot. */
+export function slotlessOf({ promises = 0, listeners = 0, waits = 0 }: Readonly<SlotlessCounts>): number {
+  return (
+    Math.min(promises, SLOTLESS_PROMISES_MAX) +
+    Math.min(listeners, SLOTLESS_MAX) +
+    Math.min(waits, SLOTLESS_MAX)
+  );
+}
+
+const noRoles: readonly RunningRole[] = [];
+
+/** The roles of which an agent takes no more. Actors beyond the bounds use slots, but never the last one, which their instances need. */
+export function fullRolesOf(
+  member: Readonly<SlotlessCounts> & { readonly profile: { readonly slots: number } },
+): readonly RunningRole[] {
+  const { promises = 0, listeners = 0, waits = 0, profile } = member;
+  const hasAllPromises = promises >= SLOTLESS_PROMISES_MAX || waits >= SLOTLESS_MAX;
+  const hasAllListeners = listeners >= SLOTLESS_MAX;
+  if (!hasAllPromises && !hasAllListeners) return noRoles;
+  const inSlots = promises + listeners + waits - slotlessOf(member);
+  if (inSlots + 1 < profile.slots) return noRoles;
+  if (hasAllPromises && hasAllListeners) return ['promise', 'listener'];
+  return [hasAllPromises ? 'promise' : 'listener'];
 }

@@ -5,7 +5,7 @@
  * I4  A task is in `held` of the member that its current attempt is assigned to, and of no other.
  * I5  `counts` equals a recount of the records, and its lifetime counters never decrease.
  */
-import { slotlessOf } from './actor-tasks.ts';
+import { type SlotlessCounts, slotlessOf } from './actor-tasks.ts';
 import type { TaskVersions } from '../versions/versions.ts';
 import type {
   AttemptEnd,
@@ -40,7 +40,7 @@ export type MemberStatus = (typeof memberStates)[number];
 export type TaskStatus = (typeof taskStatuses)[number];
 export type EndStatus = (typeof endStatuses)[number];
 
-export interface Member {
+export interface Member extends SlotlessCounts {
   readonly id: AgentId;
   incarnation: Incarnation;
   profile: Profile;
@@ -60,9 +60,6 @@ export interface Member {
   completed: number;
   /** The last ledger time at which it ran more than one handler, or 0 if it never did. */
   sharedUntil: number;
-  /** How many tasks in `held` run promises and listeners of statecharts. Absent if none. Format 4. */
-  promises?: number;
-  listeners?: number;
 }
 
 export interface Attempt {

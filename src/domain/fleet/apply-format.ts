@@ -6,6 +6,7 @@ import { FORMAT_LATEST, formatTable, type FormatNumber } from '../base/format-ta
 import type { FleetState } from '../base/state.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { adoptKeys } from '../keys/key-lifetimes.ts';
+import { countPromisesAsWaits } from '../workflows/slotless.ts';
 
 /**
  * What converts the existing state when a fleet reaches each format. A fleet can skip formats. It then runs the conversions of all
@@ -16,7 +17,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   2: [],
   3: [requeueEnded, adoptKeys],
   4: [requeueEnded, adoptKeys],
-  5: [],
+  5: [countPromisesAsWaits],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {

@@ -1,5 +1,4 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
-import { runningRoleOf } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
 import { isUnknownState } from '../versions/task-versions.ts';
@@ -27,7 +26,6 @@ import {
   usedSlots,
   type Attempt,
   type FleetState,
-  type Member,
   type Task,
   type EndStatus,
   type TaskStatus,
@@ -43,6 +41,7 @@ import { emptyWorkflow } from '../workflows/workflow-state.ts';
 import { takeOver } from './apply-successor.ts';
 import { holdValue } from '../values/apply-values.ts';
 import { settleHoldings } from '../values/holders.ts';
+import { countSlotless } from '../workflows/slotless.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -301,7 +300,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   task.attempts =
     task.attempts.length === 0 ? [attempt] : [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
   member.held.add(task.spec.id);
-  countActor(member, task, 1);
+  countSlotless(state, member, task, 1);
   if (task.durable !== undefined) {
     task.durable.shown = task.durable.numbered;
     task.durable.commit = 0;
@@ -324,16 +323,7 @@ function resume(state: FleetState, task: Task, attempt: Attempt): void {
   member.lingering.delete(key);
   if (mustRunAlone(task) && usedSlots(member) === 0) member.apart = id;
   member.held.add(id);
-  countActor(member, task, 1);
-}
-
-function countActor(member: Member, { spec }: Task, change: 1 | -1): void {
-  const role = runningRoleOf(spec);
-  if (role === undefined) return;
-  const count = (member[`${role}s`] ?? 0) + change;
-  if (count > 0) member[`${role}s`] = count;
-  else if (role === 'promise') delete member.promises;
-  else delete member.listeners;
+  countSlotless(state, member, task, 1);
 }
 
 function isCurrent(task: Task, attempt: number): Attempt {
@@ -361,7 +351,7 @@ function endAttempt(state: FleetState, task: Task, ending: Ending): void {
   if (isUnknownState(attempt.error)) noteDeclined(task);
   const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
   member.held.delete(task.spec.id);
-  countActor(member, task, -1);
+  countSlotless(state, member, task, -1);
   // A listener may outlive any number of agents, as long as it does not crash them one after another.
   if (task.spec.parent?.actor === 'listener' && state.at - attempt.assignedAt >= STABLE_MS)
     task.interruptions = 0;

@@ -207,14 +207,16 @@ export function memberRow(member: Member): Row {
   const { id, incarnation, profile, status, since, joinedAt, apart, completed, sharedUntil } = member;
   const [held, lingering, lost] = [[...member.held], [...member.lingering], [...member.lost]];
   const work = [held, lingering, apart, lost, completed, sharedUntil];
-  const { promises = 0, listeners = 0 } = member;
-  const actors = promises + listeners === 0 ? [] : [promises, listeners];
+  const { promises = 0, listeners = 0, waits = 0 } = member;
+  const actors = promises + listeners + waits === 0 ? [] : [promises, listeners];
+  if (waits > 0) actors.push(waits);
   return [id, incarnation, profile, status, since, joinedAt, ...work, ...actors];
 }
 
 export function memberIn(row: unknown): Member {
-  const hasActors = Array.isArray(row) && row.length > MEMBER_FIELDS;
-  const fields = Fields.row(row, MEMBER_FIELDS + (hasActors ? 2 : 0), 'a member');
+  const added = Array.isArray(row) ? Math.max(0, row.length - MEMBER_FIELDS) : 0;
+  const counts = (['promises', 'listeners', 'waits'] as const).slice(0, added === 1 ? 2 : added);
+  const fields = Fields.row(row, MEMBER_FIELDS + counts.length, 'a member');
   const member: Member = {
     id: fields.text() as AgentId,
     incarnation: fields.text() as Incarnation,
@@ -229,7 +231,7 @@ export function memberIn(row: unknown): Member {
     completed: fields.count(),
     sharedUntil: fields.number(),
   };
-  for (const name of hasActors ? (['promises', 'listeners'] as const) : []) {
+  for (const name of counts) {
     const count = fields.count();
     if (count > 0) member[name] = count;
   }

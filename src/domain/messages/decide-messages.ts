@@ -11,6 +11,7 @@ import {
   isAwaited,
   mailboxLimitOf,
   neededVersionOf,
+  storableMarks,
   type AddressedMessage,
 } from '../tasks/decide-send.ts';
 import { nameKeyOf } from '../workflows/names.ts';
@@ -89,7 +90,7 @@ function firstTryOf({ attempts }: Task): number | undefined {
 /** Call only if there is no `reasonToWait`. */
 export function sendFromInstance(context: DecisionContext, sender: Task, outgoing: AddressedMessage): void {
   const { state, at } = context;
-  const message = messageOf(state, sender, outgoing, at);
+  const message = Object.assign(messageOf(state, sender, outgoing, at), storableMarks(context, outgoing));
   const route = routeOf(state, message, at);
   const backlog =
     state.backlogs.size === 0 ? undefined : state.backlogs.get(backlogKeyOf(state, outgoing.to));
@@ -171,8 +172,8 @@ function started(
 }
 
 function store(context: DecisionContext, { recipient, message }: Delivery): void {
-  const { id: from, messageType, data, start, once, minVersion: version } = message;
-  const optional = given({ start: once === true ? undefined : start, version });
+  const { id: from, messageType, data, marks, start, once, minVersion: version } = message;
+  const optional = given({ start: once === true ? undefined : start, version, marks });
   emitMessage(context, recipient, { messageType, data, ...optional, from });
 }
 

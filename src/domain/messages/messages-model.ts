@@ -25,6 +25,8 @@ interface Envelope {
 
 interface Content<Value = LedgerValue> extends Envelope {
   readonly data: Value;
+  /** Format 5. */
+  readonly marks?: string;
   readonly start?: Start<Value>;
   readonly once?: true;
   /** The version that the recipient needs for it, if that is above 1. */

@@ -21,6 +21,7 @@ import type { WorkflowState } from '../workflows/workflow-state.ts';
 import { runningStepsText } from '../workflows/running-steps-text.ts';
 import { triesOf } from '../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../workflows/names.ts';
+import type { RunningRole } from '../base/actor-tasks.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
 export interface StreamWait {
@@ -307,6 +308,14 @@ export function heldResultsText(holding: Holding, type: string): Obstacle {
     kind: 'slots',
     text: `${holdingText(holding)}, and takes no more tasks of \`${type}\``,
     remedy: HELD_RESULTS_REMEDY,
+  };
+}
+
+export function fullRoleText(role: RunningRole): Obstacle {
+  return {
+    kind: 'slots',
+    text: `runs as many ${role === 'promise' ? 'promises' : 'callbacks'} as it can, and keeps its last slot for other work`,
+    remedy: 'start another agent, or give it more slots',
   };
 }
 

@@ -28,6 +28,7 @@ import {
   obstacleText,
   sizeText,
   featureText,
+  fullRoleText,
   otherCodeText,
   versionText,
   type StreamWait,
@@ -63,6 +64,7 @@ import { holdsOf } from '../pauses/holds.ts';
 import { groupOf } from '../limits/scopes.ts';
 import { awaitedVote } from './blockers.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
+import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends Announcements {
@@ -137,6 +139,8 @@ export function obstaclesOf(
     found.push(versionText(requirementOf(task), versions));
   if (holding !== undefined && isHeldBack({ holding }, requirementOf(task)))
     found.push(heldResultsText(holding, spec.type));
+  const role = runningRoleOf(spec);
+  if (role !== undefined && fullRolesOf(member).includes(role)) found.push(fullRoleText(role));
   const states = new Set<MemberStatus>([member.status, seen]);
   // Slots do not apply to a member that is dead or has left.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)

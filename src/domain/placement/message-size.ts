@@ -33,6 +33,7 @@ export function maxPayloadFor({
   const otherBytes =
     bytesInMessage.loneAssignment +
     (options?.group?.length ?? 0) +
+    (options?.inputMarks === undefined ? 0 : utf8Length(JSON.stringify(options.inputMarks))) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
   if (!isStub(payload) && UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;

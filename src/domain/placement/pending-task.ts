@@ -1,5 +1,5 @@
 /** What a pending task requires of an agent, and the order of pending tasks. `queues.ts` indexes them. */
-import { runningRoleOf } from '../base/actor-tasks.ts';
+import { type RunningRole, runningRoleOf } from '../base/actor-tasks.ts';
 import { isBase } from '../values/segments.ts';
 import { declinersOf, neededVersion, ranVersion, type Versioned } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
@@ -45,6 +45,8 @@ export interface Requirement {
   readonly decliners?: readonly string[];
   /** The leader must read the value stream before the task can run. */
   readonly isCold?: true;
+  /** The task runs such an actor of a statechart. */
+  readonly role?: RunningRole;
 }
 
 /** The parts of a task from which its requirement can change. */
@@ -67,6 +69,8 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   const feature = workflowFeatureOf(task);
   if (feature !== null) features.push(feature);
   if (task.durable?.large !== undefined && !features.includes('largeValues')) features.push('largeValues');
+  if (spec.options?.fromSnapshot === true) features.push('snapshotStarts');
+  const role = runningRoleOf(spec);
   const requirement = {
     type: spec.type,
     capabilities: spec.requiredCapabilities,
@@ -74,6 +78,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(spec.options?.agent === undefined ? {} : { agent: spec.options.agent }),
     ...(version > FIRST_VERSION && { version }),
     ...(ranVersion(task) > FIRST_VERSION && { needsAnnounced: true as const }),
+    ...(role !== undefined && { role }),
     ...(decliners.length > 0 && { decliners }),
     ...(needsStream(task) && { isCold: true as const }),
   };
@@ -108,7 +113,8 @@ export function signatureOf(
   const sized = size === 0 ? spec.type : `${spec.type}>${size}`;
   const keyed = feature === 'anyKeys' ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;
-  const featured = keyed + variantOf(task);
+  const kind = spec.options?.fromSnapshot === true ? 'snapshot' : runningRoleOf(spec);
+  const featured = (kind === undefined ? keyed : `${keyed}>${kind}`) + variantOf(task);
   const type = agent === undefined ? featured : `${featured}=${agent}`;
   return spec.requiredCapabilities.length === 0 ? type : `${type} ${spec.requiredCapabilities.join(' ')}`;
 }

@@ -15,15 +15,7 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
-import {
-  abilityOf,
-  canTake,
-  classKeyOf,
-  isHeldBack,
-  presentAbilities,
-  type Ability,
-  type PresentAbility,
-} from './ability.ts';
+import { abilityOf, canTake, classKeyOf, presentAbilities, type PresentAbility } from './ability.ts';
 import { codesToAvoid } from './other-code.ts';
 import { codeIn } from '../versions/versions.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
@@ -46,20 +38,13 @@ import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues
 import { isCachedAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
 import { changesRequirement, endsWait } from './queue-changes.ts';
+import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
+import { close, nextOf, takesNow, type AgentClass } from './agent-class.ts';
 
 export interface Placed {
   readonly id: TaskId;
   readonly agent: AgentId;
   readonly attempt: number;
-}
-
-interface AgentClass {
-  readonly ability: Ability;
-  readonly rooms: KeyedHeap<Room>;
-  /** The same agents, ordered for tasks that must run alone. */
-  readonly quiet: KeyedHeap<QuietRoom>;
-  /** Agents whose position in `quiet` is stale. They are sorted lazily, because tasks that must run alone are rare. */
-  readonly unsorted: Map<AgentId, Room>;
 }
 
 /** A queue's next bucket, with the values by which it was sorted among the other queues. */
@@ -90,6 +75,8 @@ export class Placement {
   readonly #turns = new Map<AgentId, number>();
   readonly #touched = new Set<AgentId>();
   #turn = 0;
+  /** By instance: its actor that was assigned or stopped last, until that has started or ended. */
+  readonly #latestActors = new Map<TaskId, Task>();
   /** Multi-slot agents that accept new tasks. */
   readonly #wide = new Set<AgentId>();
   /** Multi-slot agents reserved for a task that must run alone. */
@@ -135,6 +122,10 @@ export class Placement {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#limiter.observe(event);
+    if (event.type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
+    if (event.type === 'task.saved' && event.freesSlot === true)
+      this.#touchAgentOf(this.#state.tasks.get(event.id));
+    if (event.type === 'format.raised') for (const id of this.#state.members.keys()) this.touch(id);
     if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;
     if (event.type === 'task.saved' || event.type === 'task.messaged' || event.type === 'task.lowered') {
       const task = this.#state.tasks.get(event.id);
@@ -228,7 +219,9 @@ export class Placement {
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
       if (isCurrent && !this.#setAsideIfUnreadable(bucket) && this.#limiter.admitGroup(bucket)) {
         if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
-        this.#assign(bucket, this.#cachingAgent(queue, firstTask(bucket) as Task, room) ?? room.key, assign);
+        const task = firstTask(bucket) as Task;
+        const preferred = this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room);
+        this.#assign(bucket, preferred ?? room.key, assign);
         placed += 1;
       }
       enter(queue);
@@ -242,6 +235,20 @@ export class Placement {
     this.#limiter.release(task);
     this.#waiting.take(bucket, () => this.#unreadable.add(task.spec.id));
     return true;
+  }
+
+  #noteActor(task: Task | undefined): void {
+    if (task?.spec.parent === undefined || runningRoleOf(task.spec) === undefined) return;
+    if (currentAttempt(task)?.end === null) this.#latestActors.set(task.spec.parent.id, task);
+  }
+
+  /** Actors of an instance that start and stop together go to one agent if they can. There they keep their order without waiting. */
+  #siblingsAgent(queue: Queue, { spec }: Task): AgentId | undefined {
+    if (queue.requirement.role === undefined || spec.parent === undefined) return undefined;
+    const sibling = this.#latestActors.get(spec.parent.id);
+    const agent = sibling && currentAttempt(sibling)?.agent;
+    const hasRoom = agent !== undefined && this.#classOf.get(agent)?.rooms.get(agent) !== undefined;
+    return hasRoom && this.#couldRunOn(agent, queue) ? agent : undefined;
   }
 
   /** The agent that has kept the task's saved values, if it can take the task and is not much busier than the best one. */
@@ -272,6 +279,7 @@ export class Placement {
     this.#waiting.take(bucket, () => {
       assign({ id: task.spec.id, agent, attempt: task.attempt + 1 });
     });
+    this.#noteActor(task);
     this.#refresh();
   }
 
@@ -295,6 +303,9 @@ export class Placement {
   /** `mayHaveLeft`: the task may be in a queue where it no longer belongs. */
   #look(task: Task | undefined, mayHaveLeft: boolean): void {
     if (task === undefined) return;
+    const { parent } = task.spec;
+    if (parent !== undefined && this.#latestActors.get(parent.id) === task)
+      this.#latestActors.delete(parent.id);
     if (mayHaveLeft) {
       this.#waiting.remove(task);
       this.#limiter.release(task);
@@ -302,7 +313,11 @@ export class Placement {
     // Neither status changes free capacity: the slot was taken at assignment.
     if (task.status === 'running' || task.status === 'cancelling') return;
     if (task.status === 'pending') this.#add(task);
-    const agent = currentAttempt(task)?.agent;
+    this.#touchAgentOf(task);
+  }
+
+  #touchAgentOf(task: Task | undefined): void {
+    const agent = task && currentAttempt(task)?.agent;
     if (agent !== undefined) this.touch(agent);
   }
 
@@ -368,7 +383,7 @@ export class Placement {
     if (queue.requirement.decliners !== undefined) return this.#classesWithOtherCode(queue);
     let matching = this.#matching.get(queue.signature);
     if (matching === undefined) {
-      matching = [...this.#classes.values()].filter(({ ability }) => takesNow(ability, queue.requirement));
+      matching = [...this.#classes.values()].filter((each) => takesNow(each, queue.requirement));
       this.#matching.set(queue.signature, matching);
     }
     return matching;
@@ -378,8 +393,7 @@ export class Placement {
     this.#present ??= presentAbilities(this.#state, this.#options);
     const avoided = codesToAvoid(requirement, this.#present);
     return [...this.#classes.values()].filter(
-      ({ ability }) =>
-        takesNow(ability, requirement) && !avoided.has(codeIn(ability.versions, requirement.type)),
+      (each) => takesNow(each, requirement) && !avoided.has(codeIn(each.ability.versions, requirement.type)),
     );
   }
 
@@ -387,7 +401,7 @@ export class Placement {
   #tookSlot(id: AgentId): boolean {
     const member = this.#state.members.get(id);
     const agentClass = this.#classOf.get(id);
-    if (member?.apart !== null || agentClass === undefined) return false;
+    if (member?.apart !== null || agentClass === undefined || fullRolesOf(member).length > 0) return false;
     this.#refreshRoom(member, agentClass);
     return true;
   }
@@ -447,11 +461,13 @@ export class Placement {
     const features = featuresOf === undefined ? undefined : (featuresOf(member) ?? []);
     const versions = versionsOf === undefined ? undefined : (versionsOf(member) ?? []);
     const holding = this.#options.holdingOf?.(member);
-    const key = classKeyOf(profile, { maxPayload, features, versions, holding });
+    const fullRoles = fullRolesOf(member);
+    const key = `${classKeyOf(profile, { maxPayload, features, versions, holding })}|${fullRoles.join()}`;
     let found = this.#classes.get(key);
     if (found === undefined) {
       found = {
         ability: { ...abilityOf(profile), maxPayload, features, versions, holding },
+        fullRoles,
         rooms: new KeyedHeap(isRoomier),
         quiet: new KeyedHeap(isQuieter),
         unsorted: new Map(),
@@ -463,22 +479,7 @@ export class Placement {
   }
 }
 
-function takesNow(ability: Ability, requirement: Wanted['requirement']): boolean {
-  return canTake(ability, requirement) && !isHeldBack(ability, requirement);
-}
-
 function isAhead(a: Head, b: Head): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   return a.turn === b.turn ? a.ordinal < b.ordinal : a.turn < b.turn;
-}
-
-/** The class's best agent or, for a task that names its agent, that one if it is in the class and has a free slot. */
-function nextOf<T extends Room>(rooms: KeyedHeap<T>, { agent }: Wanted['requirement']): T | undefined {
-  return agent === undefined ? rooms.peek() : rooms.get(agent);
-}
-
-function close({ rooms, quiet, unsorted }: AgentClass, id: AgentId): void {
-  rooms.remove(id);
-  quiet.remove(id);
-  unsorted.delete(id);
 }

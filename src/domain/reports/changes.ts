@@ -90,6 +90,7 @@ export interface TaskChanges {
   readonly cleanupMs?: number;
   readonly keepsFailures?: true;
   readonly isCancelSeen?: true;
+  readonly freesSlot?: true;
   /** Number of the latest message that the attempt has fetched. */
   readonly shown?: number;
 }

@@ -5,7 +5,7 @@ import type { DecisionContext } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { EventOf } from '../base/events.ts';
 import { given } from '../base/fields.ts';
-import type { Task } from '../base/state.ts';
+import { currentAttempt, type Task } from '../base/state.ts';
 import { ledgerForm, type DecidedValue, type LedgerValue, type RequestValue } from '../base/stored-value.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
@@ -18,6 +18,7 @@ import {
   removalsOf,
   withTraceOf,
   type ChildRequest,
+  type Removals,
   type TaskChanges,
 } from './changes.ts';
 import { loggedValues } from './edits.ts';
@@ -28,6 +29,7 @@ import { sendFromInstance } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
 import { requireFormat } from '../formats/format.ts';
 import { storeValue } from '../values/decide-values.ts';
+import { runningRoleOf } from '../base/actor-tasks.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -62,10 +64,15 @@ export function emitChanges(
     keepsFailures:
       changes.keepsFailures &&
       (requireFormat(context, formatFor.keptFailures, 'keepsFailures') === null || undefined),
+    freesSlot: (changes.freesSlot === true && mayFreeSlot(context, task)) || undefined,
+    lastRead: isOfInstance(changes) ? lastReadInOrder(context, task, read) : undefined,
   });
   if (Object.keys(fields).length > 0)
     context.emit(Object.assign({ type: 'task.saved', id, attempt: task.attempt } as const, fields));
   for (const child of cancelled) if (context.state.orphans.has(child.id)) cancelOrphan(context, child.id);
+  // If the format cannot be raised, fewer promises run at once.
+  if (changes.children.some(({ actor }) => actor === 'promise'))
+    requireFormat(context, formatFor.slotlessWaits, 'a promise');
   for (const child of changes.children) createReplacing(context, childRequestOf(task, child));
   if (changes.starts !== undefined) {
     const started = changes.starts.map((each) => ({
@@ -93,6 +100,36 @@ function withKeptErrors(context: DecisionContext, saved: NamedValue<RequestValue
     return saved;
   const { errors: _, ...journal } = saved.journal;
   return { ...saved, journal };
+}
+
+/** Otherwise the attempt keeps its slot, which is no reason to refuse anything. */
+function mayFreeSlot(context: DecisionContext, task: Task): boolean {
+  const attempt = currentAttempt(task);
+  const member = attempt?.end === null ? context.state.members.get(attempt.agent) : undefined;
+  return (
+    member !== undefined &&
+    member.apart !== task.spec.id &&
+    task.durable?.hasFreedSlot !== true &&
+    runningRoleOf(task.spec) === undefined &&
+    requireFormat(context, formatFor.slotlessWaits, 'an attempt without a slot') === null
+  );
+}
+
+/** Clients conclude from the highest number read that their own message was taken. Undefined where that conclusion is right. */
+function lastReadInOrder(
+  context: DecisionContext,
+  { durable }: Task,
+  read: Removals['read'],
+): number | undefined {
+  if (durable === undefined || read.length === 0 || read.length === durable.mailbox.size) return undefined;
+  const taken = new Set(read);
+  for (const message of durable.mailbox.values()) {
+    if (taken.size === 0) break;
+    if (taken.delete(message) || message.kind !== 'sent') continue;
+    const isStorable = requireFormat(context, formatFor.eventTimes, 'reading out of order') === null;
+    return isStorable ? message.number - 1 : undefined;
+  }
+  return undefined;
 }
 
 function storeSaved(context: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<LedgerValue> {

@@ -7,6 +7,8 @@ import type { RequestValue, LedgerValue, DecidedValue } from '../base/stored-val
 import { openProposal, type ProposalRequest } from '../votes/decide-proposals.ts';
 import { storableOptions } from './stored-options.ts';
 import { storeValue } from '../values/decide-values.ts';
+import { formatFor } from '../base/format-table.ts';
+import { requireFormat } from '../formats/format.ts';
 
 /** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */
 export interface TaskRequest<Payload = RequestValue> extends Omit<
@@ -51,6 +53,8 @@ export function createTask(
     proposal: approval?.id ?? null,
   };
   if (request.traceparent !== undefined) spec.traceparent = request.traceparent;
+  // If the format cannot be raised, the machine gets the JSON alone.
+  if (request.options?.inputMarks !== undefined) requireFormat(context, formatFor.valueMarks, 'inputMarks');
   const options = request.options === undefined ? undefined : storableOptions(request.options, state.format);
   if (options !== undefined) spec.options = options;
   if (request.tick !== undefined) spec.tick = request.tick;

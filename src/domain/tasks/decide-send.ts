@@ -45,6 +45,7 @@ import type { Start } from '../workflows/workflows-model.ts';
 export interface OutgoingMessage extends VersionFields {
   readonly type: string | null;
   readonly data: RequestValue;
+  readonly marks?: string;
   /** The task to start if nothing holds the name, which is in its options. */
   readonly start: TaskRequest | null;
   /** `start` applies only if no task of the name is kept. */
@@ -131,6 +132,7 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
     delivery.count += 1;
     delivery.bytes +=
       valueBytes(ledgerForm(outgoing.data)) +
+      (outgoing.marks?.length ?? 0) +
       valueBytes(outgoing.start && { ...outgoing.start, payload: ledgerForm(outgoing.start.payload) });
   }
   return accepted([...deliveries.values()]);
@@ -234,12 +236,22 @@ export function store(
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
   const number = emitMessage(context, id, {
     messageType: type,
+    ...storableMarks(context, outgoing),
     data,
     ...(task !== null && start !== null && once !== true && { start }),
     ...(version > FIRST_VERSION && { version }),
     ...sender,
   });
   return { id, number, isStarted: task === null };
+}
+
+/** A fleet that cannot store a message's marks delivers its JSON alone. */
+export function storableMarks(
+  context: DecisionContext,
+  { marks }: OutgoingMessage,
+): { readonly marks: string } | null {
+  if (marks === undefined) return null;
+  return requireFormat(context, formatFor.valueMarks, 'an event with marks') === null ? { marks } : null;
 }
 
 /** Returns the message's number. */

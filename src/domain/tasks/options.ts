@@ -7,6 +7,7 @@ import type { ValueKindOf } from './option-kinds.ts';
 import { AMOUNT_MAX, GROUP_LENGTH_MAX, GROUP_PATTERN, RESERVED_KIND_PATTERN } from '../limits/scope-names.ts';
 import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
 import { formatFor, type NamedFormat } from '../base/format-table.ts';
+import { MARKS_LENGTH_MAX } from '../base/actor-tasks.ts';
 
 export interface TaskOptionValues {
   /** From 1 to 10. Tasks with 10 run first. Default 5. */
@@ -71,6 +72,10 @@ export interface TaskOptionValues {
   readonly minVersion?: number | undefined;
   /** Set by `defineMachine`. Like `minVersion`, which overrides it, except that a fleet below ledger format 4 drops it. Default 1. */
   readonly machineVersion?: number | undefined;
+  /** Set by `defineMachine`: where the payload stands for values that JSON lacks. A fleet below ledger format 5 drops it. Default none. */
+  readonly inputMarks?: string | undefined;
+  /** For a machine: the payload is not its input, but the persisted snapshot from which it continues. Default false. */
+  readonly fromSnapshot?: boolean | undefined;
   /**
    * Drops the task this long after its end, but no sooner than after 5 s. It only shortens the fleet's retention. Default: that
    * retention.
@@ -217,6 +222,21 @@ export const taskOptions = {
     hiddenFrom: ['command', 'mcp', 'console'],
     format: formatFor.versions,
     isAdvisory: true,
+  },
+  inputMarks: {
+    value: { kind: 'text', min: 1, max: MARKS_LENGTH_MAX },
+    label: 'Input marks',
+    help: "set by the SDK: where a machine's input has values that JSON lacks",
+    hiddenFrom: ['command', 'mcp', 'console'],
+    format: formatFor.valueMarks,
+    isAdvisory: true,
+  },
+  fromSnapshot: {
+    value: { kind: 'flag' },
+    label: 'From snapshot',
+    help: "for a machine: the payload is XState's persisted snapshot, from which the instance continues",
+    hiddenFrom: ['mcp', 'console'],
+    format: formatFor.snapshotStarts,
   },
   keepMs: {
     value: { kind: 'duration' },

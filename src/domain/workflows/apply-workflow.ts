@@ -31,6 +31,7 @@ import { withEdit } from '../values/base-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 import { recordKinds } from './step-kinds.ts';
+import { freeSlot } from './slotless.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -90,6 +91,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (state.format >= formatFor.enteredTimes && !areSameStates(states, durable.states))
       durable.enteredAt = state.at;
     durable.states = states;
+    if (event.freesSlot === true) freeSlot(state, task);
   });
 }
 
@@ -130,7 +132,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 }
 
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
-  const { id, number, messageType: type, data, start, version } = event;
+  const { id, number, messageType: type, data, start, version, marks } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
@@ -141,6 +143,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     type,
     data,
     ...(version !== undefined && { version }),
+    ...(marks !== undefined && { marks }),
   } as const;
   changeWorkflow(state, task, (durable) => {
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');

@@ -78,6 +78,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   predecessor: column.added(),
   successor: column.added(),
   enteredAt: column.added(),
+  hasFreedSlot: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

@@ -43,6 +43,8 @@ export interface SentMessage extends Stored {
   readonly start?: Start;
   /** The sender's version of the task's type, if it is above 1. Format 4. */
   readonly version?: number;
+  /** Where the data stands for values that JSON lacks. Only the recipient reads them. Format 5. */
+  readonly marks?: string;
 }
 
 export interface ChildMessage extends Stored {
@@ -157,6 +159,8 @@ export interface WorkflowState extends Totals {
   successor?: TaskId;
   /** Ledger time at which `states` last changed or, without states, at which it last suspended. */
   enteredAt?: number;
+  /** Its current attempt runs without a slot. Format 5. */
+  hasFreedSlot?: true;
 }
 
 const none: readonly never[] = [];
@@ -213,7 +217,8 @@ export function unreadOf(durable: WorkflowState | undefined): number {
 
 /** Bytes of the values in a message. */
 export function contentBytes(message: StoredMessage): number {
-  if (message.kind === 'sent') return valueBytes(message.data) + valueBytes(message.start);
+  if (message.kind === 'sent')
+    return valueBytes(message.data) + valueBytes(message.start) + (message.marks?.length ?? 0);
   if (message.kind === 'child') return valueBytes(message.result) + valueBytes(message.error);
   return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
 }

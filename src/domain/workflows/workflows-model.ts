@@ -142,6 +142,10 @@ export interface WorkflowEvents {
     readonly shown?: number;
     /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. Format 4. */
     readonly late?: string;
+    /** The attempt goes on without its slot. Format 5. */
+    readonly freesSlot?: true;
+    /** Only if an instance has read out of order: the number up to which it has read every message. Format 5. */
+    readonly lastRead?: number;
   };
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;
@@ -160,6 +164,8 @@ export interface WorkflowEvents {
     readonly start?: Start;
     /** The sender's version of the task's type, if it is above 1. Format 4. */
     readonly version?: number;
+    /** See `SentMessage`. Format 5. */
+    readonly marks?: string;
     /** The task that sent it, or the client's name if that is known. */
     readonly from?: TaskId;
     readonly by?: string;

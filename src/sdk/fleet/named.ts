@@ -27,6 +27,7 @@ import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, signalIn, taskHandle } from './tasks.ts';
 import { flag } from '../options/option-values.ts';
+import { eventMarksFor } from '../tasks/marked-values.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -77,7 +78,12 @@ export async function sendByName<Sent>(
   const { orStart: payload, startOptions, idempotencyKey } = options;
   const once = options.once === true && { once: true };
   if (once && payload === undefined) throw invalidField('once', 'requires orStart');
-  const outgoing = { idempotencyKey, ...addressed, ...versionFieldsOf(definition) };
+  const outgoing = {
+    idempotencyKey,
+    ...addressed,
+    ...eventMarksFor(definition, addressed.message),
+    ...versionFieldsOf(definition),
+  };
   if (payload === undefined) return await send(outgoing);
   const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
   const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);

@@ -31,6 +31,7 @@ import { plainAwait, untilAborted } from '../requests/awaiter.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
 import { present } from '../../lib/assert.ts';
+import { eventMarksFor } from '../tasks/marked-values.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -170,7 +171,11 @@ export async function sendToTask(
   type?: TaskType | null,
 ): Promise<Receipt> {
   checkNames<SendOptions>(options, { idempotencyKey: true });
-  return await sendMessage(session, { ...to, message, idempotencyKey: options.idempotencyKey }, type);
+  return await sendMessage(
+    session,
+    { ...to, message, ...eventMarksFor(type, message), idempotencyKey: options.idempotencyKey },
+    type,
+  );
 }
 
 export async function sendMessage(

@@ -3,7 +3,7 @@
  * because every write carries a key. Two kinds of reply are treated as no reply: one from a lower term than already seen, which
  * comes from a deposed leader, and one that does not match the operation's schema, which is also counted as a rejection.
  */
-import { withoutVersions } from '../../compat/older-versions.ts';
+import { withoutNewerFields } from '../../compat/older-versions.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
 import { type ConclaveError, errorOf, problem, type Problem, problemOf } from '../../domain/base/errors.ts';
@@ -292,7 +292,7 @@ export class Caller {
       if (mayUpload && problemOf(error).code === 'TOO_LARGE')
         return this.#askLarge(operation, sentIn(data), atCall(error), options);
       const older =
-        withoutVersions(request, error) ??
+        withoutNewerFields(request, error) ??
         (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
       if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, stage);
       throw atCall(error);

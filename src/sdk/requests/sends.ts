@@ -10,7 +10,7 @@ import type { Receipt } from '../tasks/task.ts';
 import { pollForSent, type Followed } from './instances.ts';
 import { plainAwait } from './awaiter.ts';
 
-export type Outbound = Sendable<Omit<SendMessage, 'key' | 'isFollowed'>>;
+export type Outbound = Sendable<Omit<SendMessage, 'key' | 'isFollowed'>> & { readonly eventMarks?: string };
 
 /** A client remembers its latest message to at least this many addresses. */
 const REMEMBERED = 10_000;

@@ -26,6 +26,7 @@ import { asSent, isStandardSchema, received, type StandardSchema } from './stand
 import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
+import { checkSentPayload } from './marked-values.ts';
 
 export interface TaskTypeOptions<
   PayloadInput,
@@ -263,11 +264,11 @@ export async function checkedCopies(
   const copies = asSent(tasks, 'tasks', DEPTH_MAX) as TaskInput[];
   const fields: FieldProblem[] = [];
   for (const [i, task] of copies.entries()) {
-    const schema = types[i]?.payload ?? null;
+    const type = types[i] ?? null;
     const field = `tasks.${i}.payload`;
-    if (schema === null) continue;
+    if (type === null || type.payload === null) continue;
     try {
-      await received(schema, asSent(task.payload, field), field);
+      await checkSentPayload(type, asSent(task.payload, field), task, field);
     } catch (error) {
       if (!(error instanceof ConclaveError) || error.code !== 'INVALID') throw error;
       fields.push(...error.fields);

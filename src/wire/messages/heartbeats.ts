@@ -1,5 +1,5 @@
 /** Schemas of agents' heartbeats and of the leader's periodic broadcast. */
-import { FREE_LISTENERS, FREE_PROMISES } from '../../domain/base/actor-tasks.ts';
+import { SLOTLESS_MAX } from '../../domain/base/actor-tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { HELD_TYPES_MAX } from '../../domain/capacity/holding.ts';
@@ -61,7 +61,7 @@ export const HeartbeatSchema = Type.Object({
   /** Increases with each heartbeat of this process, so reordered and duplicate ones are ignored. If absent, none is ignored. */
   number: Type.Optional(Count),
   intervalMs: Ms(3_600_000),
-  running: Type.Array(RunningSchema, { maxItems: 10_000 + FREE_PROMISES + FREE_LISTENERS }),
+  running: Type.Array(RunningSchema, { maxItems: 10_000 + 2 * SLOTLESS_MAX }),
   /** The steps that its attempts are running. */
   steps: Type.Optional(Type.Array(RunningStepsSchema, { maxItems: 10_000 })),
   /** Unanswered reports. While there are any, an attempt missing from `running` is not considered lost. */

@@ -3,6 +3,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { Closed, TickSchema, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName, Version } from './fields.ts';
 import {
+  InstanceInputSchema,
   BlameSchema,
   CancellationSchema,
   ChangesSchema,
@@ -149,6 +150,7 @@ export const InboxSchema = Type.Union([
         actor: Type.Optional(Type.Enum(['promise', 'listener'])),
         /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */
         durable: Type.Optional(WorkflowInputSchema),
+        instance: Type.Optional(InstanceInputSchema),
         /** Digests of the stored statecharts of this type, if it has any. */
         charts: Type.Optional(Type.Array(Type.String())),
       }),

@@ -45,6 +45,8 @@ const upload = Type.Optional(UploadId);
 export const uploadFields = {
   messageUpload: upload,
   messageType: Type.Optional(Text(NAME_LENGTH_MAX)),
+  /** For a machine: like the task option `inputMarks`. A leader before 0.5.0 rejects it. */
+  eventMarks: startFields.inputMarks,
   orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload })),
 };
 /** Only for an agent with the feature `largeValues`. */
@@ -161,6 +163,8 @@ export const ChangesSchema = Closed({
   isCancelSeen: Type.Optional(Type.Literal(true)),
   /** The attempt has not got past the place of the last failure, so these steps give no retries back. Only after `failed` in the assignment. */
   keepsFailures: Type.Optional(Type.Literal(true)),
+  /** The attempt only waits from now on, so its agent may be given other work. Only if the fleet can reach format 5. */
+  freesSlot: Type.Optional(Type.Literal(true)),
   /** Where the task stands, such as "waits for 20 children of scan". */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
   /** The active leaf states of a statechart, as dotted paths. */
@@ -228,6 +232,7 @@ const MessageSchema = Type.Union([
     ...stored,
     type: Type.Union([Type.String(), Type.Null()]),
     data: Type.Unknown(),
+    marks: Type.Optional(Type.String()),
     large,
   }),
   Type.Object({
@@ -285,6 +290,26 @@ const CachedSchema = Type.Object({
   count: Count,
 });
 export type CachedValues = Shown<typeof CachedSchema>;
+
+/** A child of an instance that has not begun, or began late. */
+const DelayedActorSchema = Type.Object({
+  key: Label,
+  submittedAt: Type.Number(),
+  /** When its latest attempt was assigned or, while it is pending, since when an agent could have been given it. */
+  since: Type.Number(),
+  isPending: Type.Boolean(),
+});
+export type DelayedActor = Shown<typeof DelayedActorSchema>;
+
+/** Part of the assignment of a statechart's instance. */
+export const InstanceInputSchema = Type.Object({
+  /** Until it has stored a state: the ledger time at which it became due, and its task options of these names. */
+  dueAt: Type.Optional(Type.Number()),
+  inputMarks: Type.Optional(Type.String()),
+  fromSnapshot: Type.Optional(Type.Boolean()),
+  delayedActors: Type.Optional(Type.Array(DelayedActorSchema)),
+});
+export type InstanceInput = Shown<typeof InstanceInputSchema>;
 
 /** The cursor of an assignment's first page. */
 export const FIRST_CURSOR = '0';

@@ -101,6 +101,9 @@ export class ModelTask {
           if (store(changes)) [this.wakeAt, this.#shown] = [wake.at ?? null, shown];
           return stop();
         },
+        instance: undefined,
+        freeSlot: () => undefined,
+        setTimer: () => () => undefined,
         blame: () => undefined,
         completeWith: (changes: Changes) => (last = changes),
       };

@@ -2,25 +2,37 @@
 import { slotlessOf } from '../../../domain/base/actor-tasks.ts';
 import { keyOf, type RunningAttempt } from './running-attempt.ts';
 import type { Listener } from '../workflows/workflow-attempt.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 
 export class ActorAttempts {
   readonly #listeners = new Map<string, RunningAttempt>();
-  readonly #promises = new Set<string>();
+  /** Promises, and instances that have given up their slot. */
+  readonly #waits = new Set<string>();
+  /** That of the latest assignment. */
+  #format: number = FORMAT_UNKNOWN;
 
   /** How many of them use no slot, as the leader counts. */
   get slotless(): number {
-    return slotlessOf({ promises: this.#promises.size, listeners: this.#listeners.size });
+    const [waits, listeners] = [this.#waits.size, this.#listeners.size];
+    return slotlessOf(
+      this.#format >= formatFor.slotlessWaits ? { waits, listeners } : { promises: waits, listeners },
+    );
   }
 
   started(key: string, running: RunningAttempt): void {
+    this.#format = running.formats.format ?? FORMAT_UNKNOWN;
     if (running.assignment.actor === 'listener') this.#listeners.set(key, running);
-    else if (running.assignment.actor === 'promise') this.#promises.add(key);
+    else if (running.assignment.actor === 'promise') this.#waits.add(key);
+  }
+
+  freedSlot(key: string): void {
+    this.#waits.add(key);
   }
 
   ended(key: string): void {
-    if (this.#listeners.size + this.#promises.size === 0) return;
+    if (this.#listeners.size + this.#waits.size === 0) return;
     this.#listeners.delete(key);
-    this.#promises.delete(key);
+    this.#waits.delete(key);
   }
 
   /** The attempt's task has a new message. */

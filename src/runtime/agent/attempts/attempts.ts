@@ -43,7 +43,7 @@ const SAY_PAUSE_MS = 10;
 const ENDED_KEPT = 10_000;
 const STOPPED = 'its agent has stopped';
 
-export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure'> {
+export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure' | 'onSlotFreed'> {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
   readonly resultBytesMax: number;
   readonly onChanged: (running: number) => void;
@@ -79,6 +79,11 @@ export class Attempts {
     this.#journalHost = {
       ...options,
       end: (report) => this.#end(report),
+      onSlotFreed: ({ id, attempt }) => {
+        if (!this.has(id, attempt)) return;
+        this.actors.freedSlot(keyOf(id, attempt));
+        options.onChanged(this.count);
+      },
       failure: (running, thrown) => this.#threw(running, thrown),
     };
   }

@@ -1,14 +1,9 @@
 /** The agent's side of placement by version. `format` is the highest ledger format that the leader can reach. */
-import {
-  FIRST_VERSION,
-  versionIn,
-  type TypeVersions,
-  type VersionFields,
-} from '../../../domain/versions/versions.ts';
-import type { Changes } from '../../../wire/messages/workflows.ts';
+import { FIRST_VERSION, versionIn, type TypeVersions } from '../../../domain/versions/versions.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
+import { markFields, withoutFields } from '../../../compat/older-versions.ts';
 
 /** Thrown by a handler that finds a state which a higher version has stored. */
 export class NeedsVersion extends Error {
@@ -50,8 +45,10 @@ export function unrecordedVersion(
 
 /** The report as a fleet in this format can take it. Its leader may be of a release that rejects the fields. */
 export function reportFor(format: number, report: AgentReport): AgentReport {
+  if (format >= formatFor.valueMarks) return report;
+  const unknown = format >= formatFor.versions ? markFields : [...markFields, 'machineVersion'];
+  if ('changes' in report) return { ...report, changes: withoutFields(report.changes, unknown) };
   if (format >= formatFor.versions) return report;
-  if ('changes' in report) return { ...report, changes: withoutMachineVersions(report.changes) };
   if (report.kind !== 'returned' || report.needsVersion === undefined) return report;
   const { needsVersion, ...rest } = report;
   const error = {
@@ -59,16 +56,4 @@ export function reportFor(format: number, report: AgentReport): AgentReport {
     message: `the instance needs version ${needsVersion} of its machine, and this agent has a lower one`,
   };
   return { ...rest, kind: 'failed', error, isFinal: false, retryLater: { afterMs: HAND_BACK_MS } };
-}
-
-function withoutMachineVersions(changes: Changes): Changes {
-  const without = <T extends VersionFields>({ machineVersion: _, ...rest }: T): T => rest as T;
-  const { children, sends } = changes;
-  return {
-    ...changes,
-    ...(children !== undefined && {
-      children: children.map((child) => ({ ...child, task: without(child.task) })),
-    }),
-    ...(sends !== undefined && { sends: sends.map(without) }),
-  };
 }

@@ -4,6 +4,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { ReportMessage } from '../../../wire/messages/work.ts';
 import type { Shortage } from './shortage.ts';
+import { isLasting } from '../attempts/lasting-refusals.ts';
 
 export type AgentReport = ReportMessage['reports'][number] & { readonly id: TaskId };
 
@@ -32,7 +33,9 @@ export function failureFor(report: AgentReport, { code, message }: Problem, shor
   const what = kind === 'suspended' ? 'the suspension' : 'the result';
   const error = { message: firstCharacters(`${what} was refused: ${message}`, 1_024), code };
   // A plain handler has done its work, and a retry would only repeat it. A durable one continues from what it saved.
-  const failure = { kind: 'failed', id, attempt, error, isFinal: !isDurable(report) } as const;
+  const isOfInstance = 'changes' in report && report.changes.states !== undefined;
+  const isFinal = !isDurable(report) || (isOfInstance && isLasting(code));
+  const failure = { kind: 'failed', id, attempt, error, isFinal } as const;
   return errorKinds[code].isRetryable
     ? { ...failure, retryLater: { afterMs: shortage.postpone() } }
     : failure;

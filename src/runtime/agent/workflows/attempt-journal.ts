@@ -27,6 +27,7 @@ import type { Shortage } from '../reports/shortage.ts';
 import { storeOutput, writeLog } from '../attempts/handler-output.ts';
 import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
 import { FailingPlace } from './failing-place.ts';
+import { finalIfLasting } from '../attempts/lasting-refusals.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -50,6 +51,7 @@ export interface JournalHost extends InputHost {
   readonly report: (report: AgentReport, type?: string) => void;
   /** Sends the attempt's last report and frees its slot. */
   readonly end: (report: AgentReport) => void;
+  readonly onSlotFreed: (running: RunningAttempt) => void;
   /** The report for a handler that threw this. */
   readonly failure: (running: RunningAttempt, thrown: unknown) => AgentReport;
 }
@@ -168,6 +170,19 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     setListener(this.#running, listener, this.#host.drainedMs() >= 0);
   }
 
+  get instance(): WorkflowAttempt['instance'] {
+    return this.#running.assignment.instance;
+  }
+
+  freeSlot(): void {
+    if (this.reachableFormat < formatFor.slotlessWaits || this.isEnding) return;
+    // After a refusal the attempt keeps its slot, and its own commits find out whether it may go on.
+    this.#commits.add({ freesSlot: true }, undefined, false).then(
+      () => this.#host.onSlotFreed(this.#running),
+      () => undefined,
+    );
+  }
+
   reportLate(step: string): void {
     const { id, attempt } = this.#running;
     if (this.format !== FORMAT_UNKNOWN) this.#host.report({ kind: 'late', id, attempt, step });
@@ -194,7 +209,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     try {
       this.#end({ kind: 'suspended', id, attempt, changes: this.#stored(changes), wake: checkedWake(wake) });
     } catch (error) {
-      return this.fail(error);
+      return this.fail(finalIfOfInstance(changes, error));
     }
     return forever();
   }
@@ -312,7 +327,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     try {
       return { ...report, changes: this.#stored(this.#completion) };
     } catch (error) {
-      return this.#host.failure(this.#running, error);
+      return this.#host.failure(this.#running, finalIfOfInstance(this.#completion, error));
     }
   }
 
@@ -360,6 +375,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.supervisor?.ended(reason);
     this.#running.abort?.abort(reason);
   }
+}
+
+function finalIfOfInstance({ states }: Changes, error: unknown): unknown {
+  return states === undefined ? error : finalIfLasting(error);
 }
 
 /** Shared, because creating an error for every attempt would cost more than its commits. */

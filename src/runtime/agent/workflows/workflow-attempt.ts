@@ -5,7 +5,13 @@
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
 import type { Blame } from '../../../domain/base/events.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import type { Cancellation, Changes, MailboxMessage, Wake } from '../../../wire/messages/workflows.ts';
+import {
+  type InstanceInput,
+  type Cancellation,
+  type Changes,
+  type MailboxMessage,
+  type Wake,
+} from '../../../wire/messages/workflows.ts';
 import type { TryEnd, TryToken } from '../../output/agent-output.ts';
 
 export interface SavedValue {
@@ -83,6 +89,10 @@ export interface WorkflowAttempt {
   readonly isLowered: boolean;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
+  /** Only for an instance of a statechart, and not from a leader before 0.5.0. */
+  readonly instance: InstanceInput | undefined;
+  /** Lets the agent take other work while this attempt only waits. A fleet below format 5 cannot. */
+  freeSlot(): void;
   /**
    * Resolves when the ledger has the changes. Rejects with `INVALID`, `TOO_LARGE` or another refusal, with `CONFLICT` if the attempt
    * is stale, and with `RetryLater` if a temporary refusal persists. `isBarrier`: later commits must not be stored without this one.

@@ -14,6 +14,8 @@ import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import { isCachedAfter } from '../../../domain/workflows/cached-values.ts';
 import type { CachedValues, Cancellation } from '../../../wire/messages/workflows.ts';
+import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
+import { instanceInputOf } from './instance-input.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -28,6 +30,8 @@ export interface Draft {
   readonly omitsPayloads: boolean;
   /** The agent has the feature `cache`. */
   readonly hasCache: boolean;
+  /** What the agent has announced, which tells the types that are machines. Null before its first heartbeat. */
+  readonly versions: AnnouncedVersions | null;
 }
 
 /** `later`: the message has no room for this task's durable state. */
@@ -70,6 +74,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   }
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
+  const instance = instanceInputOf(task, draft);
+  if (instance !== undefined) Object.assign(assignment, { instance });
   if (durable === undefined) return assignment;
   const payloadBytes = storedBytes(payload);
   const cached = draft.hasCache ? cachedFor(task, attempt) : undefined;

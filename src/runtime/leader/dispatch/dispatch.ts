@@ -20,6 +20,8 @@ import type { Liveness } from '../watches/liveness.ts';
 import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../../messaging/inbox-call.ts';
 import { acknowledge, needsNotice, type Outbox } from './work-items.ts';
 import { composeWork, type ComposeOptions } from './work-message.ts';
+import { ActorOrder } from './actor-order.ts';
+import { Timeout } from '../../messaging/timeout.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** Notified of how each inbox responds. */
@@ -37,10 +39,15 @@ export class Dispatch {
   /** Agents being emptied for a task that must run alone. It is sent once nothing else runs there. */
   readonly #emptied = new Set<AgentId>();
   readonly #expected = new Map<TaskId, number>();
+  readonly #actorOrder: ActorOrder;
+  /** Ends the wait of an actor for its turn, even if no further entry is committed. */
+  readonly #turnTimer: Timeout;
   #isStopped = false;
 
   constructor(options: DispatchOptions) {
     this.#options = options;
+    this.#actorOrder = new ActorOrder(options.state);
+    this.#turnTimer = new Timeout(options.clock);
     for (const member of options.state.members.values()) this.#derive(member);
     for (const proposal of options.state.proposals.values()) {
       if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);
@@ -53,6 +60,7 @@ export class Dispatch {
       case 'task.assigned':
         if (this.#expected.get(event.id) === event.attempt) this.#expected.delete(event.id);
         this.#box(event.agent).assign.set(event.id, event.attempt);
+        this.#actorOrder.note(event.id);
         break;
       case 'member.joined':
         this.#askForVotesOf(event.id);
@@ -65,6 +73,7 @@ export class Dispatch {
         if (event.messageType === ACTOR_MESSAGE) this.#tellMail(event.id);
         break;
       case 'task.cleanupStarted':
+        this.#actorOrder.note(event.id);
         this.#tellCleanup(event.id);
         break;
       case 'task.attemptResumed':
@@ -127,6 +136,9 @@ export class Dispatch {
   flush(): void {
     for (const id of this.#emptied) this.#ready.add(id);
     this.#emptied.clear();
+    for (const id of this.#actorOrder.waiting) this.#ready.add(id);
+    this.#actorOrder.waiting.clear();
+    this.#actorOrder.prune();
     for (const id of this.#ready) this.#send(id);
     this.#ready.clear();
   }
@@ -142,6 +154,7 @@ export class Dispatch {
 
   stop(): void {
     this.#isStopped = true;
+    this.#turnTimer.clear();
     this.#boxes.clear();
     this.#expected.clear();
   }
@@ -153,6 +166,7 @@ export class Dispatch {
       if (task?.status === 'assigned') this.#box(member.id).assign.set(id, task.attempt);
       if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
       this.#tellCleanup(id);
+      this.#actorOrder.note(id);
       if ((task?.durable?.sent ?? 0) > 0) this.#tellMail(id);
     }
     for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
@@ -247,7 +261,9 @@ export class Dispatch {
     const member = state.members.get(id);
     if (member === undefined || !isPresent(member)) return;
     if (waitingAloneOn(state, member) !== null) this.#emptied.add(id);
-    const composed = composeWork(this.#options, member, box);
+    const composed = composeWork(this.#options, member, box, this.#actorOrder);
+    if (this.#actorOrder.waiting.has(id) && !this.#turnTimer.isSet)
+      this.#turnTimer.set(RESEND_MS, () => this.flush());
     if (composed === null) return;
     box.isBusy = true;
     const { clock } = this.#options;

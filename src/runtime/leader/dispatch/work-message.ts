@@ -28,6 +28,8 @@ import {
   voteRequest,
   type Outbox,
 } from './work-items.ts';
+import type { ActorOrder } from './actor-order.ts';
+import type { VersionsOf } from '../../../domain/versions/versions.ts';
 
 export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly settings: Settings;
@@ -39,6 +41,7 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly maxPayloadOf?: MaxPayloadOf;
   /** Default: every agent has every feature. */
   readonly featuresOf?: FeaturesOf;
+  readonly versionsOf?: VersionsOf;
   /** Default: the fleet's format. */
   readonly reachableFormat?: () => number;
   /** Whether the task's recall from the value stream is not committed yet. */
@@ -54,7 +57,12 @@ interface Composed extends Encoded {
 const unlimited: MaxPayloadOf = () => Infinity;
 
 /** Composes as much of the outbox as fits into one message. */
-export function composeWork(options: ComposeOptions, member: Member, box: Outbox): Composed | null {
+export function composeWork(
+  options: ComposeOptions,
+  member: Member,
+  box: Outbox,
+  order: ActorOrder,
+): Composed | null {
   const { bus, settings, state, maxPayloadOf = unlimited } = options;
   const format = member.profile.encoding ?? 'json';
   const bytesMax =
@@ -63,10 +71,11 @@ export function composeWork(options: ComposeOptions, member: Member, box: Outbox
   const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
   const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;
   const hasCache = options.featuresOf?.(member)?.includes('cache') === true;
+  const versions = options.versionsOf?.(member) ?? null;
   const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
   for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
-    const draft = { format, state, now, omitsPayloads, hasCache, bytesMax: bytesMax / 4, bytes: 0 };
-    const message = compose(options, member, box, { itemsMax, draft });
+    const draft = { format, state, now, omitsPayloads, hasCache, versions, bytesMax: bytesMax / 4, bytes: 0 };
+    const message = compose(options, member, box, { itemsMax, draft, order });
     if (message === null) return null;
     if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };
     const data = encode(message, format);
@@ -79,7 +88,11 @@ function compose(
   options: ComposeOptions,
   member: Member,
   box: Outbox,
-  { itemsMax, draft }: { readonly itemsMax: number; readonly draft: Draft },
+  {
+    itemsMax,
+    draft,
+    order,
+  }: { readonly itemsMax: number; readonly draft: Draft; readonly order: ActorOrder },
 ): WorkMessage | null {
   const { state, term, maxPayloadOf = unlimited, featuresOf = () => agentFeatures } = options;
   const { id } = member;
@@ -96,9 +109,11 @@ function compose(
   const vote = take(box.vote, itemsMax, ([each]) =>
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );
+  const hasTurn = order.turnsIn(id, box, draft.now);
   const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
     const assignment = currentAssignment(id, task, attempt, draft, options);
-    return assignment !== null && mustWait(task) ? 'later' : assignment;
+    if (assignment === null || assignment === 'later') return assignment;
+    return mustWait(task) || !hasTurn(task) ? 'later' : assignment;
   });
   const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
   const cleanup = takeNotices(state, box, assign, itemsMax);

@@ -100,7 +100,8 @@ function sizeOf(item: Item): number {
   if (typeof item === 'string') return valueBytes(item);
   if (!('number' in item))
     return valueBytes(item.name) + storedBytes(item.value) + journalBytes(item.journal);
-  if (item.kind === 'sent') return valueBytes(item.type) + storedBytes(item.data);
+  if (item.kind === 'sent')
+    return valueBytes(item.type) + storedBytes(item.data) + Buffer.byteLength(item.marks ?? '');
   return (
     valueBytes(item.key) +
     (item.kind === 'child' ? storedBytes(item.result) + valueBytes(item.error) : contentBytes(item))
@@ -117,8 +118,16 @@ function largeField(
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
-      const { kind, number, at, type, data } = message;
-      return { kind, number, at, type, data: encodedFor(format, data), ...largeField(data) };
+      const { kind, number, at, type, data, marks } = message;
+      return {
+        kind,
+        number,
+        at,
+        type,
+        data: encodedFor(format, data),
+        ...largeField(data),
+        ...(marks !== undefined && { marks }),
+      };
     }
     case 'child':
       return message.result === undefined

@@ -43,7 +43,14 @@ interface Reading {
 type WireSend = NonNullable<Changes['sends']>[number];
 type Addressed = Pick<
   WireSend,
-  'message' | 'messageUpload' | 'messageType' | 'orStart' | 'minVersion' | 'machineVersion' | 'isActorMessage'
+  | 'message'
+  | 'messageUpload'
+  | 'messageType'
+  | 'eventMarks'
+  | 'orStart'
+  | 'minVersion'
+  | 'machineVersion'
+  | 'isActorMessage'
 > & {
   readonly to: object;
   readonly once?: boolean;
@@ -112,6 +119,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       shown: changes.shown,
       stop: changes.stop,
       keepsFailures: changes.keepsFailures,
+      freesSlot: changes.freesSlot,
     }),
   };
 }
@@ -136,7 +144,7 @@ function readValue(
 /** `at` is the prefix for field names in errors. */
 export function readOutgoing(sent: Addressed, at: string, source: Reading): OutgoingMessage {
   const { to, message, orStart, once, minVersion, machineVersion } = sent;
-  const versions = given({ minVersion, machineVersion });
+  const optional = given({ minVersion, machineVersion, marks: sent.eventMarks });
   const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
   if (!isUploaded(data) && sent.messageType !== undefined)
     throw invalidField(`${at}messageType`, 'requires messageUpload');
@@ -150,11 +158,11 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   if ((type?.length ?? 0) > NAME_LENGTH_MAX)
     throw invalidField(`${at}message.type`, `must have at most ${NAME_LENGTH_MAX} characters`);
   if (orStart === undefined && once === true) throw invalidField(`${at}once`, 'requires orStart');
-  if (orStart === undefined) return { type, data, ...versions, start: null };
+  if (orStart === undefined) return { type, data, ...optional, start: null };
   if (!('name' in to))
     throw invalidField(`${at}orStart`, 'requires type and name: only a name can be started');
   const start = readTask({ ...orStart, ...to } as TaskMessage, `${at}orStart`, '', source);
-  return { type, data, ...versions, start, ...(once === true && { once }) };
+  return { type, data, ...optional, start, ...(once === true && { once }) };
 }
 
 /** Upper bound of the size that the changes take in an entry. */
@@ -208,9 +216,12 @@ export function inheritedBytesOf(
   );
 }
 
-export function bytesOfOutgoing({ type, data, start }: OutgoingMessage, state: FleetState): number {
+export function bytesOfOutgoing({ type, data, start, marks }: OutgoingMessage, state: FleetState): number {
   const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
-  return bytesInEntry.event + bytesInEntry.field + valueBytes(type) + bytesOfValue(data) + startBytes;
+  const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
+  return (
+    bytesInEntry.event + bytesInEntry.field + valueBytes(type) + bytesOfValue(data) + startBytes + marksBytes
+  );
 }
 
 function readTask(

@@ -152,7 +152,7 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
 /** Saved values and messages may be large, so their events name them only. */
 function withoutValues(event: TaskEvent): object {
   if (event.type === 'task.messaged' || event.type === 'task.messageDelayed') {
-    const { data: _, start: _start, ...fields } = event;
+    const { data: _, marks: _marks, start: _start, ...fields } = event;
     return fields;
   }
   if (event.type !== 'task.saved') return event;
@@ -165,13 +165,14 @@ function withoutValues(event: TaskEvent): object {
     commit: _commit,
     shown: _shown,
     moves: _moves,
+    freesSlot: _freesSlot,
     ...fields
   } = event;
   const names = values.slice(0, NAMES_LISTED).map(({ name }) => name);
   const item = Object.assign(fields, { names, saved: values.length, read: read.length });
   return fields.states === undefined || read.length === 0
     ? item
-    : Object.assign(item, { lastRead: Math.max(...read) });
+    : Object.assign(item, { lastRead: event.lastRead ?? Math.max(...read) });
 }
 
 /** Whether the event ends a task. */

@@ -6,6 +6,7 @@ import { causeIdOf, codesOf } from '../../../domain/tasks/root-cause.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { Facet } from '../indexes/facet.ts';
 import { byTime, Timeline } from './timeline.ts';
+import { runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 
 export interface Failure {
   readonly task: Task;
@@ -116,11 +117,10 @@ function scopeKey(type = '', code?: string): string {
   return code === undefined ? type : `${type} ${code}`;
 }
 
-function scopeKeysOf({ task, error }: Failure): string[] {
-  return [undefined, ...codesOf(error)].flatMap((code) => [
-    scopeKey('', code),
-    scopeKey(task.spec.type, code),
-  ]);
+/** The errors of promises and callbacks are listed only under their type. One that no `onError` takes is the failure of its instance. */
+function scopeKeysOf({ task: { spec }, error }: Failure): string[] {
+  const types = runningRoleOf(spec) === undefined ? ['', spec.type] : [spec.type];
+  return [undefined, ...codesOf(error)].flatMap((code) => types.map((type) => scopeKey(type, code)));
 }
 
 function failureOf(task: Task): Failure | null {

@@ -245,7 +245,7 @@ export class InstanceLogs {
     const { spec, durable } = task;
     if (durable === undefined || number > durable.numbered)
       throw invalidField('message', `is not the number of a message of task ${id}`);
-    const passed = numberInNext(durable, number);
+    const passed = numberInNext(durable, number, log);
     if (passed === null) return { id, number, status: 'read', snapshot: snapshotOf(task, this.#state()) };
     const next = latestNamed(this.#state(), spec.type, spec.options?.name ?? '');
     if (next === undefined || next === task)
@@ -284,11 +284,16 @@ export class InstanceLogs {
 
 /**
  * The number that a message has in the next task of the name, or null if it was read instead. An instance reads in order, so those
- * that it passed on are the last ones that have left its mailbox.
+ * that it passed on are the last ones that have left its mailbox, apart from the messages of late actors, which the log shows as read.
  */
-function numberInNext({ mailbox, numbered, passedOn }: WorkflowState, number: number): number | null {
+function numberInNext(
+  { mailbox, numbered, passedOn }: WorkflowState,
+  number: number,
+  log: Log,
+): number | null {
   if (passedOn === 0) return null;
-  const laterGone = numbered - number - [...mailbox.keys()].filter((each) => each > number).length;
+  const notPassedOn = new Set([...mailbox.keys(), ...log.entries.flatMap(({ read }) => read)]);
+  const laterGone = numbered - number - [...notPassedOn].filter((each) => each > number).length;
   return laterGone < passedOn ? passedOn - laterGone : null;
 }
 

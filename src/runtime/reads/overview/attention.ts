@@ -16,6 +16,7 @@ import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
+import { ACTOR_SUFFIX } from '../../../domain/base/actor-tasks.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];
@@ -64,11 +65,11 @@ function limited(rows: readonly Concern[], noun: string, link: Pick<Concern, 'vi
   return [...rows.slice(0, EACH_MAX), { kind: first.kind, text, ...link }];
 }
 
-/** Those that failed last come first. A failure that is retried, or a day old, no longer counts. */
+/** Those that failed last come first. A failure that is retried, or a day old, no longer counts. That of an actor is up to its machine. */
 function failingTypes({ catalog, problems, at }: Sources): Concern[] {
   const reported = problemWith('failing_tasks', problems)?.subject;
   const rows = [...catalog.types].flatMap(([type, { failed }]) => {
-    if (failed === 0 || type === reported) return [];
+    if (failed === 0 || type === reported || type.endsWith(ACTOR_SUFFIX)) return [];
     const summary = catalog.failures.scope({ type })?.timeline.summary({ since: at - DAY_MS });
     if (summary === undefined || summary === null) return [];
     const { count, last } = summary;

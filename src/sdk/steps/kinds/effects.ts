@@ -13,6 +13,7 @@ import type { Journal } from '../journal/journal.ts';
 import type { End, Operation } from '../journal/operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
 import type { CancellableOptions, NamedRecipient, Recipient } from '../steps.ts';
+import { eventMarksFor } from '../../tasks/marked-values.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 
@@ -120,7 +121,12 @@ async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
   const definition = isTaskType(to.type) ? to.type : null;
   const type = definition?.type ?? (to.type as string);
   await received(definition?.messages ?? null, structuredClone(message), 'message');
-  const outgoing = { to: { type, name }, message, ...versionFieldsOf(definition) };
+  const outgoing = {
+    to: { type, name },
+    message,
+    ...eventMarksFor(definition, content),
+    ...versionFieldsOf(definition),
+  };
   if (once === true && payload === undefined) throw invalidField('once', 'requires orStart');
   if (payload === undefined) return outgoing;
   const task = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };

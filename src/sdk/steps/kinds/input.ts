@@ -5,9 +5,10 @@ import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
 import { TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
-import { asSent, received } from '../../tasks/standard-schema.ts';
+import { asSent } from '../../tasks/standard-schema.ts';
 import { isTaskType, typeOf, untyped } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
+import { checkSentPayload } from '../../tasks/marked-values.ts';
 
 const taskValidator = validatorFor(TaskSchema);
 
@@ -39,6 +40,7 @@ export async function checkPayload(
   copy: TaskMessage,
   field: string,
 ): Promise<void> {
-  const schema = typeOf(given)?.payload ?? null;
-  if (schema !== null) await received(schema, structuredClone(copy.payload ?? null), `${field}.payload`);
+  const type = typeOf(given);
+  if (type !== null && type.payload !== null)
+    await checkSentPayload(type, structuredClone(copy.payload ?? null), copy, `${field}.payload`);
 }

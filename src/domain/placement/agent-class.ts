@@ -1,0 +1,33 @@
+/** Agents that can take the same tasks, with the heaps from which placement chooses among them. */
+import type { KeyedHeap } from '../../lib/heap.ts';
+import type { RunningRole } from '../base/actor-tasks.ts';
+import type { AgentId } from '../base/ids.ts';
+import { canTake, isHeldBack, type Ability } from './ability.ts';
+import type { Requirement } from './pending-task.ts';
+import type { QuietRoom, Room } from './rooms.ts';
+
+export interface AgentClass {
+  readonly ability: Ability;
+  readonly fullRoles: readonly RunningRole[];
+  readonly rooms: KeyedHeap<Room>;
+  /** The same agents, ordered for tasks that must run alone. */
+  readonly quiet: KeyedHeap<QuietRoom>;
+  /** Agents whose position in `quiet` is stale. They are sorted lazily, because tasks that must run alone are rare. */
+  readonly unsorted: Map<AgentId, Room>;
+}
+
+export function takesNow({ ability, fullRoles }: AgentClass, requirement: Requirement): boolean {
+  if (requirement.role !== undefined && fullRoles.includes(requirement.role)) return false;
+  return canTake(ability, requirement) && !isHeldBack(ability, requirement);
+}
+
+/** The class's best agent or, for a task that names its agent, that one if it is in the class and has a free slot. */
+export function nextOf<T extends Room>(rooms: KeyedHeap<T>, { agent }: Requirement): T | undefined {
+  return agent === undefined ? rooms.peek() : rooms.get(agent);
+}
+
+export function close({ rooms, quiet, unsorted }: AgentClass, id: AgentId): void {
+  rooms.remove(id);
+  quiet.remove(id);
+  unsorted.delete(id);
+}

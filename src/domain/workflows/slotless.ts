@@ -1,0 +1,38 @@
+/** Counts the attempts of each member that may run without a slot: actors, and instances that await an asynchronous action. */
+import { present } from '../../lib/assert.ts';
+import { runningRoleOf, type SlotlessCounts } from '../base/actor-tasks.ts';
+import { formatFor } from '../base/format-table.ts';
+import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
+
+/** Call with 1 when the member gets an attempt of the task, and with -1 when that ends. */
+export function countSlotless({ format }: FleetState, member: Member, task: Task, change: 1 | -1): void {
+  const role = runningRoleOf(task.spec);
+  if (role === 'listener') add(member, 'listeners', change);
+  else if (role === 'promise') add(member, format >= formatFor.slotlessWaits ? 'waits' : 'promises', change);
+  else if (task.durable?.hasFreedSlot === true) {
+    delete task.durable.hasFreedSlot;
+    add(member, 'waits', -1);
+  }
+}
+
+/** The task's current attempt goes on without its slot. */
+export function freeSlot({ members }: FleetState, task: Task): void {
+  const { agent } = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  present(task.durable, 'state of task ', task.spec.id).hasFreedSlot = true;
+  add(present(members.get(agent), 'member ', agent), 'waits', 1);
+}
+
+/** Call when the format has been raised. */
+export function countPromisesAsWaits({ members }: FleetState): void {
+  for (const member of members.values()) {
+    const { promises = 0 } = member;
+    add(member, 'promises', -promises);
+    add(member, 'waits', promises);
+  }
+}
+
+function add(counts: SlotlessCounts, kind: keyof SlotlessCounts, change: number): void {
+  const count = (counts[kind] ?? 0) + change;
+  if (count > 0) counts[kind] = count;
+  else Reflect.deleteProperty(counts, kind);
+}

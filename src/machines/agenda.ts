@@ -1,0 +1,197 @@
+/**
+ * Chooses what an instance takes next, so that it sees its messages and timers in the order in which a live actor would.
+ *
+ * That is the order of their ledger times, unless an actor has started late. Suppose that an order is placed at 0 s and paid at 4 s,
+ * and that no agent comes until 60 s. The order starts a promise, which now has a lag of 60 s. If the promise ends at 61 s, a live
+ * actor would have seen that end at 1 s, so the end overtakes the payment. Only at 64 s is it certain that nothing from the promise
+ * comes before the payment, so the payment waits until then at most. Whatever the promise's end starts inherits its deadline.
+ */
+import { ACTOR_MESSAGE, ACTOR_WAIT_MS, LATE_ACTOR_MS } from '../domain/base/actor-tasks.ts';
+import { given } from '../domain/base/fields.ts';
+import type { DelayedActor, MailboxMessage } from '../wire/messages/workflows.ts';
+import type { ActorMessage } from './effects.ts';
+import type { Lateness, StoredMachine, StoredTimer } from './stored.ts';
+import { earliest, nameOfTimer } from './timers.ts';
+import type { StepTime } from './tree-model.ts';
+
+/** An actor's task cannot start and answer in less, so waiting for a shorter gap would only cost an attempt. */
+const GAP_MS_MIN = 10;
+/** The shortest pause before an instance looks again whether its actor has been given an agent. */
+const PENDING_PAUSE_MS = 250;
+
+type Subject = { readonly timer: StoredTimer } | { readonly message: MailboxMessage };
+
+export type NextInput =
+  | (Subject & { readonly time: StepTime })
+  /** Nothing can be taken before this time, or before a new message. */
+  | { readonly wakeAt: number | undefined };
+
+interface Item {
+  readonly subject: Subject;
+  /** Ledger time. */
+  readonly at: number;
+  readonly late: Lateness | undefined;
+}
+
+interface LateActor extends Lateness {
+  readonly until: number;
+  readonly isPending: boolean;
+}
+
+export interface AgendaOptions {
+  readonly messages: readonly MailboxMessage[];
+  /** Every message up to this ledger time is known. */
+  readonly knownUntil: number;
+  readonly delayedActors: readonly DelayedActor[];
+  /** If false, everything is taken in the order of ledger times. */
+  readonly waitsForActors: boolean;
+  /** An event that was stored before the instance started has the time of the start. */
+  readonly startedAt: number;
+}
+
+export class Agenda {
+  readonly #options: AgendaOptions;
+  readonly #unread: Set<MailboxMessage>;
+  readonly #events: readonly MailboxMessage[];
+  readonly #delayed: ReadonlyMap<string, DelayedActor>;
+
+  constructor(options: AgendaOptions) {
+    this.#options = options;
+    this.#unread = new Set(options.messages);
+    this.#events = options.messages.filter((message) => senderOf(message) === undefined);
+    this.#delayed = new Map(options.delayedActors.map((each) => [each.key, each]));
+  }
+
+  get firstUnread(): MailboxMessage | undefined {
+    const [first] = this.#unread;
+    return first;
+  }
+
+  /** The field of that name in the stored state. */
+  get startedAt(): number | undefined {
+    const { startedAt } = this.#options;
+    return (this.firstUnread?.at ?? Infinity) < startedAt ? startedAt : undefined;
+  }
+
+  remove(message: MailboxMessage): void {
+    this.#unread.delete(message);
+  }
+
+  /** The time of a step that nothing late has caused. */
+  timeAt(ledgerTime: number): StepTime {
+    const { startedAt, waitsForActors } = this.#options;
+    const at = Math.max(ledgerTime, startedAt);
+    return { at, liveAt: at, fired: [], lastEventAt: this.#events.at(-1)?.at ?? 0, waitsForActors };
+  }
+
+  next(stored: StoredMachine): NextInput {
+    const { knownUntil, waitsForActors } = this.#options;
+    const [message, timer] = [this.firstUnread, earliest(stored.timers)];
+    // A timer after `knownUntil` must wait, since an earlier message may have been stored since then.
+    const isDue = timer !== undefined && timer.at <= (message?.at ?? knownUntil);
+    const subject = isDue ? { timer } : message && { message };
+    if (subject === undefined) return { wakeAt: timer?.at };
+    const actors = waitsForActors ? this.#lateActors(stored, subject) : new Map<string, LateActor>();
+    const oldest = itemOf(subject, actors);
+    let first = oldest;
+    if (waitsForActors)
+      for (const rival of this.#rivalsOf(oldest, stored, actors))
+        if (liveTimeOf(rival) < liveTimeOf(first)) first = rival;
+    let wakeAt = first === oldest ? 0 : first.at;
+    for (const actor of actors.values()) wakeAt = Math.max(wakeAt, this.#endOfWait(first, actor));
+    return wakeAt > knownUntil ? { wakeAt } : { time: this.#timeOf(first, oldest), ...first.subject };
+  }
+
+  /** By key, the running actors whose messages may overtake the oldest message or timer. */
+  #lateActors({ actors, timers }: StoredMachine, oldest: Subject): Map<string, LateActor> {
+    const { at } = 'timer' in oldest ? oldest.timer : oldest.message;
+    const found = new Map<string, LateActor>();
+    for (const { key, late, end, kind } of actors) {
+      const actor = end === undefined ? this.#withDelay(late, this.#delayed.get(key), at) : undefined;
+      if (actor === undefined || actor.until < at) continue;
+      let { until } = actor;
+      // An actor must not overtake its own timeout.
+      for (const timer of timers)
+        if (timer.late?.at === actor.at && timer.late.lagMs > 0 && timer.at > at && !mayOvertake(timer, at))
+          until = Math.min(until, timer.at);
+      // A separate task may have sent any event that was stored since it began, and its end must come after those.
+      const mayBeItsOwn =
+        kind === undefined ? this.#events.find((each) => each.at > actor.at + actor.lagMs) : undefined;
+      found.set(key, { ...actor, until: Math.min(until, (mayBeItsOwn?.at ?? Infinity) - 1) });
+    }
+    return found;
+  }
+
+  /** Adds the time that the actor's task has waited for an agent, or has lost with one, to the lag with which it was submitted. */
+  #withDelay(
+    late: Lateness | undefined,
+    delayed: DelayedActor | undefined,
+    oldestAt: number,
+  ): LateActor | undefined {
+    if (delayed === undefined) return late && { until: 0, ...late, isPending: false };
+    const { knownUntil } = this.#options;
+    const { submittedAt, since, isPending } = delayed;
+    // If the instance itself got an agent at once, it is not an outage that holds its actor back.
+    if (isPending && late === undefined && knownUntil - oldestAt < LATE_ACTOR_MS) return undefined;
+    const { at = submittedAt, until = submittedAt + ACTOR_WAIT_MS } = late ?? {};
+    const lagMs = (isPending ? knownUntil : since) - at;
+    return { ...late, at, lagMs, until: until + since - submittedAt, isPending };
+  }
+
+  *#rivalsOf(
+    oldest: Item,
+    { timers }: StoredMachine,
+    actors: ReadonlyMap<string, LateActor>,
+  ): Iterable<Item> {
+    for (const timer of timers) if (mayOvertake(timer, oldest.at)) yield itemOf({ timer }, actors);
+    if (actors.size > 0) for (const message of this.#unread) yield itemOf({ message }, actors);
+  }
+
+  /** The ledger time from which no further message of this actor would come before the item. */
+  #endOfWait(item: Item, actor: LateActor): number {
+    const gapMs = liveTimeOf(item) - actor.at;
+    if (gapMs < GAP_MS_MIN || item.late === actor) return 0;
+    return Math.min(
+      actor.at + actor.lagMs + Math.max(gapMs, actor.isPending ? PENDING_PAUSE_MS : 0),
+      actor.until,
+    );
+  }
+
+  /**
+   * The message of a late actor takes its earlier time only if it overtakes something. Otherwise the delays that it sets, such as a
+   * backoff or the time to answer an email that the actor has just sent, get their full length.
+   */
+  #timeOf(item: Item, oldest: Item): StepTime {
+    const { subject, late } = item;
+    const isWaitedFor = late !== undefined && (late.lagMs === 0 || item.at <= (late.until ?? 0));
+    const { until, fired = [] } = isWaitedFor ? late : {};
+    const liveAt = isWaitedFor ? liveTimeOf(item) : item.at;
+    const time = this.timeAt((oldest.late?.lagMs ?? 0) === 0 ? liveAt : item.at);
+    return Object.assign(time, isWaitedFor && given({ liveAt, until }), {
+      fired: 'timer' in subject ? [...new Set([...fired, nameOfTimer(subject.timer)])] : fired,
+    });
+  }
+}
+
+/** Key of the actor that the message is from, or undefined for an event from outside. */
+export function senderOf(message: MailboxMessage): string | undefined {
+  if (message.kind !== 'sent') return message.key;
+  return message.type === ACTOR_MESSAGE ? (message.data as ActorMessage).from : undefined;
+}
+
+function itemOf(subject: Subject, actors: ReadonlyMap<string, LateActor>): Item {
+  if ('timer' in subject) return { subject, at: subject.timer.at, late: subject.timer.late };
+  const { at } = subject.message;
+  const actor = actors.get(senderOf(subject.message) ?? '');
+  return { subject, at, late: at <= (actor?.until ?? 0) ? actor : undefined };
+}
+
+/** When a live actor would have got it. */
+function liveTimeOf({ at, late }: Item): number {
+  return late === undefined ? at : Math.max(late.at, at - late.lagMs);
+}
+
+/** A late timer overtakes only what was stored before it was set. A later event may be the very answer that it gives time for. */
+function mayOvertake({ at, late }: StoredTimer, otherAt: number): boolean {
+  return late !== undefined && at <= (late.until ?? 0) && otherAt <= late.at + late.lagMs;
+}

@@ -1,0 +1,94 @@
+/**
+ * Inputs and events on their way to an instance. They travel as the JSON that every reader gets. The marks of `values.ts` go beside
+ * that JSON as one text, which the leader stores unread.
+ */
+import { MARKS_LENGTH_MAX } from '../domain/base/actor-tasks.ts';
+import { ConclaveError, invalidField, invalidFields } from '../domain/base/errors.ts';
+import type { ErrorClass } from '../sdk/steps/steps.ts';
+import { asSent, received, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import { withoutStarts } from './outside-data.ts';
+import type { Mark } from './stored.ts';
+import { serialize, type Serializer } from './values.ts';
+import { deserialize, withoutActors } from './deserialize.ts';
+import { ADDRESS_KEY } from '../wire/messages/send.ts';
+
+export interface SentValue {
+  readonly json: unknown;
+  readonly marks: string | undefined;
+  readonly field: string;
+}
+
+/** A reference travels as an address, which needs no mark. */
+const serializer: Serializer = {
+  referenceIn: (value) => ('getSnapshot' in value && 'send' in value ? { json: null } : undefined),
+  losesClass: () => undefined,
+};
+
+/** Undefined for plain data. Throws `INVALID` for a function, and leaves all else that cannot be sent to the code that sends the JSON. */
+export function marksOf(value: unknown, field: string): string | undefined {
+  let marks: readonly Mark[];
+  try {
+    marks = serialize(value ?? null, field, serializer, []).marks ?? [];
+  } catch {
+    refuseFunctions(value, field);
+    return undefined;
+  }
+  if (marks.every(([, kind]) => kind === 'same')) return undefined;
+  const text = JSON.stringify(marks);
+  if (Buffer.byteLength(text) <= MARKS_LENGTH_MAX) return text;
+  process.emitWarning(
+    `the ${field} has ${marks.length} values that JSON lacks, such as dates, and so many reach the machine as JSON: send fewer at a time, or convert them with a schema`,
+  );
+  return undefined;
+}
+
+function refuseFunctions(value: unknown, field: string): void {
+  try {
+    asSent(value, field);
+  } catch (error) {
+    const found =
+      error instanceof ConclaveError ? error.fields.filter(({ message }) => message === 'is a function') : [];
+    const message =
+      'is a function, which cannot be sent to an agent: send a name or plain data, and give the machine the code with setup() or machine.provide()';
+    if (found.length > 0) throw invalidFields(found.map((each) => ({ ...each, message })));
+  }
+}
+
+/** Any client can write marks. Like the JSON, they must not refer to an actor, or make an address that starts a task. */
+export function marksIn(text: string): Mark[] {
+  const marks = withoutStarts(JSON.parse(text) as Mark[]);
+  const isInAddress = (step: unknown): boolean => step === 'orStart' || step === ADDRESS_KEY;
+  return marks.filter(([path, kind]) => kind !== 'actor' && !path.map(String).some(isInAddress));
+}
+
+/** The value as it was sent. With `only`, the other marks are left out. Throws `INVALID`. */
+export function withMarks(
+  { json, marks, field }: SentValue,
+  errors: readonly ErrorClass[],
+  only?: Mark[1],
+): unknown {
+  if (marks === undefined) return json;
+  try {
+    const applied = marksIn(marks).filter(([, kind]) => (only ?? kind) === kind);
+    return deserialize({ value: withoutStarts(json), marks: applied }, field, withoutActors(errors));
+  } catch {
+    throw invalidField(
+      field,
+      'has marks that do not fit its JSON: leave inputMarks and eventMarks to the SDK',
+    );
+  }
+}
+
+/** Returns the output of the schema. One that accepts the JSON gets the JSON, as it does from any other client. Throws `INVALID`. */
+export async function receivedWithMarks<Output>(
+  schema: StandardSchema<unknown, Output> | null,
+  sent: SentValue,
+  errors: readonly ErrorClass[],
+): Promise<Output> {
+  if (schema !== null && sent.marks !== undefined)
+    for (const json of [withMarks(sent, errors, 'undefined'), structuredClone(sent.json)]) {
+      const result = await schema['~standard'].validate(json);
+      if (result.issues === undefined) return result.value;
+    }
+  return received(schema, withMarks(sent, errors), sent.field);
+}

@@ -1,0 +1,75 @@
+/** What an instance of a statechart needs from the leader to start, and to order its events. All of it follows from the state. */
+import { ACTOR_WAIT_MS, LATE_ACTOR_MS, runningRoleOf } from '../../../domain/base/actor-tasks.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import {
+  currentAttempt,
+  waitingSince,
+  type Attempt,
+  type FleetState,
+  type Task,
+} from '../../../domain/base/state.ts';
+import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
+import { MACHINE } from '../../../wire/messages/instances.ts';
+import type { DelayedActor, InstanceInput } from '../../../wire/messages/workflows.ts';
+
+/** Bounds the size of an assignment. */
+const DELAYED_ACTORS_MAX = 50;
+
+interface Facts {
+  readonly state: FleetState;
+  readonly versions: AnnouncedVersions | null;
+}
+
+/** Undefined for any other task, and if there is nothing to tell. */
+export function instanceInputOf(task: Task, { state, versions }: Facts): InstanceInput | undefined {
+  const { spec, durable } = task;
+  if (durable?.saved.get(MACHINE)?.kind === MACHINE) {
+    const delayedActors = durable.children.size === 0 ? [] : delayedActorsOf(state, task);
+    return delayedActors.length === 0 ? undefined : { delayedActors };
+  }
+  if (versions === 'none' || runningRoleOf(spec) !== undefined) return undefined;
+  const mayBeMachine =
+    versions?.some(({ type, digest }) => type === spec.type && digest !== undefined) ?? true;
+  const [inputMarks, fromSnapshot] = [spec.options?.inputMarks, spec.options?.fromSnapshot];
+  if (!mayBeMachine && (inputMarks ?? fromSnapshot) === undefined) return undefined;
+  return given({ dueAt: dueAtOf(state, task), inputMarks, fromSnapshot });
+}
+
+/** A task may have waited for its time, its name or its approval. One that was retried with `fresh` starts with its attempt. */
+function dueAtOf({ proposals }: FleetState, task: Task): number | undefined {
+  if (task.generation !== undefined) return undefined;
+  const { notBefore, proposal } = task.spec;
+  const approvedAt = proposal === null ? null : proposals.get(proposal)?.decidedAt;
+  return Math.max(waitingSince(task), notBefore ?? 0, approvedAt ?? 0);
+}
+
+function delayedActorsOf({ tasks, members }: FleetState, instance: Task): DelayedActor[] {
+  const { agent, assignedAt } = currentAttempt(instance) as Attempt;
+  const joinedAt = members.get(agent)?.joinedAt ?? 0;
+  const delayed: DelayedActor[] = [];
+  for (const { id, key, kind, status } of instance.durable?.children.values() ?? []) {
+    const child = kind === 'child' ? tasks.peek(id as TaskId) : undefined;
+    if (child === undefined || !isDelayedByFleet(child)) continue;
+    const [{ submittedAt }, latest, isPending] = [child, currentAttempt(child), child.status === 'pending'];
+    const since = isPending ? Math.max(latest?.endedAt ?? submittedAt, joinedAt) : (latest?.assignedAt ?? 0);
+    const isRecent = status !== 'open' || assignedAt - since < ACTOR_WAIT_MS;
+    if (isRecent && (isPending || since - submittedAt >= LATE_ACTOR_MS))
+      delayed.push({ key, submittedAt, since, isPending });
+    if (delayed.length === DELAYED_ACTORS_MAX) break;
+  }
+  return delayed;
+}
+
+/**
+ * Whether the time before the child's latest attempt would not have passed in one process. A queue and retries are part of what an
+ * ordinary task takes. A callback that moves to another agent, or a promise that has already run for long, is not a new actor.
+ */
+function isDelayedByFleet({ spec, status, attempts }: Task): boolean {
+  const earlier = status === 'pending' ? attempts : attempts.slice(0, -1);
+  const role = runningRoleOf(spec);
+  if (earlier.length === 0) return role !== undefined;
+  const wasCutShort = ({ end, assignedAt, endedAt }: Attempt): boolean =>
+    end === 'lost' || (end === 'returned' && (endedAt ?? 0) - assignedAt < ACTOR_WAIT_MS);
+  return role !== 'listener' && earlier.every(wasCutShort);
+}

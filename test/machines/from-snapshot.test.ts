@@ -1,0 +1,94 @@
+/** An actor that has run elsewhere continues as an instance. */
+import { expect, test } from 'vitest';
+import { assign, createActor, createMachine, fromPromise, fromTransition, sendParent, sendTo } from 'xstate';
+import { z } from 'zod';
+import { defineMachine, fromSnapshot } from '../../src/machines/index.ts';
+import { never, note, withoutAgents } from './support/in-fleet.ts';
+
+const machine = createMachine(
+  {
+    context: { notes: [], since: new Date(5) },
+    entry: [
+      note(() => 'entry'),
+      assign({ counter: ({ spawn }: any) => spawn('counter', { id: 'counter' }) }),
+    ],
+    initial: 'open',
+    on: {
+      add: { actions: sendTo(({ context }: any) => context.counter, { type: 'add' }) },
+      look: { actions: note(({ context }) => [context.counter.getSnapshot().context, typeof context.since]) },
+    },
+    states: {
+      open: {
+        initial: 'a',
+        on: { hold: 'held' },
+        states: { a: { on: { next: 'b' } }, b: {}, past: { type: 'history' } },
+      },
+      held: {
+        invoke: [
+          { src: 'work', input: 7, onDone: { actions: note(({ event }) => event.output) } },
+          { src: 'alarm' },
+        ],
+        on: { ring: 'open.past' },
+      },
+    },
+  } as any,
+  {
+    actors: {
+      counter: fromTransition((count: number) => count + 1, 0),
+      work: fromPromise(async ({ input }) => input),
+      alarm: createMachine({ after: { 2_000: { actions: sendParent({ type: 'ring' }) } } }),
+    },
+  },
+);
+const thing = defineMachine('thing', machine, { input: z.string() });
+
+function persisted(): any {
+  const actor = createActor(machine.provide({ actors: { work: fromPromise(never) } })).start();
+  for (const type of ['add', 'next', 'hold']) actor.send({ type });
+  const snapshot = actor.getPersistedSnapshot();
+  actor.stop();
+  return snapshot;
+}
+
+test.each([
+  ['the value', persisted, 'object'],
+  ['its JSON', () => JSON.parse(JSON.stringify(persisted())), 'string'],
+])(
+  'from %s, it keeps its context, history and children, and restarts promises and timers',
+  async (_, make, since) => {
+    const { fleet, play, state } = await withoutAgents(() => thing);
+    await fleet.submit(fromSnapshot(thing, make(), { name: 'one' }));
+    expect(await fleet.check(thing)).toMatchObject({ checked: 1, stuck: 0 });
+    await play('join', 1_000, 'add', 'look', 2_000);
+    expect(await state()).toEqual({ value: { open: 'b' }, notes: ['entry', 7, [2, since]], unread: 0 });
+  },
+);
+
+test.each([
+  [{ value: 'gone' }, 'does not have the state gone'],
+  [{ status: 'done' }, 'only an active actor can continue'],
+  [{ children: { x: { src: 'gone', snapshot: {} } } }, 'names the unknown actor gone'],
+  [{ children: null }, 'must be what getPersistedSnapshot()'],
+  [{ historyValue: { past: 1 } }, 'snapshot.historyValue'],
+])('a snapshot with %o is refused', (fields, message) => {
+  expect(() => fromSnapshot(thing, { ...persisted(), ...fields })).toThrow(message);
+});
+
+test('the agent checks a snapshot that came without the SDK', async () => {
+  const { fleet, play } = await withoutAgents(() => thing);
+  await play('join');
+  const handle = await fleet.submit({
+    type: 'thing',
+    payload: { value: 'open' },
+    fromSnapshot: true,
+    maxRetries: 0,
+  });
+  await expect(handle.result()).rejects.toThrow('must be what getPersistedSnapshot()');
+});
+
+test('a fleet in format 4 refuses it', async () => {
+  const { fleet } = await withoutAgents(() => thing, { settings: { formatMax: 4 } });
+  await expect(fleet.submit(fromSnapshot(thing, persisted()))).rejects.toThrow(
+    'fromSnapshot needs ledger format 5',
+  );
+});
