@@ -54,7 +54,9 @@ export class History {
       if (entry === null) continue;
       const { kind, journal } = entry.saved;
       this.#byName.set(name, entry);
-      if (journal?.beside !== undefined) this.begunSteps.add(journal.beside);
+      // A step that ran only beside added work may itself be added.
+      if (journal?.beside !== undefined && records.supplemented(name).isAdded !== true)
+        this.begunSteps.add(journal.beside);
       if (entry.state === 'done') continue;
       this.unclaimed += 1;
       if (entry.order === Infinity) this.unclaimedOpen.add(entry);
@@ -92,6 +94,15 @@ export class History {
     this.unclaimedOpen.delete(entry);
     this.#overdue.delete(entry);
     return entry;
+  }
+
+  /** Whether work that began after the end `from` has ended, by the order `to`, while no step ran. All that began earlier has a record then. */
+  hasRunPast(from: number, to: number): boolean {
+    return (
+      this.#ends.findLast(
+        ({ after, order, saved }) => after >= from && order <= to && saved.journal?.beside === undefined,
+      ) !== undefined
+    );
   }
 
   /** Whether an unclaimed step has ended after this order, and before anything threw `Cancelled`. */
@@ -133,6 +144,16 @@ export class History {
       if (entry.order > after) found.push(entry);
     }
     return found;
+  }
+}
+
+/** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */
+export function markSkipped(begun: RecordedWork): void {
+  let isCertain = true;
+  for (let each = begun; each.cause?.state === 'unclaimed' && !each.cause.isSkipped; each = each.cause) {
+    isCertain &&= !each.isUnprompted;
+    each.cause.isSkipped = isCertain;
+    each.cause.mayBeSkipped = true;
   }
 }
 

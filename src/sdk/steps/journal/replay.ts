@@ -6,8 +6,9 @@
  */
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
+import { AddedWork, holdUntil, type Addition } from './added-work.ts';
 import { Divergence } from './divergence.ts';
-import { History, type RecordedWork } from './history.ts';
+import { History, markSkipped, type RecordedWork } from './history.ts';
 import { isSameItem } from './names.ts';
 import type { Operation, StepOutcome } from './operation.ts';
 import type { StepRecords } from './records.ts';
@@ -35,8 +36,6 @@ export const MISSED_NAME = '(missed by a replay)';
 export const GRACE_MS = 3_000;
 /** Like `GRACE_MS`, if the record says that plain I/O or a timer does. */
 export const UNPROMPTED_GRACE_MS = 30_000;
-/** Added work may be a loop in the background that never leads anywhere. It holds back the other branches for at most this long. */
-const ADDED_WORK_MS_MAX = 600_000;
 
 export class Replay {
   readonly history: History;
@@ -45,11 +44,9 @@ export class Replay {
   position = 0;
   readonly #isInner: boolean;
   readonly #claims = new Heap<ClaimedEnd>((a, b) => a.entry.order < b.entry.order);
-  /** Open operations that are or may be added, with the ledger time until which they hold back others. */
-  readonly #added = new Map<Operation, number>();
+  readonly #added: AddedWork;
   /** Steps without a record that an earlier attempt has, or may have, begun beside recorded work. */
   readonly #repeated = new Set<Operation>();
-  readonly #poolWork = new Set<Operation>();
   readonly #overtakers = new Set<Operation>();
   /** When the unprompted records began that have been claimed. Others of the same instant have no timer of their own to wait for. */
   readonly #firedAt = new Set<number>();
@@ -59,13 +56,13 @@ export class Replay {
   #isReleased = false;
   /** The order of the latest delivery that was not of added work. */
   #lastOrder = 0;
-  /** Of the latest delivery: its name, whether it was recorded, and its time in `#added` if it was of added work. */
+  /** Of the latest delivery: its name, and whether it was recorded. */
   #lastName = '';
   #wasReplayed = false;
-  #lastAddedUntil: number | undefined;
 
   constructor(records: StepRecords, names: ReadonlySet<string>, isInner: boolean) {
     this.history = new History(records, names);
+    this.#added = new AddedWork(this.history);
     this.#isInner = isInner;
     this.#missed = new Set(records.get(MISSED_NAME)?.value as readonly (number | string)[] | undefined);
   }
@@ -92,7 +89,7 @@ export class Replay {
   isBehind(now: number): boolean {
     const { history } = this;
     // The order of added work says nothing of its place in the code, so the latest other end counts.
-    if (!this.#wasReplayed && now >= (this.#lastAddedUntil ?? Infinity)) return false;
+    if (!this.#wasReplayed && now >= (this.#added.latest?.until ?? Infinity)) return false;
     return history.hasEndAfter(this.#lastOrder) || this.#hasOpenAhead;
   }
 
@@ -105,10 +102,10 @@ export class Replay {
   beganRecorded(operation: Operation, name: string, isPrompted: boolean): ClaimedEnd | null {
     const isEnd = operation.state === 'replaying';
     const entry = this.history.claim(name, isEnd ? 'claimed' : 'done');
-    if (operation.isAdded) this.#noteAdded(operation);
+    if (operation.isAdded) this.#added.add(operation, this.position);
     if (!isEnd) this.#hasMetCutOff ||= this.history.begunSteps.has(operation.name);
     if (entry === undefined) return null;
-    const prompt = !isPrompted ? 'none' : this.#lastAddedUntil === undefined ? 'end' : 'added';
+    const prompt = !isPrompted ? 'none' : this.#added.latest === undefined ? 'end' : 'added';
     this.divergence.beganRecorded(entry, prompt);
     if (entry.isUnprompted) this.#firedAt.add(operation.startedAt);
     if (!isPrompted) this.#missed.delete(keyOf(entry));
@@ -124,15 +121,13 @@ export class Replay {
     // A smaller pool goes on with its first items before it reaches those that had ended earlier.
     const isPoolWork =
       this.divergence.isUnconfirmed &&
-      !this.#hasAddedWait &&
+      !this.#added.hasWait &&
       isSameItem(this.#lastName, operation.name) &&
       this.history.ranInSeveralBranches(operation.name);
-    if (isPoolWork) this.#poolWork.add(operation);
-    else this.divergence.beganNew();
+    if (!isPoolWork) this.divergence.beganNew();
     if (!this.isBehind(operation.startedAt)) return;
     const isCutOff = this.history.begunSteps.has(operation.name);
     this.#hasMetCutOff ||= isCutOff;
-    if (!isCutOff) this.#noteAdded(operation);
     // Records name only the oldest running step, so any step that begins after that one may have been running too.
     if (this.#hasMetCutOff && operation.kind === 'step') this.#repeated.add(operation);
     else {
@@ -140,6 +135,20 @@ export class Replay {
       // It did not run beside the recorded work, and so must never wait for it.
       operation.after = Math.max(operation.after, this.history.pendingOrder ?? 0);
     }
+    if (!isCutOff) this.#added.add(operation, this.position, isPoolWork);
+  }
+
+  /** Call when an operation is no longer held. If the replay has reached all recorded work without it, it is simply new. */
+  starting(operation: Operation): void {
+    if (
+      this.hasClaims ||
+      this.history.unclaimed > 0 ||
+      this.#added.latest !== undefined ||
+      operation.saved !== undefined
+    )
+      return;
+    operation.isAdded = false;
+    this.#added.remove(operation);
   }
 
   /** The recorded end to deliver next, or null if there is none or all are held back. */
@@ -152,7 +161,7 @@ export class Replay {
     const missing = this.#missingFor(first.operation, first.entry.order);
     const gaps = new Set(missing.filter(({ order }) => order < first.entry.order).map(({ after }) => after));
     const mayGoFirst = ({ entry: { after, order }, operation, position }: ClaimedEnd): boolean =>
-      (operation.isAdded || (gaps.has(position) && !operation.isUnprompted)) &&
+      (operation.isAdded ? this.#goesFirst(operation) : gaps.has(position) && !operation.isUnprompted) &&
       after >= first.entry.order &&
       !claims.some(({ entry }) => after < entry.order && entry.order < order);
     return (
@@ -174,9 +183,16 @@ export class Replay {
       this.divergence.overtook({ by: operation.name, rivals });
       operation.isAdded = true;
     }
-    if (entry.followers.length === 0 || this.#addedSince(claim, false)?.state !== 'held') return;
-    const [missing] = this.#missingFor(operation, entry.order);
-    if (missing !== undefined && entry.followers.every(({ state }) => state === 'unclaimed'))
+    const allMissing = entry.followers.length === 0 ? [] : this.#missingFor(operation, entry.order);
+    const [missing] = allMissing;
+    // What the end had led to may now wait for added work that began with it.
+    const mayWait = this.#added.all.some((each) => each.operation.deliveries <= operation.deliveries);
+    if (
+      missing !== undefined &&
+      !mayWait &&
+      this.#insertedBeside(claim, allMissing)?.state === 'held' &&
+      entry.followers.every(({ state }) => state === 'unclaimed')
+    )
       this.divergence.expectReaction(entry, missing);
   }
 
@@ -185,18 +201,21 @@ export class Replay {
     this.#lastName = operation.name;
     this.#wasReplayed = operation.state === 'replaying';
     if (!operation.isAdded) this.#lastOrder = order;
-    this.#lastAddedUntil = operation.isAdded ? this.#added.get(operation) : undefined;
+    this.#added.delivered(operation);
     if (!operation.isAdded) this.position = Math.max(this.position, order);
   }
 
   closed(operation: Operation): void {
-    this.#added.delete(operation);
+    this.#added.remove(operation);
   }
 
   /** Whether a new end of this operation must wait for recorded work. */
   blocks(operation: Operation): boolean {
     if (this.#overtakers.has(operation)) return false;
-    return (this.hasClaims && !operation.isAdded) || this.#missingFor(operation, Infinity).length > 0;
+    return (
+      (this.hasClaims && !(operation.isAdded && this.#goesFirst(operation))) ||
+      this.#missingFor(operation, Infinity).length > 0
+    );
   }
 
   /** Whether a new end of this operation may be delivered while others are blocked. */
@@ -209,7 +228,7 @@ export class Replay {
     const { operation, order } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order);
     const isExplained = missing.length > 0 && missing.every(({ isSkipped }) => isSkipped);
-    const until = isExplained || this.#added.has(operation) ? now : this.addedWorkUntil;
+    const until = isExplained || this.#added.has(operation) ? now : holdUntil(this.#awaitedFor(missing));
     return until > now ? { awaits: 'addedWork', until } : { awaits: 'handler', ms: this.#graceFor(missing) };
   }
 
@@ -218,7 +237,7 @@ export class Replay {
     const { operation, order, entry } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order).filter(({ isSkipped }) => !isSkipped);
     const earlier = missing.filter((each) => each.order < order);
-    const hasAddedWait = this.#hasAddedWait;
+    const hasAddedWait = this.#added.hasWait;
     // If nothing else remains of the run, it was waiting for this end, which therefore has lost no race.
     const wasAwaited =
       isWait(operation.kind) &&
@@ -240,13 +259,9 @@ export class Replay {
     this.#noteMissed(missing);
   }
 
-  /** Ledger time until which open added work holds back the replay. A message may never come, so a wait for one does not. */
+  /** Ledger time until which open added work may still lead to what is missing. */
   get addedWorkUntil(): number {
-    let latest = 0;
-    for (const [{ state, kind, wait }, until] of this.#added)
-      if (state === 'running' || (wait !== null && kind !== 'receive' && (wait.until ?? 0) <= until))
-        latest = Math.max(latest, until);
-    return latest;
+    return holdUntil(this.#added.all);
   }
 
   /** How long to wait, before a suspension, for the work that ran beside these waits. */
@@ -267,21 +282,10 @@ export class Replay {
     this.#isReleased = true;
   }
 
-  /** An added wait that is still open may stand before the winner of a race, or in its place. */
-  get #hasAddedWait(): boolean {
-    return [...this.#added.keys()].some((each) => each.state === 'waiting' && !this.#poolWork.has(each));
-  }
-
   get #hasOpenAhead(): boolean {
     for (const { after, cause } of this.history.unclaimedOpen)
       if (after >= this.#lastOrder || cause?.state === 'claimed') return true;
     return false;
-  }
-
-  #noteAdded(operation: Operation): void {
-    const { startedAt } = operation;
-    const inherited = this.#lastAddedUntil ?? 0;
-    this.#added.set(operation, inherited > startedAt ? inherited : startedAt + ADDED_WORK_MS_MAX);
   }
 
   #noteMissed(missing: readonly RecordedWork[]): void {
@@ -296,29 +300,36 @@ export class Replay {
     const { entry, operation } = claim;
     if (this.#overtakers.has(operation)) return true;
     const missing = this.#missingFor(operation, entry.order);
-    if (this.#added.size === 0 || this.#isReleased) return missing.length === 0;
     if (missing.some((each) => each.order < entry.order || this.#awaitsTimer(each))) return false;
     // Added work must not let another branch win by being slow, so it goes first. But if it stands in place of work that this end
     // has beaten, it must not win by being quick.
-    return (
-      this.#addedSince(claim, missing.length > 0) === undefined ||
-      (missing.length > 0 && entry.followers.length > 0)
-    );
+    if (this.#insertedBeside(claim, missing) !== undefined)
+      return missing.length > 0 && entry.followers.length > 0;
+    return missing.length === 0 || this.#added.before(missing).length > 0;
   }
 
-  /**
-   * Open work that a deployment has added in another branch, at a point that this claim's work had run past. A step that a crash may have
-   * cut off counts only if missing work shows that the code has changed.
-   */
-  #addedSince({ entry, operation }: ClaimedEnd, isCodeChanged: boolean): Operation | undefined {
-    if (this.#isInner || operation.isAdded) return undefined;
-    for (const each of this.#added.keys())
-      if (
-        each.deliveries > operation.deliveries &&
-        (isCodeChanged || (each.isAdded && each.after >= entry.order))
-      )
-        return each;
-    return undefined;
+  /** Open work that a deployment has added in another branch, at a point that this claim's work had run past. */
+  #insertedBeside({ entry, operation }: ClaimedEnd, missing: readonly RecordedWork[]): Operation | undefined {
+    if (this.#isInner || this.#isReleased || operation.isAdded) return undefined;
+    const additions =
+      missing.length > 0
+        ? this.#added.before(missing)
+        : this.#added.all.filter((each) => each.isCertain && each.operation.after >= entry.order);
+    return additions.find((each) => each.operation.deliveries > operation.deliveries)?.operation;
+  }
+
+  /** The added work that an end waits for, given what is missing for it. */
+  #awaitedFor(missing: readonly RecordedWork[]): Addition[] {
+    return missing.length === 0 ? this.#added.all : this.#added.before(missing);
+  }
+
+  /** Whether this is added work that no recorded end must precede. */
+  #goesFirst(operation: Operation): boolean {
+    const first = this.#claims.peek();
+    if (first === undefined || !this.#added.has(operation)) return this.#added.has(operation);
+    return this.#awaitedFor(this.#missingFor(first.operation, first.entry.order)).some(
+      (each) => each.operation === operation,
+    );
   }
 
   /** The unclaimed work that holds back the end of this operation, which has or would get this order. */
@@ -356,19 +367,9 @@ export class Replay {
       ...blocked.map((operation) => ({ operation, order: Infinity })),
     ];
     return (
-      candidates.find(({ operation }) => this.#added.has(operation)) ??
+      candidates.find(({ operation }) => this.#goesFirst(operation)) ??
       (candidates[0] as (typeof candidates)[0])
     );
-  }
-}
-
-/** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */
-function markSkipped(begun: RecordedWork): void {
-  let isCertain = true;
-  for (let each = begun; each.cause?.state === 'unclaimed' && !each.cause.isSkipped; each = each.cause) {
-    isCertain &&= !each.isUnprompted;
-    each.cause.isSkipped = isCertain;
-    each.cause.mayBeSkipped = true;
   }
 }
 

@@ -165,6 +165,7 @@ export class ScopeSequencer {
     const { attempt, cancellation } = this.#parts;
     const { behaviour, saved } = operation;
     operation.state = 'running';
+    this.replay?.starting(operation);
     if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasStepAhead === true)
       cancellation.addedBefore(operation);
     if (saved === undefined && cancellation.timeFor(operation) !== null) void this.park(operation, notBegun);
