@@ -72,6 +72,9 @@ describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
     const names = await steps.locator('.what b').allTextContents();
     expect(names).toEqual(['saga', 'charge', 'ship', 'refund', 'answer', 'limit']);
     await steps.getByText('3 tries: 503 from the "carrier"').waitFor();
+    await steps.getByText('ship', { exact: true }).click();
+    const tries = page.getByRole('complementary').locator('section', { hasText: 'Earlier tries' });
+    await expect.poll(() => tries.getByText('503 from').count()).toBe(2);
   });
 
   test('names the step that is running', async () => {

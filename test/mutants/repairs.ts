@@ -10,7 +10,7 @@ export const repairs: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-retry.ts',
     find: 'failed.includes(only)',
     replace: 'true',
-    tests: of('simulation/repair-steps', 'only repeats one failed step of a pool of %i, with its key (%o)'),
+    tests: of('simulation/repair-steps', 'only repeats one failed step of a pool of %i, with its key (%j)'),
   },
   {
     rule: 'waiting, repairs',

@@ -154,7 +154,7 @@ test.each([
   [1, {}],
   [3, {}],
   [3, { coldAfterMs: 1, warmBytes: 1 }],
-])('only repeats one failed step of a pool of %i, with its key (%o)', async (width, settings) => {
+])('only repeats one failed step of a pool of %i, with its key (%j)', async (width, settings) => {
   let isDown = true;
   const keys = [];
   const pay =
@@ -194,4 +194,36 @@ test.each([
   await fleet.retry(id, { only: 'pay-1' });
   expect(await fleet.handle(id).outcome()).toMatchObject({ status: 'completed', attempt: 2 });
   expect(keys.slice(6)).toEqual([`${id}/pay-1`]);
+});
+
+test('only repairs several failed steps under a limiter, one after the other', async () => {
+  let isDown = true;
+  const paid = [];
+  const { fleet, outcome, sleep } = await stage({
+    payouts: async (_, { step }) => {
+      const lanes = [Promise.resolve(), Promise.resolve()];
+      const payouts = [0, 1, 2, 3, 4, 5, 6].map((payee) => {
+        const pay = () =>
+          sleep(payee === 1 && !isDown ? 6_000 : 100 + payee).then(() =>
+            isDown && payee % 3 === 1 ? Promise.reject(new Error('503')) : paid.push(payee),
+          );
+        const payout = lanes[payee % 2].then(() => step(`pay-${payee}`, pay));
+        lanes[payee % 2] = payout.catch(() => null);
+        return payout;
+      });
+      await Promise.allSettled(payouts);
+      await Promise.all(payouts);
+    },
+  });
+  const { id } = await outcome('payouts');
+  isDown = false;
+  const ends = [];
+  for (const only of ['pay-1', 'pay-4']) {
+    await fleet.retry(id, { only });
+    ends.push((await fleet.handle(id).outcome()).error?.message);
+  }
+  expect([ends, paid]).toEqual([
+    ['503', undefined],
+    [0, 2, 3, 5, 6, 1, 4],
+  ]);
 });

@@ -106,3 +106,16 @@ test('a child that ended unnoticed is treated like any other recipient', () => {
   send({ child: 'failed' });
   expect([drops(), fleet.mailOf(failed).length]).toEqual([['ended'], 1]);
 });
+
+test('an awaited message passes the delayed ones of other senders, but not those of its own', () => {
+  const { fleet, recipient, send, delayed } = stage();
+  fleet.suspend(recipient, {}, { messages: ['release'] });
+  send(byName, UNREAD_MAX);
+  send(byName);
+  send(byName, 1, { type: 'release' });
+  fleet.save(fleet.running('ada'), {
+    states: [],
+    sends: [{ to: byName, type: 'release', data: 'other', start: null }],
+  });
+  expect([delayed(), fleet.mailOf(recipient).slice(UNREAD_MAX)]).toMatchObject([2, [{ data: 'other' }]]);
+});

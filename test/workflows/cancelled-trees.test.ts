@@ -2,19 +2,20 @@
 import { expect, test } from 'vitest';
 import { Cancelled, defineTask } from '../../src/index.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { SeededRandom } from '../../src/simulation/engine/random.ts';
+import { SEED } from '../support/seed.ts';
+import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
+import { child, waitingTask } from '../unit/waiting-harness.ts';
 
 /** The payload lists the types below a task. */
 const below = ([type, ...payload]) => ({ type, payload, keepMs: 1 });
 
-async function tree(
-  types,
-  { before = (_context) => Promise.resolve(), afterwards = (_context) => Promise.resolve(), ...options } = {},
-) {
+async function tree(types, { afterwards = (_context) => Promise.resolve(), ...options } = {}) {
   const seen = [];
   const simulation = await stage(
     [
       defineTask('top', { cleanupMs: MINUTE }).handle(async ({ payload }, context) => {
-        await before(context);
         const error = await context.call('below', [below(payload)]).catch((thrown: unknown) => thrown);
         await context.step('clean', () => seen.push(error instanceof Cancelled ? 'top' : error));
         await afterwards(context);
@@ -72,20 +73,14 @@ test.each([false, true])(
   },
 );
 
-test('stops a child that was submitted before the attempt heard of the cancellation', async () => {
-  for (let seed = 1; seed <= 5; seed += 1) {
-    let release;
-    const gate = new Promise((resolve) => (release = resolve));
-    const { task, seen, pass } = await tree(['leaf'], {
-      seed,
-      before: ({ step }) => step('first', () => 1).then(() => gate),
-    });
-    const cancelled = task.cancel();
-    release();
-    await cancelled;
-    await pass(2 * HOUR);
-    expect(seen.at(-1)).toBe('top');
-  }
+test('stops a child that was submitted before the attempt heard of the cancellation', () => {
+  const { fleet, id } = waitingTask();
+  Object.assign(fleet, { announcedFormat: () => 5 });
+  fleet.save(id, { cleanupMs: MINUTE });
+  decideCancel(fleet, id);
+  fleet.suspend(id, { children: [{ ...child('late'), cancellable: 'awaited' }, child('of the cleanup')] });
+  decideFollowUps(fleet, () => 1);
+  expect(fleet.mailOf(id)).toMatchObject([{ key: 'late', status: 'cancelled' }]);
 });
 
 test('ends at once with force, and its child still cleans up', async () => {
@@ -104,3 +99,56 @@ test('does not wait in ledger format 4', async () => {
   await task.outcome();
   expect(seen).toEqual(['top']);
 });
+
+test.each([{}, { coldAfterMs: 1, warmBytes: 1 }])(
+  'random trees that are cancelled at any moment clean up in order (%o)',
+  async (cold) => {
+    const random = new SeededRandom(SEED);
+    const upTo = (count) => Math.floor(random.next() * count);
+    const grown = (path, depth) => ({
+      type: depth < 3 && upTo(3) === 0 ? 'plain' : 'tidy',
+      payload: {
+        path,
+        continues: upTo(4) === 0,
+        drainMs: upTo(5 * MINUTE),
+        children: Array.from({ length: depth === 0 ? 0 : 1 + upTo(2) }, (_, i) =>
+          grown(`${path}${i}/`, depth - 1),
+        ),
+      },
+    });
+    const [created, cleaned] = [new Set(), new Set()];
+    const use = ({ children }, { call, sleep }) =>
+      children.length > 0 ? call('below', children) : sleep('use', DAY);
+    const settings = { ...cold, snapshotEntries: 50, ledgerKeptMs: 0 };
+    const { fleet, pass, report, joinFleet, hostOf } = await stage(
+      [
+        defineTask('plain').handle(({ payload }, context) =>
+          payload.continues ? context.continueAsNew({ ...payload, continues: false }) : use(payload, context),
+        ),
+        defineTask('tidy', { cleanupMs: 8 * MINUTE }).handle(async ({ payload }, context) => {
+          await context.step('create', () => void created.add(payload.path));
+          await use(payload, context).catch(() => context.sleep('drain', payload.drainMs));
+          await context.step('clean', () => void cleaned.add(payload.path));
+        }),
+      ],
+      { seed: SEED, settings },
+    );
+    for (let i = 0; i < 15; i += 1) {
+      const task = await fleet.submit(grown(`${i}/`, 3));
+      await pass(upTo(i % 3 === 0 ? 5_000 : 100));
+      await task.cancel();
+    }
+    await pass(MINUTE);
+    await joinFleet({ id: 'successor', settings });
+    hostOf('leader').crash();
+    await pass(HOUR);
+    const order = [...cleaned];
+    expect(order.filter((path, i) => order.slice(i + 1).some((later) => later.startsWith(path)))).toEqual([]);
+    expect(cleaned).toEqual(created);
+    expect([created.size > 15, report().problems, (await fleet.tasks({ status: 'open' })).tasks]).toEqual([
+      true,
+      [],
+      [],
+    ]);
+  },
+);

@@ -40,14 +40,23 @@ test.each(['in a step', 'between steps'])('retries come back past each failure %
   expect(await outcome('work', { maxRetries: 1 })).toMatchObject({ status: 'completed', attempt: 6 });
 });
 
-test('an agent that is killed while it leaves uses no retry', async () => {
-  const { fleet, pass, agentOf, hostOf, worker } = await stage({
+test('retries come back for a handler that skips the steps that it finds in saved', async () => {
+  const { outcome } = await stage({
+    work: async (_, { step, saved }) => {
+      for (const page of 'abcd') if (!(page in saved)) await step(page, () => 1).then(() => fail());
+    },
+  });
+  expect(await outcome('work', { maxRetries: 1 })).toMatchObject({ status: 'completed', attempt: 5 });
+});
+
+test('an agent that is killed while it drains uses no retry', async () => {
+  const { fleet, pass, hostOf, worker } = await stage({
     work: ({ attempt }, { step }) =>
       step('slow', () => (attempt > 1 ? 'done' : new Promise(() => undefined))),
   });
   const task = await fleet.submit({ type: 'work', maxRetries: 0 });
   await pass(1_000);
-  void agentOf('ada').leave();
+  await fleet.drain('ada');
   await pass(1_000);
   hostOf('ada').crash();
   await worker('bob');

@@ -126,7 +126,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       saved: this.saved,
       bounds: workflowBoundsIn(this.reachableFormat),
       send: (commit, queued, output) => {
-        const changes = this.failingPlace?.marked(queued) ?? queued;
+        const changes = this.failingPlace?.marked(queued, this.isSavedRead) ?? queued;
         storeOutput(host, running);
         host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) });
       },

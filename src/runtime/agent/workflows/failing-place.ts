@@ -15,14 +15,11 @@ export class FailingPlace {
 
   constructor(failed: string | undefined, saved: ReadonlyMap<string, SavedValue>) {
     this.#failed = saved.get(failed ?? '')?.kind === 'step' ? undefined : failed;
-    let [highest, hasCheckpoint] = [0, false];
+    let highest = 0;
     for (const [name, { kind, journal }] of saved) {
       const order = journal?.order ?? 0;
-      hasCheckpoint ||= kind === undefined;
       if (kind === 'step' && order >= highest) [this.#latest, highest] = [name, order];
     }
-    // A handler that continues from a checkpoint of its own does not ask for its earlier steps.
-    if (hasCheckpoint && failed === undefined) this.#latest = undefined;
   }
 
   /** Call when the handler asks for a step, whether it runs or is replayed. */
@@ -32,7 +29,9 @@ export class FailingPlace {
   }
 
   /** Call with the changes of each commit, in order. */
-  marked(changes: Changes): Changes {
+  marked(changes: Changes, isSavedRead: boolean): Changes {
+    // A handler that continues from what it reads in `saved` need not ask for its earlier steps.
+    if (isSavedRead && this.#failed === undefined) return changes;
     const { values = [] } = changes;
     const ended = values.flatMap(({ name, kind, journal }) =>
       kind === recordKinds.try ? [] : kind === recordKinds.failure ? (journal?.of ?? name) : name,
