@@ -179,7 +179,7 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, order',
     breaks: 'an inner step gives the result of another outer step',
     file: 'src/sdk/steps/journal/names.ts',
-    find: 'if (this.#hasCompleted(owner)) return qualified;',
+    find: 'isTaken || ',
     replace: '',
     tests: of('workflows/inner-steps', 'a fixed inner name is a new step in each outer step, in format %i'),
   },
