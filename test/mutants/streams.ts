@@ -40,6 +40,26 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
       'a stream that acknowledges no write does not cost each task a timeout in its slot',
     ),
   },
+  {
+    breaks: 'room in the stream is spread over all workflows',
+    file: 'src/domain/capacity/room-queue.ts',
+    find: '[ending, stream, smallest]',
+    replace: '[ending, smallest]',
+    tests: of(
+      'simulation/stream-waits',
+      'room goes to the oldest workflow, so that a burst of them does not fill the stream with halves',
+    ),
+  },
+  {
+    breaks: 'smaller values take the room that an older workflow waits for',
+    file: 'src/domain/capacity/room-queue.ts',
+    find: 'queue !== smallest || this.#mayOvertake(first.task)',
+    replace: 'true',
+    tests: of(
+      'simulation/stream-waits',
+      'a smaller value of a step leaves the room to an older workflow that only waits for compaction',
+    ),
+  },
 ];
 
 export const streams: readonly Mutant[] = rows.map((row) => ({ rule: 'streams', ...row }));

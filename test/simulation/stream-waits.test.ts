@@ -124,6 +124,24 @@ describe('in a full stream', () => {
     );
   });
 
+  test('a smaller value of a step leaves the room to an older workflow that only waits for compaction', async () => {
+    const draft: Handler = ({ id }, { step }) => step('draft', () => textOf(250_000, id)).then(() => null);
+    const { waiting, shelf, pass, state, reports } = await fullFleet({ tasks: { draft } });
+    const [older, younger] = [await waiting({ type: 'report' }), await waiting({ type: 'draft' })];
+    // Garbage fills a larger stream so far that only the smaller value would fit.
+    const contents = shelf.contents!;
+    contents.bytesMax = 10 * STREAM_BYTES;
+    const garbage = new Uint8Array(0.95 * contents.bytesMax - shelf.bytes - 265_000);
+    contents.messages.set((contents.last += 1), garbage);
+    shelf.read = () => ({ kind: 'unavailable', reason: 'compaction must not copy yet' });
+    await pass(20 * SECOND);
+    expect(await older.status()).toBe('scheduled');
+    expect(state.values.size).toBe(reports.length);
+    contents.bytesMax *= 2;
+    Reflect.deleteProperty(shelf, 'read');
+    expect(await younger.result()).toBeNull();
+  });
+
   test('a smaller value does not wait behind a larger one', async () => {
     const { fleet, waiting, shelf } = await fullFleet();
     await (await fleet.submit({ type: 'make', payload: 100_000 })).result();
@@ -248,4 +266,19 @@ test('a stream that acknowledges no write does not cost each task a timeout in i
   Reflect.deleteProperty(shelf, 'write');
   await pass(MINUTE);
   expect(state.counts.tasks.completed).toBe(22);
+});
+
+test('room goes to the oldest workflow, so that a burst of them does not fill the stream with halves', async () => {
+  const part: Handler = ({ id, payload }) => textOf(Number(payload), id);
+  const whole: Handler = async (_, { call }) => {
+    await call(
+      'parts',
+      [60_000, 70_000, 80_000, 90_000].map((payload) => ({ type: 'part', payload })),
+    );
+  };
+  const settings = { valueGraceMs: SECOND, snapshotLookMs: SECOND };
+  const { fleet, pass, state } = await valueFleet({ slots: 4, tasks: { part, whole }, settings });
+  await fleet.submitMany(Array.from({ length: 32 }, () => ({ type: 'whole' })));
+  await pass(4 * MINUTE);
+  expect(state.counts.tasks).toMatchObject({ pending: 0, scheduled: 0, suspended: 0, failed: 0 });
 });

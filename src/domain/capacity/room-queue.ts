@@ -1,7 +1,8 @@
 /**
  * The leader's index of the tasks that wait for room. When there is room, or a turn at the reserve, it calls the first of them: work
- * that has begun, the oldest workflow, children before their parents. Of those that wait for the value stream, it calls the one
- * with the smallest value, so that a large value holds up no other. It is rebuilt when a term starts.
+ * that has begun, the oldest workflow, children before their parents. That order also holds for the value stream, since room that is
+ * spread over many workflows lets none of them end. But if the first value does not fit there, the smallest may overtake it, so that a large
+ * value holds up no other. The index is rebuilt when a term starts.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
 import { sumOf } from '../../lib/sum.ts';
@@ -19,7 +20,7 @@ import {
   type LimitedState,
 } from './capacity.ts';
 import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
-import { freesStream, roomWaitOf, waitsForStream } from './room-wait.ts';
+import { freesStream, isResultHeld, roomWaitOf, waitsForStream } from './room-wait.ts';
 
 /** Tasks that have been called and have not used their room yet. More would only be refused again. */
 const CALLED_MAX = 16;
@@ -40,17 +41,25 @@ interface Place {
 /** Asks the attempt's agent to offer the results that it holds. */
 export type OfferRequest = Pick<Attempt, 'agent' | 'incarnation' | 'attempt'> & { readonly id: TaskId };
 
-/** Whether the value stream has room for this many bytes. `isEnding`: they are results for which `freesStream` holds. */
-type StreamRoom = (bytes: number, isEnding: boolean) => boolean;
+interface StreamRoom {
+  /** Whether the value stream has room for this many bytes. `isEnding`: they are results for which `freesStream` holds. */
+  has(bytes: number, isEnding: boolean): boolean;
+  /** Whether it will have once ended tasks have given way and the garbage is removed, although no open task ends. */
+  willHave(bytes: number): boolean;
+}
+
+const unlimited: StreamRoom = { has: () => true, willHave: () => true };
 
 export class RoomQueue implements RoomKeeper {
   readonly #fleet: LimitedState;
   readonly #reserve: Reserve;
-  readonly #hasStreamRoom: StreamRoom;
+  readonly #streamRoom: StreamRoom;
   readonly #queues = {
     bytes: new KeyedHeap<Place>(goesFirst),
     tasks: new KeyedHeap<Place>(goesFirst),
     stream: new KeyedHeap<Place>(goesFirst),
+    /** The same tasks as `stream`, by the size of their values. */
+    smallest: new KeyedHeap<Place>(goesFirst),
     ending: new KeyedHeap<Place>(goesFirst),
   };
   /** The tasks that wait for the value stream, with the size of their values. A new leader assumes 0 until their agents say it again. */
@@ -63,9 +72,9 @@ export class RoomQueue implements RoomKeeper {
   readonly #waiting = new Set<TaskId>();
   #nextAt = Infinity;
 
-  constructor(fleet: LimitedState, hasStreamRoom: StreamRoom = () => true) {
+  constructor(fleet: LimitedState, streamRoom = unlimited) {
     this.#fleet = fleet;
-    this.#hasStreamRoom = hasStreamRoom;
+    this.#streamRoom = streamRoom;
     this.#reserve = new Reserve(fleet);
     for (const task of fleet.state.tasks.uncompressed()) {
       if (waitsForStream(task) && this.#offerRequestOf(task) !== null) this.#uploads.set(task.spec.id, 0);
@@ -153,7 +162,7 @@ export class RoomQueue implements RoomKeeper {
     for (let task = next(); task !== undefined; task = next()) {
       const { id } = task.spec;
       const request = this.#offerRequestOf(task);
-      for (const queue of ['bytes', 'stream', 'ending'] as const) this.#queues[queue].remove(id);
+      for (const queue of ['bytes', 'stream', 'smallest', 'ending'] as const) this.#queues[queue].remove(id);
       if (request === null) context.emit({ type: 'task.due', id });
       else requests.push(request);
       this.#called.set(id, at + CALL_MS);
@@ -169,18 +178,29 @@ export class RoomQueue implements RoomKeeper {
 
   /** The task whose value the stream can take now, beside those of the tasks that have been called. */
   #nextForStream(at: number): Task | undefined {
-    const { ending, stream } = this.#queues;
+    const { ending, stream, smallest } = this.#queues;
     if (ending.size + stream.size === 0 || at < this.#streamLookAt) return undefined;
     const called = [...this.#called.keys()].filter((id) => this.#uploads.has(id));
     if (called.length >= STREAM_CALLED_MAX) return undefined;
-    for (const queue of [ending, stream]) {
+    for (const queue of [ending, stream, smallest]) {
       const first = queue.peek();
       if (first === undefined) continue;
       const bytes = sumOf([first.key, ...called], (id) => this.#uploads.get(id) ?? 0);
-      if (this.#hasStreamRoom(bytes, queue === ending)) return first.task;
+      if (!this.#streamRoom.has(bytes, queue === ending)) continue;
+      if (queue !== smallest || this.#mayOvertake(first.task)) return first.task;
     }
     this.#streamLookAt = at + STREAM_LOOK_MS;
     return undefined;
+  }
+
+  /**
+   * A result that ends a task without a parent can give way later. Any other value keeps its room until its workflow ends, so it must
+   * leave that room to an older workflow which is only waiting for compaction.
+   */
+  #mayOvertake(task: Task): boolean {
+    const oldest = this.#queues.stream.peek();
+    if (oldest === undefined || (isResultHeld(task) && task.spec.parent === undefined)) return true;
+    return !this.#streamRoom.willHave(this.#uploads.get(oldest.key) ?? 0);
   }
 
   /** A value that has gone with its agent needs no room, and its task must run again. */
@@ -253,7 +273,11 @@ export class RoomQueue implements RoomKeeper {
     const rank = [hasBegun(task) ? 0 : 1, ordinal, -(parent?.level ?? 0), task.ordinal];
     const bytes = this.#uploads.get(id);
     if (bytes === undefined) this.#queues[wait === 'tasks' ? wait : 'bytes'].set({ key: id, task, rank });
-    else this.#queues[freesStream(task) ? 'ending' : 'stream'].set({ key: id, task, rank: [bytes, ...rank] });
+    else if (freesStream(task)) this.#queues.ending.set({ key: id, task, rank: [bytes, ...rank] });
+    else {
+      this.#queues.stream.set({ key: id, task, rank });
+      this.#queues.smallest.set({ key: id, task, rank: [bytes, ...rank] });
+    }
     this.#waiting.add(id);
   }
 

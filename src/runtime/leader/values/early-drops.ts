@@ -34,6 +34,11 @@ export class EarlyDrops {
     this.#index?.observe(event);
   }
 
+  /** What ended tasks could give up. It is 0 until a pass has found the stream short of room. */
+  droppableBytes(bytesMax: number): number {
+    return this.#index?.droppableBytes(bytesMax) ?? 0;
+  }
+
   /** Returns false if more ended tasks may be left to drop. `StreamPressure` describes the parameters. */
   *pass(bytesMax: number, liveBytesMax: number): Coroutine<boolean> {
     const { state, options } = this.#leader;

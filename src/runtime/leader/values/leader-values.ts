@@ -101,6 +101,12 @@ export class LeaderValues {
     return hasRoomToRecall({ state, settings: options.settings }, this.idleBacklog);
   }
 
+  /** Whether a result of this size fits beside what cannot give way. */
+  willHaveRoomForResult(bytes: number): boolean {
+    const { load } = this.keeper;
+    return load !== null && bytes <= roomOf('result', load).live + this.#drops.droppableBytes(load.bytesMax);
+  }
+
   start(): void {
     const leader = this.#leader;
     if (leader.options.settings.coldAfterMs > 0) this.#mover = new Mover(leader, this.keeper);

@@ -12,7 +12,10 @@ import type { Uploads } from '../values/uploads.ts';
 
 type CallingLeader = Reconciler & {
   readonly options: LeaderOptions;
-  readonly values: { readonly uploads: Pick<Uploads, 'hasRoomForResult'> };
+  readonly values: {
+    readonly uploads: Pick<Uploads, 'hasRoomForResult'>;
+    willHaveRoomForResult(bytes: number): boolean;
+  };
 };
 
 const headers = { 'Content-Type': contentTypes.json };
@@ -25,7 +28,10 @@ export class LeaderRoom {
     this.#leader = leader;
     this.queue = new RoomQueue(
       { state: leader.state, settings: leader.options.settings },
-      (bytes, isEnding) => leader.values.uploads.hasRoomForResult(bytes, isEnding),
+      {
+        has: (bytes, isEnding) => leader.values.uploads.hasRoomForResult(bytes, isEnding),
+        willHave: (bytes) => leader.values.willHaveRoomForResult(bytes),
+      },
     );
   }
 
