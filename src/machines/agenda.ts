@@ -105,11 +105,18 @@ export class Agenda {
   /** By key, the running actors whose messages may overtake the oldest message or timer. */
   #lateActors({ actors, timers }: StoredMachine, oldest: Subject): Map<string, LateActor> {
     const { at } = 'timer' in oldest ? oldest.timer : oldest.message;
+    // A deadline that was itself set late leaves a promise or task its whole time, as long as that holds up no event.
+    const isOnlyDeadline =
+      'timer' in oldest &&
+      oldest.timer.late?.lagMs === 0 &&
+      !this.#events.some((each) => this.#unread.has(each));
     const found = new Map<string, LateActor>();
     for (const { key, late, end, kind } of actors) {
       const actor = end === undefined ? this.#withDelay(late, this.#delayed.get(key), at) : undefined;
-      if (actor === undefined || actor.until < at) continue;
-      let { until } = actor;
+      if (actor === undefined) continue;
+      let until =
+        isOnlyDeadline && kind !== 'listener' ? Math.max(actor.until, at + actor.lagMs) : actor.until;
+      if (until < at) continue;
       // An actor must not overtake its own timeout.
       for (const timer of timers)
         if (timer.late?.at === actor.at && timer.late.lagMs > 0 && timer.at > at && !mayOvertake(timer, at))
@@ -138,12 +145,14 @@ export class Agenda {
     return { ...late, at, lagMs, until: until + since - submittedAt, isPending };
   }
 
-  *#rivalsOf(
-    oldest: Item,
-    { timers }: StoredMachine,
-    actors: ReadonlyMap<string, LateActor>,
-  ): Iterable<Item> {
-    for (const timer of timers) if (mayOvertake(timer, oldest.at)) yield itemOf({ timer }, actors);
+  *#rivalsOf(oldest: Item, stored: StoredMachine, actors: ReadonlyMap<string, LateActor>): Iterable<Item> {
+    for (const timer of stored.timers) {
+      const { at, late } = timer;
+      if (late === undefined || oldest.at > late.at + late.lagMs) continue;
+      if (hasOutlivedActors(timer, stored))
+        yield { subject: { timer }, at: at - late.lagMs, late: { ...late, lagMs: 0 } };
+      else if (mayOvertake(timer, oldest.at)) yield itemOf({ timer }, actors);
+    }
     if (actors.size > 0) for (const message of this.#unread) yield itemOf({ message }, actors);
   }
 
@@ -194,4 +203,11 @@ function liveTimeOf({ at, late }: Item): number {
 /** A late timer overtakes only what was stored before it was set. A later event may be the very answer that it gives time for. */
 function mayOvertake({ at, late }: StoredTimer, otherAt: number): boolean {
   return late !== undefined && at <= (late.until ?? 0) && otherAt <= late.at + late.lagMs;
+}
+
+/** Whether a constant delay counts from the agent's clock only for the sake of actors that have all ended since. */
+function hasOutlivedActors(timer: StoredTimer, { actors }: StoredMachine): boolean {
+  const { until, fired = [] } = timer.late ?? {};
+  if (until === undefined || fired.includes(nameOfTimer(timer))) return false;
+  return actors.every(({ end, kind }) => end !== undefined || kind === 'machine' || kind === 'logic');
 }

@@ -21,7 +21,12 @@ export function latenessAt(site: StepSite): Lateness | undefined {
   const { liveAt, fired, until = now + ACTOR_WAIT_MS } = site.time;
   const lagMs = now - liveAt;
   if (lagMs < LATE_ACTOR_MS || until <= now) return undefined;
-  return { at: liveAt, lagMs, until, ...(fired.length > 0 && { fired }) };
+  return {
+    at: liveAt,
+    lagMs,
+    until: Math.min(until, now + ACTOR_WAIT_MS),
+    ...(fired.length > 0 && { fired }),
+  };
 }
 
 export function withDeadlines(
@@ -60,13 +65,14 @@ function withDeadline(timer: StoredTimer, time: StepTime, facts: Facts): StoredT
   const { delay, now, awaitedMs, isConstant, startsActor, hasSent, late } = facts;
   const { until, fired } = time;
   const isRepeated = fired.includes(nameOfTimer(timer));
-  const firingAt = (at: number): StoredTimer =>
-    at > now
+  const firingAt = (at: number): StoredTimer => {
+    if (at <= now) return { ...timer, at, late: { at: time.at, lagMs: 0, fired, ...given({ until }) } };
+    return now - time.at < LATE_ACTOR_MS
       ? { ...timer, at }
-      : { ...timer, at, late: { at: time.at, lagMs: 0, fired, ...given({ until }) } };
+      : { ...timer, at, late: { at: time.at, lagMs: 0 } };
+  };
   // A delay such as `deadline - Date.now()` is negative once the deadline has passed. Events after that deadline must not win.
-  if (!isConstant && delay < 0 && !isRepeated && !startsActor)
-    return firingAt(dueAt(time.at, now + delay - time.at));
+  if (!isConstant && delay < 0 && !isRepeated) return firingAt(dueAt(time.at, now + delay - time.at));
   if (startsActor && late !== undefined)
     return { ...timer, late: isConstant ? late : { at: late.at, lagMs: late.lagMs } };
   if (startsActor || !isConstant) return timer;

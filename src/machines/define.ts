@@ -180,16 +180,16 @@ export function defineMachine<
 /**
  * A task for `fleet.submit` that continues an actor which has run elsewhere, from the value of its `getPersistedSnapshot()`. There is
  * no input, so neither the `input` schema nor a function in `defaults` applies. Needs ledger format 5. Throws `INVALID` if the snapshot
- * does not fit the machine.
+ * does not fit the machine. The options are those of a task, and `rootId`: the `id` of that actor, if the snapshot has references to it.
  */
 export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Output>(
   type: MachineType<Machine, Input, Event, Output>,
   snapshot: unknown,
-  options: TaskOptions = {},
+  { rootId, ...options }: TaskOptions & { readonly rootId?: string | undefined } = {},
 ): TypedTask<Output> {
   const chart = charts.get(type);
   if (chart === undefined) throw invalidField('type', 'must be what defineMachine returns');
-  const payload = checkedSnapshot(chart, snapshot);
+  const payload = checkedSnapshot(chart, snapshot, rootId);
   return {
     ...versionFieldsOf(type),
     ...fixedDefaults.get(type),

@@ -6,7 +6,7 @@ import { isAddress } from './actors.ts';
 import { placeholderFor } from './placeholders.ts';
 import type { Mark, Path, Serialized } from './stored.ts';
 import { unsupported } from './unsupported.ts';
-import { flattened, HEADERS, put } from './values.ts';
+import { RESPONSE, flattened, HEADERS, put } from './values.ts';
 
 export interface Deserializer {
   /** `key` is undefined for a reference that has no mark. */
@@ -127,11 +127,18 @@ const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unkn
     const [name = '', ...members] = marked.data as string[];
     if (name === HEADERS) return new Headers(object);
     flattened.set(object, marked.data as string[]);
-    const remedy =
-      name === 'Response' ? READ_IN_ACTOR : `keep plain data there, and build the ${name} where it is used`;
+    if (name === RESPONSE)
+      return asResponse(withoutMembers(object, members, refusal(marked, 'Response', READ_IN_ACTOR)));
+    const remedy = `keep plain data there, and build the ${name} where it is used`;
     return withoutMembers(object, members, refusal(marked, name, remedy));
   },
 };
+
+/** For `instanceof`. The class's own way to print it would read the body. */
+function asResponse(fields: object): unknown {
+  Object.defineProperty(fields, Symbol.for('nodejs.util.inspect.custom'), { value: undefined });
+  return Object.setPrototypeOf(fields, Response.prototype);
+}
 
 const READ_IN_ACTOR = 'use it inside the actor, and return plain data';
 
@@ -150,7 +157,7 @@ export function lostClassAt(
 ): string | null {
   if (kind === 'Error') return needsListing === true ? lostClassOf(data, errors) : null;
   const [name = null] = kind === 'instance' || kind === 'primitive' ? (data as string[]) : [];
-  return name === HEADERS ? null : name;
+  return name === HEADERS || name === RESPONSE ? null : name;
 }
 
 /** Makes reading these members call `refuse`. They are not enumerable, so copying the object does not read them. */

@@ -278,7 +278,7 @@ class Batch implements StepSite {
       this.suspect = 'message' in next ? next.message.number : undefined;
       this.time = next.time;
       if ('timer' in next) {
-        stored = this.#add(await this.#take(stored, takeTimer(next.timer), next.timer));
+        stored = this.#add(await this.#take(stored, takeTimer(next.timer), next.time));
       } else if ('message' in next) {
         const { message } = next;
         this.#agenda.remove(message);

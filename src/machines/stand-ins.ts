@@ -35,6 +35,7 @@ export function update(node: TreeNode, fields: object): void {
 export function standIn(tree: Host, node: TreeNode, logic: AnyActorLogic): AnyActorLogic {
   const work = workOf(logic);
   let input: unknown;
+  let isRestored = false;
   const shown = <T extends object>(snapshot: T): T =>
     work === null ? snapshot : taskSnapshot(tree, node.actor.id, snapshot);
   return {
@@ -44,10 +45,11 @@ export function standIn(tree: Host, node: TreeNode, logic: AnyActorLogic): AnyAc
       return logic.getPersistedSnapshot(logic.getInitialSnapshot(scope, input)) as AnySnapshot;
     },
     restoreSnapshot: (snapshot: AnySnapshot) => {
-      input = snapshot.input;
-      return work === null ? snapshot : shown({ status: snapshot.status });
+      isRestored = true;
+      return work === null ? snapshot : shown({ status: snapshot.status, input: snapshot.input });
     },
-    start: () => {
+    start: (snapshot: AnySnapshot) => {
+      if (isRestored) input = snapshot.input;
       const effect = tree.guarded(() =>
         work === null ? actorTask(tree, node, input) : fleetWork(tree, node, work, input),
       );

@@ -12,10 +12,11 @@ import { isStateValue, type PersistedState } from './stored.ts';
 import type { ActorTree } from './tree.ts';
 import { setMissingTimers } from './versions.ts';
 import { isRunning, newActor } from './xstate-internals.ts';
+import { resolvePaths, withPaths, type PersistedActor } from './persisted-references.ts';
 
 /** What `getPersistedSnapshot` of a machine's actor returns. */
 interface PersistedSnapshot extends Pick<PersistedState, 'value' | 'historyValue'> {
-  readonly children: Readonly<Record<string, { readonly snapshot: unknown }>>;
+  readonly children: Readonly<Record<string, { readonly snapshot: PersistedActor }>>;
 }
 
 /** Checks the task's payload, and returns what begins its first step. Throws `INVALID`. */
@@ -31,14 +32,18 @@ export async function startOf(
   return (tree) => resume(tree, tree.references.fromOutside(snapshot));
 }
 
-/** Returns a copy in which a history has only the ids of its states. Throws `INVALID` for what XState would drop silently. */
-export function checkedSnapshot(tables: MachineTables, snapshot: unknown): PersistedSnapshot {
+/** Returns a copy in which a history has only the ids of its states, and references are paths. Throws `INVALID` for what XState would drop silently. */
+export function checkedSnapshot(
+  tables: MachineTables,
+  snapshot: unknown,
+  rootId?: string,
+): PersistedSnapshot {
   if (isRecord(snapshot) && typeof snapshot['status'] === 'string' && snapshot['status'] !== 'active')
     throw invalidField(
       'snapshot.status',
       `is ${snapshot['status']}: only an active actor can continue, so take its snapshot before you stop it`,
     );
-  return checkedMachine(tables, snapshot, 'snapshot');
+  return withPaths(checkedMachine(tables, snapshot, 'snapshot'), rootId);
 }
 
 function checkedMachine(tables: MachineTables, snapshot: unknown, field: string): PersistedSnapshot {
@@ -84,6 +89,7 @@ function checkedHistory(history: unknown, field: string): NonNullable<PersistedS
 function resume(tree: ActorTree, snapshot: PersistedSnapshot): void {
   const root = newActor(tree.chart.machine, { ...tree.rootSettings(), snapshot });
   restoreHistory(tree, root, snapshot);
+  for (const { actor } of tree.nodes.values()) resolvePaths(actor, root);
   root.start();
   for (const node of tree.nodes.values())
     if (node.kind === 'machine' && isRunning(node.actor)) setMissingTimers(tree, node);

@@ -55,7 +55,8 @@ export function serializeResult(
 /** HTTP and database clients keep their credentials in fields of these names, which are therefore stored whole or not at all. */
 const clientFields = /^(_.*|config|options|request|req|client|connection)$/;
 const responseFields = ['status', 'statusText', 'ok', 'url', 'redirected', 'type', 'headers'] as const;
-/** The name in the mark of `Headers`. No class can have it. */
+/** The names in the marks of these built-in classes. No class of the user's can have them. */
+export const RESPONSE = '[object Response]';
 export const HEADERS = '[object Headers]';
 const PRIMITIVE = 'valueOf';
 /** Bounds the work for a value that holds the same objects many times. */
@@ -187,7 +188,7 @@ class Serialization {
     const original = behind(value);
     if (original !== undefined) return this.#placeholder(original);
     if (typeof value === 'function') throw this.#notData(value);
-    const isPlain = Array.isArray(value) || isPlainObject(value);
+    const isPlain = Array.isArray(value) || isPlainObject(value) || flattened.has(value);
     const reference = isPlain ? undefined : this.#serializer.referenceIn(value, this.#where);
     if (reference !== undefined)
       return reference.key === undefined
@@ -278,7 +279,7 @@ class Serialization {
   #response(response: Response): unknown {
     const fields = Object.fromEntries(responseFields.map((key) => [key, response[key]]));
     const members = membersOf(response).filter((each) => !(each in fields));
-    return this.#mark(this.#fields(fields), 'instance', ['Response', ...members]);
+    return this.#mark(this.#fields(fields), 'instance', [RESPONSE, ...members]);
   }
 
   /** An object if the keys can be names of fields, and otherwise a list of pairs. */
@@ -300,6 +301,13 @@ class Serialization {
 
   #error(error: Error): unknown {
     const stored = storedError(error);
+    // Users of axios tell a network failure by whether the error has a request, which is a socket.
+    if (
+      isRecord(stored) &&
+      !('request' in stored) &&
+      isRecord(Object.getOwnPropertyDescriptor(error, 'request')?.value)
+    )
+      Object.assign(stored, { request: {} });
     const lost = isFoundByInstanceof(error) ? null : lostClassOf(stored, this.#errors);
     if (lost !== null) this.#serializer.losesClass(lost, this.#where());
     let json: unknown;
@@ -338,7 +346,7 @@ function pathOf(place: Place): Path {
 }
 
 function classNameOf(value: object): string {
-  return (value.constructor as { readonly name?: string } | undefined)?.name ?? '';
+  return (value.constructor as { readonly name?: string } | undefined)?.name ?? 'Object';
 }
 
 /** A restored error gets its class through a method of `Error`, which only a class that was declared with `extends` inherits. */

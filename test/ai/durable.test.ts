@@ -106,12 +106,13 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
       round === 0 ? [toolCall('broken')] : [text('sorry')],
     );
     let tries = 0;
-    const tools = { broken: toolOf(() => Promise.reject(new RangeError(`try ${(tries += 1)}`))) };
+    class Unlisted extends RangeError {}
+    const tools = { broken: toolOf(() => Promise.reject(new Unlisted(`try ${(tries += 1)}`))) };
     const { outcome } = await stage({
       work: async (_, context) => {
         const { steps } = await generate(context, { model, tools }, { tools: { broken: { retries: 1 } } });
         await context.sleep('later', HOUR);
-        return steps[0].content.find(({ type }) => type === 'tool-error').error instanceof RangeError;
+        return steps[0].content.find(({ type }) => type === 'tool-error').error instanceof Unlisted;
       },
     });
     expect(await outcome('work')).toMatchObject({ result: true });

@@ -126,6 +126,37 @@ describe('a delay', () => {
     expect(await state()).toMatchObject({ value: 'closed', notes: ['bid'] });
   });
 
+  test.each([
+    ['constant', 15_000],
+    ['computed and has passed', () => -4_000],
+  ])('in the state of a quick actor beats a late event if it is %s', async (_, term) => {
+    const { play, state } = await withoutAgents(() =>
+      auction({ after: { term: 'closed' }, invoke: { src: fromPromise(async () => 1) } }, { term }),
+    );
+    await play('start', 4_000, 'bid', 14_000, 'bid', 1_000, 'join', 1_000);
+    expect(await state()).toEqual({ value: 'closed', notes: ['bid'], unread: 0 });
+  });
+
+  test.each([
+    [25_000, 12_000, ['charged']],
+    [15_000, 12_000, ['charged']],
+    [25_000, 21_000, []],
+  ])(
+    'of 20 s that is set %i ms late treats a later promise of %i ms as a live actor does',
+    async (lateMs, ms, notes) => {
+      const { play, state } = await withoutAgents((sleep) => {
+        const invoke = { src: fromPromise(() => sleep(ms)), onDone: { actions: note(() => 'charged') } };
+        return auction({
+          after: { 20_000: 'closed' },
+          initial: 'a',
+          states: { a: { on: { pay: 'b' } }, b: { invoke } },
+        });
+      });
+      await play('start', 1_000, 'pay', lateMs, 'join', 22_000);
+      expect(await state()).toMatchObject({ value: 'closed', notes });
+    },
+  );
+
   test('of NaN is refused', async () => {
     const { play, instance } = await withoutAgents(() =>
       auction({ after: { left: 'closed' } }, { left: () => NaN }),

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { assign, createActor, createMachine, fromPromise, fromTransition, sendParent, sendTo } from 'xstate';
 import { z } from 'zod';
 import { defineMachine, fromSnapshot } from '../../src/machines/index.ts';
-import { never, note, withoutAgents } from './support/in-fleet.ts';
+import { never, note, typeOf, withoutAgents } from './support/in-fleet.ts';
 
 const machine = createMachine(
   {
@@ -91,4 +91,27 @@ test('a fleet in format 4 refuses it', async () => {
   await expect(fleet.submit(fromSnapshot(thing, persisted()))).rejects.toThrow(
     'fromSnapshot needs ledger format 5',
   );
+});
+
+test('references to a parent and to the root reach those actors, and one to an unknown actor is refused', async () => {
+  let isMoved = false;
+  const child = createMachine({
+    context: ({ input }: any) => input,
+    invoke: {
+      input: ({ self }) => self,
+      src: fromPromise(async ({ input }: any) => (isMoved ? input.send({ type: 'loaded' }) : never())),
+    },
+    on: { loaded: { actions: sendTo(({ context }) => context.parent, { type: 'ready' }) } },
+  });
+  const parent = typeOf('thing', {
+    invoke: { src: child, input: ({ self }: any) => ({ parent: self }) },
+    on: { '*': { actions: note(({ event }) => event.type) } },
+  });
+  const actor = createActor(parent.machine).start();
+  isMoved = true;
+  expect(() => fromSnapshot(parent, actor.getPersistedSnapshot())).toThrow('the option rootId');
+  const { fleet, play, state } = await withoutAgents(() => parent);
+  await fleet.submit(fromSnapshot(parent, actor.getPersistedSnapshot(), { name: 'one', rootId: actor.id }));
+  await play('join', 1_000);
+  expect((await state()).notes).toEqual(['ready']);
 });

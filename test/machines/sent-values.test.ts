@@ -143,7 +143,15 @@ describe('the result of a promise', () => {
       (kept: any) => [kept.status, kept.data.at.getTime(), typeof inspect(kept), typeof JSON.stringify(kept)],
       [200, 5, 'string', 'string'],
     ],
-    [response, (kept: any) => [kept.ok, kept.status, kept.headers.get('etag')], [true, 201, 'v1']],
+    [
+      response,
+      (kept: any) => [
+        kept instanceof Response && inspect(kept) !== '',
+        kept.status,
+        kept.headers.get('etag'),
+      ],
+      [true, 201, 'v1'],
+    ],
     [
       () => new Decimal(),
       (kept: any) => [kept > 9, `${kept}`, JSON.stringify(kept)],
@@ -168,12 +176,20 @@ describe('the result of a promise', () => {
   test('that is an error answers as the thrown one did', async () => {
     class Busy extends Error {
       response = new Response(null, { status: 503 });
+      request = new EventEmitter();
+      limit = new Decimal();
       get isTemporary() {
         return true;
       }
     }
-    const read = (error: any) => [error.isTemporary, error.response.status, error instanceof Busy];
-    expect((await reading(() => new Busy(), read)).notes).toEqual([[true, 503, true]]);
+    const read = (error: any) => [
+      error.isTemporary,
+      error.response.status,
+      error instanceof Busy,
+      error.request,
+      error.limit + 1,
+    ];
+    expect((await reading(() => new Busy(), read)).notes).toEqual([[true, 503, true, {}, 11]]);
   });
 });
 

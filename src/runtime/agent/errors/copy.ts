@@ -106,8 +106,16 @@ class Copy {
     if ('emit' in value)
       return 'statusCode' in value ? this.#fields(value, nodeResponseFields, path) : undefined;
     if (ArrayBuffer.isView(value)) return undefined;
-    if ('toJSON' in value) return this.of((value as { toJSON(): unknown }).toJSON(), path);
+    if ('toJSON' in value) return this.#json(value as { toJSON(): unknown }, path);
     return tag === 'Object' ? this.#fields(value, Object.keys(value), path) : undefined;
+  }
+
+  /** A date or decimal of a library must still compare as it did. */
+  #json(value: { toJSON(): unknown; valueOf(): unknown; toString(): string }, path: FieldPath): unknown {
+    const json = value.toJSON();
+    const primitive = this.#isResult || typeof json !== 'string' ? null : primitiveOf(value);
+    if (primitive === null) return this.of(json, path);
+    return this.#marked('comparable', path, this.of([json, value.toString(), primitive], path));
   }
 
   #error(error: object, path: FieldPath): unknown {
@@ -217,6 +225,15 @@ function fieldOf(holder: object, key: PropertyKey): unknown {
     return Reflect.get(holder, key);
   } catch {
     return unreadable;
+  }
+}
+
+function primitiveOf(value: { valueOf(): unknown }): unknown {
+  try {
+    const primitive = value.valueOf();
+    return typeof primitive === 'string' || Number.isFinite(primitive) ? primitive : null;
+  } catch {
+    return null;
   }
 }
 

@@ -22,6 +22,8 @@ const revivers = {
   Headers: (fields: Record<string, string>) => new Headers(fields),
   Response: responseWith,
   method: methodReturning,
+  comparable: ([json, text, primitive]: unknown[]): unknown =>
+    Object.create({ toJSON: () => json, toString: () => text, valueOf: () => primitive }),
 } satisfies Record<string, (stored: never) => unknown>;
 
 /** The constructor takes no `url`, and refuses some statuses. */
