@@ -209,6 +209,20 @@ describe('a stored event', () => {
     expect((await state()).value).toBe('paid');
   });
 
+  test('waits for a new callback whose agent left before it could send', async () => {
+    const { play, state, join } = await withoutAgents((sleep) =>
+      order(
+        fromCallback(({ sendBack }) => void sleep(500).then(() => sendBack({ type: 'saved' }))),
+        { on: { saved: 'unpaid' } },
+      ),
+    );
+    const bob = await join('bob');
+    await play('start', 100);
+    await bob.leave();
+    await play(2_000, 'pay', 2_000, 'join', 3_000);
+    expect((await state()).value).toBe('paid');
+  });
+
   test('waits at most 10 s, also for actors that start each other', async () => {
     const { play, state } = await withoutAgents((sleep) =>
       auction({ invoke: { src: fromPromise(() => sleep(900)), onDone: { target: 'open', reenter: true } } }),

@@ -63,13 +63,16 @@ function delayedActorsOf({ tasks, members }: FleetState, instance: Task): Delaye
 
 /**
  * Whether the time before the child's latest attempt would not have passed in one process. A queue and retries are part of what an
- * ordinary task takes. A callback that moves to another agent, or a promise that has already run for long, is not a new actor.
+ * ordinary task takes. An actor that has already run for long is not a new one when it moves to another agent.
  */
 function isDelayedByFleet({ spec, status, attempts }: Task): boolean {
   const earlier = status === 'pending' ? attempts : attempts.slice(0, -1);
   const role = runningRoleOf(spec);
   if (earlier.length === 0) return role !== undefined;
-  const wasCutShort = ({ end, assignedAt, endedAt }: Attempt): boolean =>
-    end === 'lost' || (end === 'returned' && (endedAt ?? 0) - assignedAt < ACTOR_WAIT_MS);
-  return role !== 'listener' && earlier.every(wasCutShort);
+  const wasCutShort = ({ end, assignedAt, startedAt, endedAt }: Attempt): boolean => {
+    if (end === 'returned') return (endedAt ?? 0) - assignedAt < ACTOR_WAIT_MS;
+    // How long a lost attempt ran is unknown, and most callbacks are old.
+    return end === 'lost' && (role !== 'listener' || startedAt === null);
+  };
+  return earlier.every(wasCutShort);
 }
