@@ -9,7 +9,7 @@ import { newestXState, otherXState } from '../support/other-runtimes.ts';
 
 const range: string = JSON.parse(textOf('package.json')).dependencies.xstate;
 const installed: string = JSON.parse(textOf('node_modules/xstate/package.json')).version;
-/** Tests of the protocol's own charts, which always run on Conclave's copy. */
+/** Tests of the protocol's own charts. They need `xstate/graph`, which the oldest version lacks; there, the tests in fleets run those charts. */
 const ownCharts = ['agent', 'coordinator', 'election', 'records'];
 /**
  * These are about what the fleet and its clients do with an instance. They use XState only in ways that the other files compare
@@ -43,7 +43,7 @@ async function runOn(
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   for (const name of ['src', 'actors', 'test', 'package.json', 'tsconfig.json', 'vitest.config.ts'])
     cpSync(join(root, name), join(cwd, name), { recursive: true });
-  for (const name of [...aboutFleets, ...(importers.includes('actors') ? [] : ownCharts)])
+  for (const name of [...aboutFleets, ...(version === range.slice(1) ? ownCharts : [])])
     rmSync(join(cwd, `test/machines/${name}.test.ts`));
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
   const copy = join(cwd, 'other/node_modules');

@@ -214,7 +214,8 @@ async function compile(kind: Kind, holder = installed): Promise<string> {
       skipLibCheck,
       skipDefaultLibCheck: true,
       strict: true,
-      exactOptionalPropertyTypes: true,
+      // The types of an older XState do not infer actions with this option.
+      exactOptionalPropertyTypes: holder === installed,
       declaration: true,
       outDir: 'dist',
       rootDir: '.',
