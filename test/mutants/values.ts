@@ -201,6 +201,13 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('simulation/deposed-uploads'),
   },
   {
+    breaks: 'a new stream is written to before the ledger has its id',
+    file: keeper,
+    find: 'this.#isIdUncommitted = true;',
+    replace: '',
+    tests: of('simulation/deposed-uploads'),
+  },
+  {
     breaks: 'an upload is refused for good without the proof of leadership',
     file: uploads,
     find: 'refuseAsLeader(message, refusal ?? busy)',

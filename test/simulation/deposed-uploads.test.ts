@@ -35,3 +35,18 @@ test('a leader that cannot append gives no final refusal', async () => {
     code: 'TOO_LARGE',
   });
 });
+
+test('nothing is written to a new stream before the ledger has its id', async () => {
+  const { fleet, shelf, ledger, pass } = await valueFleet({ settings: { formatDelayMs: 1 } });
+  await pass(SECOND);
+  const receive = ledger.receive.bind(ledger);
+  ledger.receive = () => undefined;
+  const submits = [];
+  for (let i = 0; i < 8; i += 1) {
+    submits.push(fleet.submit({ type: 'length', payload: textOf(20_000, i) }));
+    await pass(SECOND / 2);
+  }
+  expect(shelf.contents!.last).toBe(0);
+  ledger.receive = receive;
+  expect(await Promise.all(submits)).toHaveLength(8);
+});

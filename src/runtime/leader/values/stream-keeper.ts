@@ -94,6 +94,11 @@ export class StreamKeeper {
   readonly #faults = new Map<RequestKind, Fault>();
   #refusal: { readonly problem: Problem; readonly until: number } | null = null;
   #full: { readonly why: string; readonly until: number } | null = null;
+  /**
+   * The state has the id of a new stream, and the ledger may not. If that entry is lost, the next leader would take a stream with messages
+   * for that of another ledger, so the stream is not used until then.
+   */
+  #isIdUncommitted = false;
   #isClosed = false;
 
   constructor(leader: ValuesLeader) {
@@ -223,7 +228,7 @@ export class StreamKeeper {
       this.#ask<ValueStreamInfo>((stream, done) => stream.describe(done)),
     );
     const found = info.kind === 'found' ? info : null;
-    if (known === null || known.id !== state.valueStream?.id) return found;
+    if (known === null || this.#isIdUncommitted || known.id !== state.valueStream?.id) return found;
     this.#mismatch = mismatchOf(state, found, Math.min(known.last, state.valueStream.last));
     const isSound = found !== null && this.#mismatch === null;
     this.#facts = isSound ? { ...found, bytes: found.bytes + this.#written - written } : null;
@@ -368,10 +373,12 @@ export class StreamKeeper {
         this.#refusal = { problem: refusal, until: this.#now + REFUSED_MS };
         return refusal;
       }
+      this.#isIdUncommitted = true;
       yield* this.commit((context) => {
         if (requireFormat(context, formatFor.valueStream, 'a large value') === null)
           context.emit({ type: 'values.opened', stream: created.id });
       });
+      this.#isIdUncommitted = false;
     }
     yield* this.#usable();
     return null;
