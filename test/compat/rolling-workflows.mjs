@@ -92,7 +92,7 @@ const journaled = () => [
           call(`quote ${i}`, { type: 'echo', payload: 'quote' }),
         ]);
         await receive(`next ${i}`, { type: `next ${i}` });
-        await effect(`${winner} by ${paid}`);
+        await effect(`${String(winner)} by ${paid}`);
       }
     };
     await Promise.allSettled([call('rent', { type: 'rental', payload: task.payload }), rounds()]);

@@ -15,22 +15,32 @@ const ownCharts = ['agent', 'coordinator', 'election', 'records'];
  * These are about what the fleet and its clients do with an instance. They use XState only in ways that the other files compare
  * with a live actor, and they are the slowest.
  */
-const aboutFleets = ['check', 'clients', 'deployment', 'fleet-equivalence'];
+const aboutFleets = ['actor-slots', 'check', 'clients', 'deployment', 'fleet-equivalence'];
+/** Each test runs a whole suite, whose own tests have the usual limit for hangs. */
+const wholeSuite = { timeout: 1_200_000 };
 
 test.for([
   ['oldest', () => range.slice(1)],
   ['newest', () => newestXState(range)],
-] as const)('the machine tests pass on the %s XState that package.json allows', async ([, find], context) => {
-  const version = (await find()) ?? context.skip();
-  // The rest of the suite has run them on this one.
-  if (version !== installed) await runOn(version, ['src', 'actors', 'test'], context);
-});
+] as const)(
+  'the machine tests pass on the %s XState that package.json allows',
+  wholeSuite,
+  async ([, find], context) => {
+    const version = (await find()) ?? context.skip();
+    // The rest of the suite has run them on this one.
+    if (version !== installed) await runOn(version, ['src', 'actors', 'test'], context);
+  },
+);
 
-test("the machine tests pass when the user's machines come from the oldest XState that the guide names", async (context) => {
-  const [, minor] = /XState machine \((5\.\d+) or a later/.exec(textOf('docs/guides/statecharts.md')) ?? [];
-  expect(minor).toBeDefined();
-  await runOn(`${minor}.0`, ['test'], context);
-});
+test(
+  "the machine tests pass when the user's machines come from the oldest XState that the guide names",
+  wholeSuite,
+  async (context) => {
+    const [, minor] = /XState machine \((5\.\d+) or a later/.exec(textOf('docs/guides/statecharts.md')) ?? [];
+    expect(minor).toBeDefined();
+    await runOn(`${minor}.0`, ['test'], context);
+  },
+);
 
 /** Runs them in a copy of the project in which the folders `importers` find that version. */
 async function runOn(

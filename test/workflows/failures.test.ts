@@ -377,7 +377,7 @@ describe('a passing failure', () => {
       if ((room -= 1) < 0) await new Promise((resolve) => waiting.push(resolve));
       return run().finally(() => {
         room += 1;
-        waiting.shift()?.();
+        for (const next of waiting.splice(0, 1)) next();
       });
     };
 
