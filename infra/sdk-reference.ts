@@ -28,7 +28,7 @@ const sources = [
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/tasks/task-type.ts',
-  ...['define', 'event-time', 'actors', 'instance', 'wait-limit', 'chart'].map(
+  ...['define', 'event-time', 'tag-task', 'actors', 'instance', 'wait-limit', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
   ),
   'src/sdk/options/options.ts',
@@ -96,6 +96,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'Handler argument: context',
     'See [workflows](../guides/workflows.md) for the steps.',
     'AttemptContext',
+    'Tagging',
     'StepFunctions',
   ],
   ['Options of receive', '', 'ReceiveOptions'],

@@ -11,7 +11,13 @@ export { DoNotRetry } from './runtime/agent/attempts/do-not-retry.ts';
 export type { RunningTask } from './runtime/agent/attempts/running-task.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
 export type { AssignedTask } from './runtime/agent/attempts/running-task.ts';
-export type { Handler, HandlerContext, WorkflowContext, WorkflowHandler } from './sdk/tasks/handler.ts';
+export type {
+  Handler,
+  HandlerContext,
+  TaskContext,
+  WorkflowContext,
+  WorkflowHandler,
+} from './sdk/tasks/handler.ts';
 export {
   agentMachine,
   coordinatorMachine,

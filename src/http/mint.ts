@@ -29,7 +29,7 @@ export interface TaskTokenOptions {
   readonly descendants?: boolean | undefined;
   /** A message to the name starts the task with this payload and these options. The token's holder can read them, but not change them. */
   readonly start?:
-    | Omit<TaskInput, 'type' | 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
+    | Omit<TaskInput, 'type' | 'name' | 'once' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
     | undefined;
   /** False: `start` also applies after a task of the name has ended. Default true. */
   readonly once?: boolean | undefined;

@@ -28,7 +28,7 @@ export class BlockMap<Value> {
   }
 
   /** Visits the values in no particular order. */
-  forEach(visit: (value: Value) => void): void {
-    for (const block of this.#blocks.values()) for (const value of block.values()) visit(value);
+  forEach(visit: (value: Value, key: number) => void): void {
+    for (const block of this.#blocks.values()) block.forEach(visit);
   }
 }

@@ -53,6 +53,7 @@ export interface InstanceAttempt {
     | 'blame'
     | 'instance'
     | 'freeSlot'
+    | 'tag'
     | 'setTimer'
   >;
   readonly write: (value: unknown) => void;
@@ -369,7 +370,9 @@ class Batch implements StepSite {
   /** Called just before the steps are stored, so that a `restart` withdraws exactly the output of steps that run again. */
   #emit(steps: readonly MachineTransition[]): void {
     for (const { effects } of steps)
-      for (const effect of effects) if (effect.kind === 'emit') this.#attempt.write(effect.event);
+      for (const effect of effects)
+        if (effect.kind === 'emit') this.#attempt.write(effect.event);
+        else if (effect.kind === 'tag') this.#attempt.durable.tag(effect.tags);
   }
 }
 

@@ -23,6 +23,7 @@ export type StepEffect =
   | { readonly kind: 'send'; readonly send: ItemOf<'sends'> }
   /** `isGraceful`: the leader can let the child start and take its messages first. */
   | { readonly kind: 'cancel'; readonly key: string; readonly isGraceful?: boolean }
+  | { readonly kind: 'tag'; readonly tags: readonly string[] }
   | { readonly kind: 'emit'; readonly event: AnyEventObject };
 
 /** A message between an instance and an actor elsewhere. */

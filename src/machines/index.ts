@@ -3,6 +3,7 @@ export type { StateOf } from '../lib/state-paths.ts';
 export { ActorError, fromTask, fromVote, named, type FleetActor, type VoteOutput } from './actors.ts';
 export type { ActorOptions, Migrate, OldInstance } from './chart.ts';
 export { eventTime } from './event-time.ts';
+export { tagTask } from './tag-task.ts';
 export { defineMachine, fromSnapshot, type MachineOptions, type MachineType } from './define.ts';
 export type {
   HistoryOptions,

@@ -37,6 +37,7 @@ export function withShape(
     now: () => durable.now(),
     instance: durable.instance,
     freeSlot: () => durable.freeSlot(),
+    tag: (tags) => durable.tag(tags),
     setTimer: (ms, clock, run) => durable.setTimer(ms, clock, run),
     blame: (blame) => durable.blame(blame),
     commit: (changes) => durable.commit({ ...changes, chart }),

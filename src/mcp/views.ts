@@ -49,7 +49,7 @@ const ListedTaskSchema = Type.Object(
 );
 const storedOptions = optionNamesFor('mcp').filter(isStoredOption);
 /** Free text in an option was written by the submitter. */
-const isText = mapTaskOptions(({ value }) => value.kind === 'text');
+const isText = mapTaskOptions(({ value }) => value.kind === 'text' || value.kind === 'tags');
 const textOptions = storedOptions.filter((name) => isText[name]).map(viewNameOf);
 const StepSchema = Type.Object(
   {
@@ -91,7 +91,7 @@ const ExplainedSchema = Type.Object(
     ...pick(task, ...storedOptions.map(viewNameOf)),
     why: explanation.text,
     ...pick(explanation, 'blockers'),
-    ...pick(task, 'parent', 'predecessor'),
+    ...pick(task, 'parent', 'predecessor', 'inheritedTags'),
     workflow: WorkflowSchema,
     ...pick(
       task,
@@ -129,7 +129,16 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [ListedTaskSchema, untrustedFields('target')],
   [
     ExplainedSchema,
-    untrustedFields('retryAdvice', 'target', 'why', 'payload', 'result', 'error', ...textOptions),
+    untrustedFields(
+      'retryAdvice',
+      'target',
+      'why',
+      'payload',
+      'result',
+      'error',
+      'inheritedTags',
+      ...textOptions,
+    ),
   ],
   [WorkflowSchema, untrustedFields('states', 'unread')],
   [StepSchema, untrustedFields('name', 'kind', 'summary')],

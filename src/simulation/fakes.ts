@@ -2,14 +2,15 @@
 import { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import type { AttemptContext } from '../runtime/agent/attempts/handler-context.ts';
+import type { AttemptContext, Tagging } from '../runtime/agent/attempts/handler-context.ts';
 import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
-import type { WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent, received } from '../sdk/tasks/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
 import type { WorkflowFunctions } from '../sdk/steps/steps.ts';
 import type { TaskHandle } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
+import { checkTags } from '../domain/tags/tags.ts';
 
 const ID = '00000000000000000000000000';
 
@@ -39,7 +40,7 @@ type Functions = {
 
 /** The members that replace the defaults of `fakeContext`. */
 export type FakeContextOptions = Partial<
-  AttemptContext & Functions & Pick<WorkflowFunctions, 'continueAsNew'>
+  AttemptContext & Tagging & Functions & Pick<WorkflowFunctions, 'continueAsNew'>
 >;
 
 /**
@@ -47,7 +48,7 @@ export type FakeContextOptions = Partial<
  * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `start` and
  * `send` throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
  */
-export function fakeContext(members: FakeContextOptions = {}): WorkflowContext {
+export function fakeContext(members: FakeContextOptions = {}): TaskContext {
   const { signal = new AbortController().signal, saved = {} } = members;
   const nothing = (): void => undefined;
   const needed = (member: string) => (name: string) => {
@@ -77,6 +78,7 @@ export function fakeContext(members: FakeContextOptions = {}): WorkflowContext {
     progress: nothing,
     write: nothing,
     log: nothing,
+    tag: (...tags: unknown[]) => checkTags(tags),
     continueAsNew,
     ...functions,
   };
@@ -86,7 +88,7 @@ export function fakeContext(members: FakeContextOptions = {}): WorkflowContext {
     const run = context[name] as (...args: unknown[]) => unknown;
     context[name] = async (...args: unknown[]) => await run(...args);
   }
-  return context as unknown as WorkflowContext;
+  return context as unknown as TaskContext;
 }
 
 /** Returns the handle of a task that has completed with `result` and wrote no output, with `members` in place of the defaults. */

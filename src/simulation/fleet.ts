@@ -9,7 +9,7 @@ import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { FleetNode, type NodeCharts, type NodeOptions } from '../runtime/node.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import { Fleet } from '../sdk/fleet.ts';
-import type { WorkflowHandler } from '../sdk/tasks/handler.ts';
+import type { AnyHandler } from '../sdk/tasks/handler.ts';
 import { withSteps } from '../sdk/steps/with-steps.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import type { Victims } from './nemesis.ts';
@@ -21,7 +21,7 @@ export interface SimulatedAgentOptions {
   readonly priority?: number;
   readonly slots?: number;
   readonly electable?: boolean;
-  readonly handlers?: Readonly<Record<string, WorkflowHandler>>;
+  readonly handlers?: Readonly<Record<string, AnyHandler>>;
   readonly vote?: VoteHandler;
   /** Default: a host named after the agent. Two processes with the same id need two hosts. */
   readonly host?: string;

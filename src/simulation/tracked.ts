@@ -1,17 +1,17 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
 import { codeOf, withCode } from '../sdk/tasks/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
-import type { WorkflowHandler } from '../sdk/tasks/handler.ts';
+import type { AnyHandler } from '../sdk/tasks/handler.ts';
 import type { WhileLeading } from '../sdk/agent/while-leading.ts';
 import type { SimulatedHost } from './host.ts';
 import type { SimulatedWorld } from './world.ts';
 
 export function trackedHandlers(
   world: SimulatedWorld,
-  handlers: Readonly<Record<string, WorkflowHandler>>,
-): Record<string, WorkflowHandler> {
+  handlers: Readonly<Record<string, AnyHandler>>,
+): Record<string, AnyHandler> {
   const tracked =
-    (handler: WorkflowHandler): WorkflowHandler =>
+    (handler: AnyHandler): AnyHandler =>
     (task, context) =>
       track(world, () => handler(task, context));
   return Object.fromEntries(

@@ -382,6 +382,18 @@ const ofFields: readonly Excess[] = [
     names: /group/,
     exceed: submit((times) => ({ group: `tenant:${text(times * 255)}` })),
   },
+  {
+    limit: 'own [tags]',
+    ...invalid,
+    names: /tags/,
+    exceed: submit((times) => ({ tags: Array.from({ length: times * 10 }, (_, i) => `t${i}`) })),
+  },
+  {
+    limit: 'length of a tag',
+    ...invalid,
+    names: /tags/,
+    exceed: submit((times) => ({ tags: [text(times * 128)] })),
+  },
   { limit: '`cost`', ...invalid, names: /cost/, exceed: submit((times) => ({ cost: times * 1e12 })) },
   {
     limit: 'task priority',

@@ -5,6 +5,22 @@ const file = 'simulation/task-timing';
 
 export const taskOptions: readonly Mutant[] = [
   {
+    rule: 'tasks, tags',
+    breaks: 'a bulk change selects a task that was tagged after its dry run',
+    file: 'src/domain/tags/tags-feature.ts',
+    find: 'task.changed = state.sequence;',
+    replace: '',
+    tests: of('simulation/tags', 'a change that was counted earlier does not select a task by its new tag'),
+  },
+  {
+    rule: 'tasks, once',
+    breaks: 'a repeated submit runs an ended task again',
+    file: 'src/domain/tasks/decide-names.ts',
+    find: 'once === true && name !== undefined',
+    replace: 'once === false && name !== undefined',
+    tests: of('simulation/submit-options', 'with `once`, a name gives its first task however that has ended'),
+  },
+  {
     rule: 'tasks, RetryLater',
     breaks: 'a deferred attempt is failed like any other',
     file: 'src/domain/reports/decide-reports.ts',

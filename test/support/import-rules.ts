@@ -91,6 +91,7 @@ const domainOrder = [
   'keys',
   'workflows',
   ['statecharts', 'incidents', 'leadership'],
+  'tags',
   'formats',
   'settings',
   'values',

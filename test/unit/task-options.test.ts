@@ -25,6 +25,7 @@ const sampleOf = (value: ValueKind) =>
     text: () => 'a:b=c',
     name: () => 'ada',
     names: () => ['ada'],
+    tags: () => ['a b'],
     time: () => 0,
     flag: () => true,
     fields: () => ({}),
@@ -77,6 +78,7 @@ test('a plain task has the fields and the key digest that 0.2.0 gave it', () => 
 /** The other options that one requires. */
 const required: Readonly<Record<string, object>> = {
   replaces: { name: 'a' },
+  once: { name: 'a' },
   maxDelayMs: { name: 'a', replaces: true },
 };
 
@@ -109,7 +111,9 @@ describe.each(storedOptionNames)('%s', (name) => {
     const fleet = fleetAt(format);
     const first = submit(fleet, { ...options, idempotencyKey: 'k' });
     expect(submit(fleet, { ...options, idempotencyKey: 'k' })).toEqual(first);
-    expect(submit(fleet, { idempotencyKey: 'k' }).kind).toBe(mayDiffer ? 'accepted' : 'refused');
+    expect(submit(fleet, { ...required[name], idempotencyKey: 'k' }).kind).toBe(
+      mayDiffer ? 'accepted' : 'refused',
+    );
   });
 });
 

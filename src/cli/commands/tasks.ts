@@ -263,6 +263,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['run timeout', task.runTimeoutMs === null ? null : fullDuration(task.runTimeoutMs)],
     ['max retries', task.maxRetries],
     ...optionFacts(task, 'command').map(([label, value]) => [label.toLowerCase(), value] as const),
+    ...(task.inheritedTags === undefined ? [] : [['inherited tags', task.inheritedTags.join(', ')] as const]),
     ['progress', progressText(task.progress)],
     ['proposal', task.proposal],
     [

@@ -5,14 +5,25 @@ import { snakeCase } from '../../lib/snake-case.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { name, text, withDate, type Parser } from './values.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 
 /** Adds a flag for each filter, and returns the command. */
 export function withTaskFilters(command: Command): Command {
   mapTaskFilters(({ value, placeholder, help }, filter) => {
     const flag = snakeCase(filter).replaceAll('_', '-');
-    return command.option(`--${flag} <${placeholder}>`, `tasks ${help}`, parserOf(filter, value));
+    return command.option(
+      `--${flag} <${placeholder}>`,
+      `tasks ${help}`,
+      filter === 'tag' ? oneTag : parserOf(filter, value),
+    );
   });
   return command;
+}
+
+/** `submit` takes `--tag` several times. If the last one won here, a bulk change would select more than was meant. */
+function oneTag(given: string, earlier: string | undefined): string {
+  if (earlier !== undefined) throw invalidField('tag', 'can be given only once in a filter');
+  return parserOf('tag', 'text')(given);
 }
 
 function parserOf(filter: string, kind: TaskFilterRow['value']): Parser<string> {

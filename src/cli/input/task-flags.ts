@@ -4,8 +4,9 @@ import { optionFieldsFor, optionsFrom, type OptionField } from '../../domain/tas
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { camelCase } from '../../lib/snake-case.ts';
-import { integer, list, milliseconds, name, text, timestamp } from './values.ts';
+import { integer, list, milliseconds, name, text, timestamp, repeated } from './values.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
+import { TAG_LENGTH_MAX } from '../../domain/base/tag-rules.ts';
 
 const fields = optionFieldsFor('command');
 
@@ -36,6 +37,12 @@ function addFlag(command: Command, { flag, help, value }: OptionField): Command 
       return command.option(`--${flag} <name>`, help, name(flag, 'type'));
     case 'names':
       return command.option(`--${flag} <name>`, `${help}; may be repeated`, list(name(flag, 'type')));
+    case 'tags':
+      return command.option(
+        `--${flag} <tag>`,
+        `${help}; may be repeated`,
+        repeated(text(flag, { min: 1, max: TAG_LENGTH_MAX })),
+      );
     default:
       return assertNever(value);
   }

@@ -1,4 +1,4 @@
-/** The search dialog (`/`): jumps to a task, a type, a schedule, a group, an agent, a time or a ledger entry. */
+/** The search dialog (`/`): jumps to a task, a tag, a type, a schedule, a group, an agent, a time or a ledger entry. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from '../parts/icon.tsx';
 import { Nothing } from '../parts/nothing.tsx';
@@ -31,7 +31,7 @@ export function Find() {
           <input
             type="text"
             autofocus
-            placeholder="Name, type, schedule, group, agent, text or time (18:36)"
+            placeholder="Name, tag, type, schedule, group, agent, text or time (18:36)"
             aria-label="Find a task, a name, an agent, a time or a ledger entry"
             role="combobox"
             aria-expanded={findings.length > 0}

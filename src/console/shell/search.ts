@@ -1,10 +1,10 @@
-/** Searches names, times, entries, agents, schedules, types, groups and tasks. Each kind is queried separately, so one failure does not hide the other results. */
+/** Searches names, tags, times, entries, agents, schedules, types, groups and tasks. Each kind is queried separately, so one failure does not hide the other results. */
 import { parseLocalTime, zoneText } from '../../lib/parse/local-time.ts';
 import { isRecordId } from '../../lib/parse/id.ts';
 import { read } from '../api/request.ts';
 import type { Agent, Limits, Page, Schedule, Task } from '../api/shapes.ts';
 import type { Glyph } from '../parts/icon.tsx';
-import { clock, count, zone } from '../parts/wording.ts';
+import { clock, count, zone, plural } from '../parts/wording.ts';
 import { history } from '../state/history.ts';
 import { ledgerNow } from '../state/live.ts';
 import type { Route } from '../state/route.ts';
@@ -29,7 +29,7 @@ export async function search(text: string, show: (findings: readonly Finding[]) 
     show([]);
     return;
   }
-  const kinds = [addressed, times, entries, agents, schedules, types, groups];
+  const kinds = [addressed, tags, times, entries, agents, schedules, types, groups];
   // The search of payloads may take many requests, so the rest does not wait for it.
   const slow = settled([tasks(text)]);
   const quick = await settled(kinds.map((kind) => kind(text)));
@@ -116,6 +116,13 @@ async function groups(text: string): Promise<readonly Finding[]> {
     kind: 'group',
     to: { view: 'tasks', filter: { group, status: 'all' } },
   }));
+}
+
+async function tags(tag: string): Promise<readonly Finding[]> {
+  const { items, total } = await read<Page<Task>>('tasks', { tag, limit: 1, order: 'newest', preview: 0 });
+  if (items.length === 0) return [];
+  const to = { view: 'tasks', filter: { tag, status: 'all' } } as const;
+  return [{ glyph: 'find', text: tag, kind: `tag of ${plural(total ?? 1, 'task')}`, to }];
 }
 
 /** The names that contain the text, an equal one first. */

@@ -204,6 +204,8 @@ interface EventFields extends FeatureEventFields {
     readonly by?: string;
     /** It takes the place of this task, which has just completed. Format 4. */
     readonly predecessor?: TaskId;
+    /** It inherits the tags of this task, which has started it or is its parent. Format 5. */
+    readonly tagsFrom?: TaskId;
   };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
@@ -296,6 +298,7 @@ const besideLifecycle = [
   'task.cleanupStarted',
   'task.descendantsCancelled',
   'task.lowered',
+  'task.tagged',
 ] as const;
 /** An event about a task that leaves its status as it is. */
 export type StatusKeepingEvent = EventOf<(typeof besideLifecycle)[number]>;

@@ -127,6 +127,9 @@ export interface Task {
   cold?: Cold;
   /** Format 5. It has completed or was cancelled, and is a run so small that it is compressed whole, without moving to the value stream. */
   isSmallRun?: true;
+  /** Format 5. The tags that its code has added, and those that it has inherited: see `tags/tags.ts`. */
+  addedTags?: readonly string[];
+  inheritedTags?: readonly string[];
   /** The ends of its logs. */
   logs?: Readonly<Partial<Record<LogKind, Tail>>>;
 }

@@ -78,6 +78,8 @@ export class CompressedTask {
   readonly submittedAt: number;
   readonly enteredAt: number;
   readonly timerAt: number | null;
+  /** All of its tags. A task without any lacks the property, and so takes no memory for it. Format 5. */
+  declare readonly tags?: readonly string[];
 
   constructor(fields: Omit<CompressedTask, 'status' | 'endedAt'>) {
     this.id = fields.id;
@@ -88,6 +90,7 @@ export class CompressedTask {
     this.submittedAt = fields.submittedAt;
     this.enteredAt = fields.enteredAt;
     this.timerAt = fields.timerAt;
+    if (fields.tags !== undefined && fields.tags.length > 0) Object.assign(this, { tags: fields.tags });
   }
 
   get status(): TaskStatus {

@@ -42,6 +42,7 @@ import { takeOver } from './apply-successor.ts';
 import { holdValue } from '../values/apply-values.ts';
 import { settleHoldings } from '../values/holders.ts';
 import { countSlotless } from '../workflows/slotless.ts';
+import { inheritTags } from '../tags/tags.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -121,6 +122,8 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
     endedAt: null,
     changed: state.sequence,
   };
+  const source = event.tagsFrom ?? event.predecessor;
+  if (source !== undefined) inheritTags(task, present(state.tasks.get(source), 'task ', source));
   state.tasks.set(spec.id, task);
   holdValue(state, spec.payload, spec.id);
   state.bytes.kept += taskBytes(task);

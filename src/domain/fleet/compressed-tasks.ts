@@ -13,6 +13,7 @@ import { FIRST_VERSION } from '../versions/versions.ts';
 import { keptUntil } from '../retention/decide-drops.ts';
 import { isRun } from '../base/ended-tasks.ts';
 import { enteredAtOf } from '../workflows/runs.ts';
+import { tagsOf } from '../tags/tags.ts';
 
 /** A larger task would cost too much to compress again after each read. */
 const DIFFERENCE_LENGTH_MAX = 32_768;
@@ -49,7 +50,17 @@ export class TaskCompressor {
     const shape = this.#shapeOf(task, timer, sample);
     const difference = differenceOf(sample, shape.model);
     if (difference.length > DIFFERENCE_LENGTH_MAX) return null;
-    return new CompressedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
+    return new CompressedTask({
+      id,
+      shape,
+      difference,
+      name,
+      ordinal,
+      submittedAt,
+      enteredAt,
+      timerAt,
+      tags: tagsOf(task),
+    });
   }
 
   #shapeOf(task: Task, timer: TaskShape['timer'], sample: Sample): TaskShape {

@@ -19,6 +19,7 @@ import { valuesFeature } from '../values/values-feature.ts';
 import { erasureFeature } from '../retention/erasure-feature.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
 import { stopsFeature } from '../workflows/stops.ts';
+import { tagsFeature } from '../tags/tags-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -55,6 +56,7 @@ const features = Object.values({
   erasure: erasureFeature,
   cold: coldFeature,
   stops: stopsFeature,
+  tags: tagsFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

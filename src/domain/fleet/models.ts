@@ -16,6 +16,7 @@ import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
+import { tagsModel } from '../tags/tags-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -32,6 +33,7 @@ const models = {
   erasure: erasureModel,
   cold: coldModel,
   stops: stopsModel,
+  tags: tagsModel,
 };
 
 export type FeatureName = keyof typeof models;

@@ -136,12 +136,18 @@ const shapeRow = rowOf<TaskShape>('the shape of a task', {
   isWhole: column.added(),
 });
 
+/** The row of a task with tags has one more. */
+const COMPRESSED_FIELDS = 8;
+
 function pageOfTasks(tasks: readonly CompressedTask[]): object {
   const places = new Map<TaskShape, number>();
-  const rows = tasks.map(({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt }) => {
-    const place = getOrMake(places, shape, () => places.size);
-    return [id, place, difference, name, ordinal, submittedAt, enteredAt, timerAt];
-  });
+  const rows = tasks.map(
+    ({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt, tags }) => {
+      const place = getOrMake(places, shape, () => places.size);
+      const row = [id, place, difference, name, ordinal, submittedAt, enteredAt, timerAt];
+      return tags === undefined ? row : [...row, tags];
+    },
+  );
   return { shapes: Array.from(places.keys(), (shape) => shapeRow.write(shape)), tasks: rows };
 }
 
@@ -151,12 +157,24 @@ function pageIn(page: unknown) {
     name in (page as object) ? field(name).list(read) : [];
   const shapes = list('shapes', shapeRow.read);
   const compressedIn = (row: unknown): CompressedTask => {
-    const fields = Fields.row(row, 8, 'a compressed task');
+    const hasTags = Array.isArray(row) && row.length > COMPRESSED_FIELDS;
+    const fields = Fields.row(row, COMPRESSED_FIELDS + Number(hasTags), 'a compressed task');
     const [id, shape] = [fields.text() as TaskId, shapes[fields.count()]];
     if (shape === undefined) throw broken(`task ${id} has no shape`);
     const [difference, name, ordinal] = [fields.text(), fields.textOrNull(), fields.count()];
     const [submittedAt, enteredAt, timerAt] = [fields.number(), fields.number(), fields.numberOrNull()];
-    return new CompressedTask({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt });
+    const tags = hasTags ? fields.texts() : [];
+    return new CompressedTask({
+      id,
+      shape,
+      difference,
+      name,
+      ordinal,
+      submittedAt,
+      enteredAt,
+      timerAt,
+      tags,
+    });
   };
   return {
     compressed: list('tasks', compressedIn),

@@ -84,6 +84,8 @@ const addedFields = [
   'cold',
   'logs',
   'isSmallRun',
+  'addedTags',
+  'inheritedTags',
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {

@@ -10,7 +10,7 @@ import {
 } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { LimitRule } from './limits-model.ts';
-import { scopeProblem } from './scope-names.ts';
+import { scopeProblem, isWideGroup } from './scope-names.ts';
 
 export const LIMITS_MAX = 1_000;
 
@@ -41,10 +41,17 @@ export function decideLimit(context: DecisionContext, name: string, spec: LimitS
     const remedy = 'remove one, or use one limit for a whole kind of groups, such as tenant:*';
     return refusedLastingly(`the fleet has ${LIMITS_MAX} limits; ${remedy}`);
   }
-  const refusal = requireFormat(context, formatFor.limits, 'a limit');
+  const refusal = requireFormatOfScope(context, name, 'a limit');
   if (refusal !== null) return refusal;
   context.emit({ type: 'limit.set', id: name, ...rule, ...context.asked });
   return accepted(null);
+}
+
+/** `what` names the limit or pause in the refusal. */
+export function requireFormatOfScope(context: DecisionContext, name: string, what: string): Refusal | null {
+  return isWideGroup(name)
+    ? requireFormat(context, formatFor.wideGroups, `the name \`${name}\``)
+    : requireFormat(context, formatFor.limits, what);
 }
 
 function ruleOf({ running, starts, perMs }: LimitSpec): LimitRule | Refusal {

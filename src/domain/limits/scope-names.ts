@@ -2,7 +2,9 @@
 import { TYPE_SYNTAX } from '../../lib/parse/name.ts';
 
 const KIND = '[A-Za-z0-9_-]{1,63}';
-const MEMBER = '[A-Za-z0-9_.:@/+=-]{1,191}';
+/** Control characters, and the asterisk, which stands for each group of a kind. */
+const EXCLUDED = String.raw`*\x00-\x1f\x7f-\x9f`;
+const MEMBER = String.raw`[^\s${EXCLUDED}](?:[^${EXCLUDED}]{0,189}[^\s${EXCLUDED}])?`;
 /** These kinds name other things in limits and pauses. It is a pattern of its own, since many schema tools lack lookahead. */
 export const RESERVED_KIND_PATTERN = '^(?:type|capability|schedule):';
 
@@ -14,7 +16,7 @@ export const GROUP_PATTERN = `^${KIND}:${MEMBER}$`;
 export const GROUP_SCOPE_PATTERN = String.raw`^${KIND}:(?:\*|${MEMBER})$`;
 /** Completes "must be …". */
 export const GROUP_RULE =
-  'KIND:NAME, such as tenant:acme; KIND is 1–63 of A-Z a-z 0-9 _ - and not type, capability or schedule; NAME is 1–191 of those and . : @ / + =';
+  'KIND:NAME, such as tenant:acme; KIND is 1–63 of A-Z a-z 0-9 _ - and not type, capability or schedule; NAME is 1–191 characters, without *, control characters or a space at either end';
 
 const SHARED_SCOPE_PATTERN = String.raw`^(?:\*|(?:type|capability):${TYPE_SYNTAX})$`;
 /** The name of a limit, apart from the rule about reserved kinds. */
@@ -33,4 +35,9 @@ export function isGroupScopeName(name: string): boolean {
 /** Why `name` is not a scope, or null. */
 export function scopeProblem(name: string): string | null {
   return sharedScope.test(name) || isGroupScopeName(name) ? null : SCOPE_PROBLEM;
+}
+
+/** Whether a valid group or scope has a character that releases before 0.5.0 refuse. */
+export function isWideGroup(name: string): boolean {
+  return /[^A-Za-z0-9_.:@/+=*-]/.test(name);
 }

@@ -132,7 +132,8 @@ export function obstaclesOf(
   if (!canHandle(ability, spec.type)) found.push(handlerText(spec.type));
   const missing = missingOf(ability, requirementOf(task));
   if (missing.length > 0) found.push(capabilityText(missing));
-  if (maxPayloadFor(spec) > maxPayload) found.push(sizeText(maxPayloadFor(spec), maxPayload));
+  const needed = maxPayloadFor(spec, task.addedTags);
+  if (needed > maxPayload) found.push(sizeText(needed, maxPayload));
   const unannounced = missingFeatures({ ...ability, features }, requirementOf(task));
   if (unannounced.length > 0) found.push(featureText(unannounced));
   if (canHandle(ability, spec.type) && !hasVersion({ versions }, requirementOf(task)))

@@ -20,11 +20,10 @@ const ESCAPED_BYTES_MAX = 6;
 export type MaxPayloadOf = (member: Member) => number | null;
 
 /** The `max_payload` needed to receive this task, or 0 if any will do. */
-export function maxPayloadFor({
-  payload,
-  target,
-  options,
-}: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options'>>): number {
+export function maxPayloadFor(
+  { payload, target, options }: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options'>>,
+  addedTags?: readonly string[],
+): number {
   // A large value is fetched in parts.
   if (typeof payload !== 'string' && !isStub(payload)) {
     payload satisfies LargeValue | NoValue;
@@ -32,11 +31,17 @@ export function maxPayloadFor({
   }
   const otherBytes =
     bytesInMessage.loneAssignment +
-    (options?.group?.length ?? 0) +
-    (options?.inputMarks === undefined ? 0 : utf8Length(JSON.stringify(options.inputMarks))) +
+    jsonBytes(options?.group) +
+    jsonBytes(options?.tags) +
+    jsonBytes(addedTags) +
+    jsonBytes(options?.inputMarks) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
   if (!isStub(payload) && UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
   const bytes = (isStub(payload) ? payload.bytes : utf8Length(payload)) + otherBytes;
   return bytes <= RECEIVABLE_BYTES ? 0 : Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
+}
+
+function jsonBytes(value: string | readonly string[] | undefined): number {
+  return value === undefined ? 0 : utf8Length(JSON.stringify(value));
 }

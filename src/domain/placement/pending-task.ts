@@ -20,7 +20,7 @@ function workflowFeatureOf({ spec, durable, cold }: Changing): 'durable' | 'jour
   return isJournaled || durable.cleanupMs !== undefined ? 'journal' : 'durable';
 }
 
-export interface PendingTask extends Versioned, Pick<Task, 'cold' | 'segments'> {
+export interface PendingTask extends Versioned, Pick<Task, 'cold' | 'segments' | 'addedTags'> {
   readonly spec: TaskSpec;
   readonly durable?: Kept;
   readonly ordinal: number;
@@ -51,7 +51,7 @@ export interface Requirement {
 
 /** The parts of a task from which its requirement can change. */
 type Changing = Versioned &
-  Pick<Task, 'cold' | 'segments'> & {
+  Pick<Task, 'cold' | 'segments' | 'addedTags'> & {
     readonly spec: Partial<Pick<TaskSpec, 'parent'>>;
     readonly durable?: Kept;
   };
@@ -82,7 +82,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(decliners.length > 0 && { decliners }),
     ...(needsStream(task) && { isCold: true as const }),
   };
-  const maxPayload = maxPayloadFor(spec);
+  const maxPayload = maxPayloadFor(spec, task.addedTags);
   return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
 }
 
@@ -107,7 +107,7 @@ export function signatureOf(
   task: Changing & { readonly spec: Pick<TaskSpec, 'type' | 'requiredCapabilities'> & Partial<TaskSpec> },
 ): string {
   const { spec } = task;
-  const maxPayload = maxPayloadFor(spec);
+  const maxPayload = maxPayloadFor(spec, task.addedTags);
   const feature = featureForValue(spec.payload);
   const size = feature === 'largeValues' ? 'large' : maxPayload;
   const sized = size === 0 ? spec.type : `${spec.type}>${size}`;

@@ -1,6 +1,6 @@
 /** The changes that an attempt reports, and the checks that they must pass before any of them is applied. */
 import { isXStateType, type ActorRole } from '../base/actor-tasks.ts';
-import { formatFor } from '../base/format-table.ts';
+import { formatFor, FORMAT_LATEST } from '../base/format-table.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat, reachableFormat } from '../formats/format.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
@@ -91,6 +91,7 @@ export interface TaskChanges {
   readonly keepsFailures?: true;
   readonly isCancelSeen?: true;
   readonly freesSlot?: true;
+  readonly tags?: readonly string[];
   /** Number of the latest message that the attempt has fetched. */
   readonly shown?: number;
 }
@@ -171,6 +172,12 @@ const laterFields = [
 
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
   const { values, shown, children, votes, sends } = changes;
+  // This comes first, because an option may need a later format than the field that carries its task.
+  const tooNew =
+    context.state.format >= FORMAT_LATEST
+      ? null
+      : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
+  if (tooNew !== null) return tooNew;
   if (children.some(({ cancellable }) => cancellable === 'awaited'))
     return requireFormat(context, formatFor.awaitedChildren, 'a child that a cleanup waits for');
   if (values.some(({ journal }) => (journal?.isUnprompted ?? journal?.isAdded) === true))
@@ -181,18 +188,18 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
     return requireFormat(context, formatFor.cleanups, 'a child or vote that is not cancellable');
   if (children.some(({ actor }) => actor !== undefined) || sends.some(({ type }) => isXStateType(type)))
     return requireFormat(context, formatFor.actorTrees, "a statechart's actor or route");
-  const tasks = children.map(({ task }) => task);
-  const refusal =
-    refusalOfVersions(context, [...tasks.map(({ options }) => options), ...versionFieldsOf(sends)]) ??
-    requireFormatOfOptions(
-      context,
-      [...tasks, ...sends.flatMap(({ start }) => start ?? [])],
-      formatFor.workflows,
-    );
+  const refusal = refusalOfVersions(context, [
+    ...children.map(({ task }) => task.options),
+    ...versionFieldsOf(sends),
+  ]);
   if (refusal !== null) return refusal;
   return shown !== undefined || values.some(({ journal }) => journal !== undefined)
     ? requireFormat(context, formatFor.journal, 'a workflow that records the order of its steps')
     : requireFormat(context, formatFor.workflows, 'a task that saves or waits');
+}
+
+function newTasksOf({ children, starts = [], sends }: TaskChanges): TaskRequest[] {
+  return [...[...children, ...starts].map(({ task }) => task), ...sends.flatMap(({ start }) => start ?? [])];
 }
 
 /** The part of the changes that goes with a result. No limit refuses a result, so values that do not fit are left out. */
@@ -324,7 +331,8 @@ function refusalOfDuplicates(
     }
     if (options?.name === undefined) continue;
     const holder = namesakeOf(state, task);
-    const isLeaving = holder !== undefined && (isStopping(holder) || cancelled.has(holder.spec.id));
+    const isLeaving =
+      holder !== undefined && options.once !== true && (isStopping(holder) || cancelled.has(holder.spec.id));
     if (
       names.has(nameKeyOf(type, options.name)) ||
       (holder !== undefined && !(isLeaving && task.approval === null))

@@ -30,6 +30,8 @@ import { submitOne } from '../tasks/submit-task.ts';
 import { requireFormat } from '../formats/format.ts';
 import { storeValue } from '../values/decide-values.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
+import { tagsOf } from '../tags/tags.ts';
+import { decideTags } from '../tags/tags-feature.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -39,6 +41,11 @@ export function emitChanges(
   commit?: number,
 ): void {
   const { id } = task.spec;
+  if (changes.tags !== undefined) {
+    decideTags(context, task, changes.tags);
+    // Tags can be added twice without harm, so their commit needs no record.
+    if (hasOnlyTags(changes)) return;
+  }
   if (changes.chart !== undefined) decideChart(context, task.spec.type, changes.chart);
   const { read, cancelled } = removalsOf(task, changes);
   const votes = changes.votes.map(({ proposal, ...vote }) => ({
@@ -86,6 +93,12 @@ export function emitChanges(
     else store(context, outgoing, { from: id });
   }
   if (changes.stop !== undefined) emitChanges(context, task, { ...noChanges, cancel: changes.stop });
+}
+
+function hasOnlyTags({ tags: _, ...others }: TaskChanges): boolean {
+  return Object.entries(others).every(
+    ([field, value]) => field in noChanges && (value as readonly unknown[]).length === 0,
+  );
 }
 
 /** Nothing is refused for a history, so a fleet that cannot store it leaves it out. */
@@ -158,7 +171,7 @@ function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
   return { ...requestOf(parent, child), parent: { id, key, level, ...given({ cancellable, actor }) } };
 }
 
-/** A task inherits the priority, group and trace of the one that starts it, unless it has its own. */
+/** A task inherits the priority, group and trace of the one that starts it, unless it has its own, and always the tags. */
 function requestOf(starter: Task, { task, inheritsPriority, actor }: ChildRequest): TaskRequest {
   const { spec } = starter;
   const version = inheritedVersion(starter, task.type);
@@ -171,6 +184,7 @@ function requestOf(starter: Task, { task, inheritsPriority, actor }: ChildReques
   return withTraceOf(spec, {
     ...task,
     priority: inheritsPriority ? spec.priority : task.priority,
+    ...(tagsOf(starter).length > 0 && { tagsFrom: spec.id }),
     ...(Object.keys(options).length === 0 ? {} : { options }),
   });
 }

@@ -19,7 +19,14 @@ export const RECENT_MAX = 50;
 export const SCHEDULE_PREFIX = 'schedule:';
 
 /** Task options that name one task or one moment, and so cannot apply to every tick. */
-export const singleUseOptions = ['idempotencyKey', 'runAt', 'name', 'replaces', 'maxDelayMs'] as const;
+export const singleUseOptions = [
+  'idempotencyKey',
+  'runAt',
+  'name',
+  'once',
+  'replaces',
+  'maxDelayMs',
+] as const;
 
 export interface ScheduleDefinition<Payload = LedgerValue> {
   readonly timing: Timing;

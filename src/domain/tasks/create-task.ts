@@ -23,6 +23,8 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   /** Distinguishes a resubmission from a different task under the same key. */
   readonly digest: string;
   readonly approval: ProposalRequest | null;
+  /** The task whose tags it inherits, if that has any. */
+  readonly tagsFrom?: TaskId;
 }
 
 export function tasksLimitOf({ state, settings }: DecisionContext, count: number): string | null {
@@ -63,6 +65,7 @@ export function createTask(
   const type = 'task.submitted';
   const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };
   if (naming !== undefined) Object.assign(event, naming);
+  if (request.tagsFrom !== undefined) Object.assign(event, { tagsFrom: request.tagsFrom });
   context.emit(
     key === null ? event : { ...event, key: rememberedKey(context, { key, digest, isIdempotency: true }) },
   );

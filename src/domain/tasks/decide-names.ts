@@ -5,15 +5,18 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
 import { createTask, notBeforeOf, type TaskRequest } from './create-task.ts';
 import { emitCancelled } from './end-task.ts';
-import { failedHolderText, holderOf, nameRecordOf } from '../workflows/names.ts';
+import { failedHolderText, holderOf, nameRecordOf, latestNamed } from '../workflows/names.ts';
 
-/** The open task that a submit returns instead of creating this one. */
+/** The task that a submit returns instead of creating this one. It is open, unless the request has `once`. */
 export function namesakeOf(state: FleetState, request: TaskRequest<DecidedValue>): Task | undefined {
+  const { name, once } = request.options ?? {};
+  if (once === true && name !== undefined) return latestNamed(state, request.type, name);
   const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
   return holder === undefined || isEnded(holder) ? undefined : holder;
 }
 
 export function refusalOfName(state: FleetState, request: TaskRequest<DecidedValue>): Refusal | null {
+  if (request.options?.once === true) return null;
   const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
   return holder?.status === 'failed' ? refused('CONFLICT', failedHolderText(holder)) : null;
 }

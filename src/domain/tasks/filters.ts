@@ -9,6 +9,7 @@ import { parsedOrThrow } from '../base/parsed.ts';
 import { enteredAtOf, isInState } from '../workflows/runs.ts';
 import { causeIdOf, codesOf } from './root-cause.ts';
 import { errorContains, errorLength, nameContains, taskContains, taskLength } from './text-search.ts';
+import { normalTag, tagsOf } from '../tags/tags.ts';
 
 /** Selects the tasks that match every given field. */
 export interface TaskChoice {
@@ -38,6 +39,8 @@ export interface TaskChoice {
   readonly schedule?: string | undefined;
   /** The task's name. */
   readonly name?: string | undefined;
+  /** One of the task's tags, its own or inherited. The whole tag must be equal, also in letter case. */
+  readonly tag?: string | undefined;
   /** Id of the task whose children are meant. */
   readonly parent?: string | undefined;
   /** A state that the task's statechart is in, as a dotted path. It also matches the states inside it. */
@@ -169,6 +172,13 @@ const taskFilters: Rows = {
     placeholder: 'name',
     help: 'with this name',
     matches: ({ spec }, name) => spec.options?.name === name,
+  },
+  tag: {
+    value: 'text',
+    placeholder: 'tag',
+    help: 'with this tag, their own or inherited',
+    isSearch: true,
+    matches: (task, tag) => tagsOf(task).includes(normalTag(tag)),
   },
   parent: {
     value: 'id',

@@ -98,6 +98,7 @@ function textOf({ kind }: SingleKind, value: unknown): string {
     case 'duration':
       return fullDuration(value as number);
     case 'names':
+    case 'tags':
       return (value as readonly string[]).join(', ');
     case 'flag':
       return value === true ? 'yes' : 'no';

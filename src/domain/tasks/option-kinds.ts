@@ -17,7 +17,7 @@ type TextKind =
   /** An identifier, such as an agent's id. */
   | { readonly kind: 'name' };
 
-type ListKind = { readonly kind: 'names' };
+type ListKind = { readonly kind: 'names' } | { readonly kind: 'tags' };
 
 /** `opposite`: the help of the command's `--no-` flag, if false is not the default. */
 type FlagKind = { readonly kind: 'flag'; readonly opposite?: string };

@@ -51,6 +51,11 @@ export interface TaskOptionValues {
    * filtered. The kinds `type`, `capability` and `schedule` are reserved. Default none.
    */
   readonly group?: string | undefined;
+  /**
+   * Up to ten texts by which lists and bulk changes find the task, such as `customer:42`. Its children inherit them, and its handler
+   * can add more with `tag`. They do not affect scheduling. Default none.
+   */
+  readonly tags?: readonly string[] | undefined;
   /** What each attempt uses of a `starts` limit, such as a model's tokens. A task that costs more than the limit fails. Default 1. */
   readonly cost?: number | undefined;
   /**
@@ -58,6 +63,8 @@ export interface TaskOptionValues {
    * dropped or replaced. `fleet.named` finds the task. Default none.
    */
   readonly name?: string | undefined;
+  /** With `name`: a second submit returns the first task even after that has ended or failed, as long as it is kept. Default false. */
+  readonly once?: boolean | undefined;
   /**
    * Instead of returning the holder of `name`, cancels it if it has not begun, and otherwise waits for its end. With `delayMs` this is
    * a debounce. Default false.
@@ -182,6 +189,14 @@ export const taskOptions = {
     help: 'KIND:NAME, such as tenant:acme; groups take turns, and can be limited and paused',
     format: formatFor.limits,
   },
+  tags: {
+    value: { kind: 'tags' },
+    label: 'Tags',
+    help: 'up to ten texts by which the task and its children are found, such as customer:42',
+    flag: 'tag',
+    format: formatFor.tags,
+    mayDiffer: true,
+  },
   cost: {
     value: { kind: 'integer', min: 1, max: AMOUNT_MAX },
     label: 'Cost',
@@ -193,6 +208,14 @@ export const taskOptions = {
     label: 'Name',
     help: 'at most one open task of a type has this name; a second submit returns it',
     format: formatFor.taskNames,
+  },
+  once: {
+    value: { kind: 'flag' },
+    label: 'Once',
+    help: 'with a name: return the task of that name even if it has ended, as long as it is kept',
+    hiddenFrom: ['mcp', 'console'],
+    format: formatFor.submitOnce,
+    mayDiffer: true,
   },
   replaces: {
     value: { kind: 'flag' },

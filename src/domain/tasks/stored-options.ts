@@ -3,7 +3,8 @@
  * A task that has none has no such object, so it pays neither bytes nor time for them.
  */
 import { taskOptions, type OptionValue, type Storage, type StoredOptionName } from './options.ts';
-import type { NamedFormat } from '../base/format-table.ts';
+import { formatFor, type NamedFormat } from '../base/format-table.ts';
+import { isWideGroup } from '../limits/scope-names.ts';
 
 /** Never empty. */
 export type StoredOptions = { readonly [Name in StoredOptionName]?: OptionValue<Name> };
@@ -63,7 +64,9 @@ export function formatNeededBy(
   for (const { options } of tasks) {
     if (options === undefined) continue;
     for (const name of Object.keys(options) as StoredOptionName[]) {
-      const { format, isAdvisory } = storage[name];
+      const { isAdvisory } = storage[name];
+      const isWide = name === 'group' && current < formatFor.wideGroups && isWideGroup(options.group ?? '');
+      const format = isWide ? formatFor.wideGroups : storage[name].format;
       if (isAdvisory !== true && format > (needed?.format ?? current)) needed = { name, format };
     }
   }

@@ -10,7 +10,7 @@ import { createTask, type TaskRequest } from './create-task.ts';
 /** The tasks that are in neither list are known by their key. */
 interface Plan {
   readonly created: readonly TaskRequest[];
-  /** An open task has their name. */
+  /** An open task has their name or, with `once`, any task that is kept. */
   readonly namesakes: readonly TaskRequest[];
 }
 

@@ -16,7 +16,7 @@ import { fromJsonText } from '../../wire/encoding/json-text.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
 export interface ScheduleSpec {
-  /** The task to submit at each tick, such as `backup.task({ full: true })`. It takes every option except `idempotencyKey`, `runAt`, `name`, `replaces` and `maxDelayMs`. */
+  /** The task to submit at each tick, such as `backup.task({ full: true })`. It takes every option except `idempotencyKey`, `runAt`, `name`, `once`, `replaces` and `maxDelayMs`. */
   readonly task: TaskInput;
   /** Minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as `@daily`. Follows the NATS server's clock. */
   readonly cron?: string | undefined;

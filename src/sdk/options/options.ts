@@ -16,7 +16,7 @@ import type { Settings } from '../../domain/settings/settings.ts';
 import type { BroughtConnections } from '../../nats/connection/connection.ts';
 import type { NatsAuth } from '../../nats/connection/credentials.ts';
 import { refuseWebSocket, serverUrls } from '../../nats/connection/server-urls.ts';
-import type { WorkflowHandler } from '../tasks/handler.ts';
+import type { AnyHandler } from '../tasks/handler.ts';
 import type { Inspect } from '../../runtime/messaging/inspect-option.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import type { VoteHandler } from '../../runtime/agent/ballots.ts';
@@ -99,7 +99,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    * The handlers: a list like `[scan.handle(…)]` (see `defineTask`), or an object with a function for each task type,
    * whose payloads are `unknown`. `*` handles every other type. A handler may run more than once for a task.
    */
-  readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, WorkflowHandler>> | undefined;
+  readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, AnyHandler>> | undefined;
   /** Votes on proposals. Without this function the agent abstains. */
   readonly vote?: VoteHandler | undefined;
   /**
@@ -232,7 +232,7 @@ export function profileFrom(options: JoinOptions): Profile {
 }
 
 /** Returns the handlers by task type. Throws `INVALID`. */
-export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, WorkflowHandler>> {
+export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, AnyHandler>> {
   const fields: FieldProblem[] = [];
   const handlers = handlersIn(tasks, fields);
   if (fields.length > 0) throw invalidFields(fields);
@@ -242,7 +242,7 @@ export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string,
 function handlersIn(
   tasks: JoinOptions['tasks'] = {},
   fields: FieldProblem[],
-): Readonly<Record<string, WorkflowHandler>> {
+): Readonly<Record<string, AnyHandler>> {
   if (!Array.isArray(tasks)) {
     if (!isRecord(tasks)) {
       fields.push({ field: 'tasks', message: 'must be a list of handlers, or an object of them by type' });
@@ -256,7 +256,7 @@ function handlersIn(
         fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
     return withCompanions(tasks);
   }
-  const handlers = new Map<string, WorkflowHandler>();
+  const handlers = new Map<string, AnyHandler>();
   for (const [i, each] of (tasks as readonly unknown[]).entries()) {
     const field = `tasks.${i}`;
     if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });

@@ -20,7 +20,7 @@ import {
   type RequestBody,
 } from '../../wire/operations.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
-import { answerHeaders, MAX_PAYLOAD_HEADER } from '../../wire/messages/headers.ts';
+import { answerHeaders, MAX_PAYLOAD_HEADER, CLIENT_FORMAT_HEADER } from '../../wire/messages/headers.ts';
 import { ledgerFaultIn } from '../../wire/messages/status-causes.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { subscribeToEvents } from './event-subscription.ts';
@@ -43,6 +43,8 @@ import {
 import { SendOrder } from './send-order.ts';
 import { asksForOneValue, type WorkflowQuery } from '../../wire/messages/send.ts';
 import { failure, fateOf, mayPass } from './call-failure.ts';
+import { showsGroups } from '../../compat/older-groups.ts';
+import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
 
 export interface CallerOptions {
   readonly ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
@@ -265,6 +267,7 @@ export class Caller {
     if (needsTurn && (mayBeLarge || this.#sendOrder.isHeldUp(body))) return this.#askInTurn(body, options);
     const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
     headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
+    if (showsGroups.has(operation)) headers[CLIENT_FORMAT_HEADER] = String(FORMAT_LATEST);
     if (mayBeLarge || operation === 'outcomes' || subjectOf(operation) === 'workflow')
       headers[VALUE_HEADER] = 'accept';
     const answered = new Promise<Answer>((resolve, reject) => {

@@ -129,7 +129,7 @@ export interface NamedRecipient<Input = unknown, Sent = unknown> {
   readonly orStart?: NoInfer<Input> | undefined;
   /** Options of the task that `orStart` starts. Default: those of the task type. */
   readonly startOptions?:
-    | Omit<TaskOptions, 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
+    | Omit<TaskOptions, 'name' | 'once' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
     | undefined;
   /** Throws `ALREADY_ENDED` instead of starting a second task, while the first is kept. Default false. */
   readonly once?: boolean | undefined;

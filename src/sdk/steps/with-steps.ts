@@ -1,8 +1,12 @@
 /** Adds the steps to each handler's context. A handler that uses none pays for their closures and nothing else. */
 import type { StepKind } from '../../domain/workflows/step-kinds.ts';
 import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { AttemptContext, AttemptHandler } from '../../runtime/agent/attempts/handler-context.ts';
-import type { WorkflowContext, WorkflowHandler } from '../tasks/handler.ts';
+import type {
+  AttemptContext,
+  AttemptHandler,
+  Tagging,
+} from '../../runtime/agent/attempts/handler-context.ts';
+import type { TaskContext, AnyHandler } from '../tasks/handler.ts';
 import { call } from './kinds/call.ts';
 import { definitionKey, type Definition, type TakesDefinition } from './definition.ts';
 import { continueAsNew, send, start } from './kinds/effects.ts';
@@ -16,18 +20,16 @@ type Untyped = {
   [Name in StepKind | 'save' | 'continueAsNew']: (...args: Parameters<WorkflowFunctions[Name]>) => unknown;
 };
 
-export function withSteps(
-  handlers: Readonly<Record<string, WorkflowHandler>>,
-): Record<string, AttemptHandler> {
+export function withSteps(handlers: Readonly<Record<string, AnyHandler>>): Record<string, AttemptHandler> {
   const extended =
-    (handler: WorkflowHandler): AttemptHandler =>
+    (handler: AnyHandler): AttemptHandler =>
     (task, context) =>
       handler(task, addSteps(task.id, context));
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, extended(handler)]));
 }
 
 /** Changes the context in place: a copy would read, and so create, its signal. */
-function addSteps(taskId: string, context: AttemptContext): WorkflowContext {
+function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContext {
   let made: Journal | undefined;
   let definition: Definition = {};
   const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition));
@@ -43,7 +45,7 @@ function addSteps(taskId: string, context: AttemptContext): WorkflowContext {
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     [definitionKey]: (given) => void (definition = given),
   };
-  return Object.assign(context, steps) as WorkflowContext;
+  return Object.assign(context, steps) as TaskContext;
 }
 
 /** A `save` need not be awaited. Its rejection must not end the process as an unhandled one. */

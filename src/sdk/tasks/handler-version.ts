@@ -1,11 +1,11 @@
 /** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
 import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../../domain/versions/versions.ts';
-import type { WorkflowHandler } from './handler.ts';
+import type { AnyHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
 
 interface Code extends Omit<TypeVersion, 'type'> {
   /** The handlers, by type, that an agent with this one needs too. */
-  readonly companions?: Readonly<Record<string, WorkflowHandler>>;
+  readonly companions?: Readonly<Record<string, AnyHandler>>;
 }
 
 /** The same symbol in every copy of this package. */
@@ -18,34 +18,24 @@ const codeKey: unique symbol = Symbol.for('conclave.version');
 const machines = processWide('machineVersions', () => new Map<string, Code>());
 
 /** Undefined for a plain function. */
-export function codeOf(handler: WorkflowHandler): Code | undefined {
+export function codeOf(handler: AnyHandler): Code | undefined {
   return (handler as { readonly [codeKey]?: Code })[codeKey];
 }
 
 /** Leaves `handler` unchanged, since other types may share it. */
-export function withCode<Given extends WorkflowHandler>(handler: Given, code: Code | undefined): Given {
+export function withCode<Given extends AnyHandler>(handler: Given, code: Code | undefined): Given {
   if (code === undefined) return handler;
   const marked = ((task, context) => handler(task, context)) as Given;
   return Object.assign(marked, { [codeKey]: code });
 }
 
-export function withMachineCode<Given extends WorkflowHandler>(
-  type: string,
-  handler: Given,
-  code: Code,
-): Given {
+export function withMachineCode<Given extends AnyHandler>(type: string, handler: Given, code: Code): Given {
   machines.set(type, code);
   return withCode(handler, code);
 }
 
 /** The handler of an item in a list of `tasks`, with the item's version. */
-export function listedHandler({
-  handler,
-  version,
-}: {
-  handler: WorkflowHandler;
-  version?: number;
-}): WorkflowHandler {
+export function listedHandler({ handler, version }: { handler: AnyHandler; version?: number }): AnyHandler {
   const code = codeOf(handler);
   return version === undefined || version === code?.version
     ? handler
@@ -54,8 +44,8 @@ export function listedHandler({
 
 /** Adds the handlers that run the promises and callbacks of machines. */
 export function withCompanions(
-  handlers: Readonly<Record<string, WorkflowHandler>>,
-): Readonly<Record<string, WorkflowHandler>> {
+  handlers: Readonly<Record<string, AnyHandler>>,
+): Readonly<Record<string, AnyHandler>> {
   const companions = Object.entries(handlers).flatMap(([type, handler]) =>
     typeof handler === 'function'
       ? Object.entries((codeOf(handler) ?? machines.get(type))?.companions ?? {})
@@ -65,7 +55,7 @@ export function withCompanions(
 }
 
 /** What an agent with these handlers announces. */
-export function versionsOfHandlers(handlers: Readonly<Record<string, WorkflowHandler>>): TypeVersions {
+export function versionsOfHandlers(handlers: Readonly<Record<string, AnyHandler>>): TypeVersions {
   return Object.entries(handlers).flatMap(([type, handler]) => {
     const code = codeOf(handler) ?? machines.get(type);
     const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);

@@ -1,5 +1,5 @@
 /** A handler as users write it. */
-import type { AttemptContext } from '../../runtime/agent/attempts/handler-context.ts';
+import type { AttemptContext, Tagging } from '../../runtime/agent/attempts/handler-context.ts';
 import type { AssignedTask, RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import type { StepFunctions, WorkflowFunctions } from '../steps/steps.ts';
 
@@ -8,9 +8,16 @@ export interface HandlerContext extends AttemptContext, StepFunctions {}
 
 export type Handler = (task: RunningTask, context: HandlerContext) => unknown;
 
-/** The second argument as an agent passes it: with the functions and types that a context built by hand need not have. */
+/** The second argument with all functions of workflows, which a `HandlerContext` built by hand need not have. */
 export interface WorkflowContext<Message = unknown, Payload = unknown>
   extends AttemptContext, WorkflowFunctions<Message, Payload> {}
 
 /** A handler that uses `start`, `send`, `continueAsNew`, `startVersion`, or a step's `signal`. Every `Handler` is one. */
 export type WorkflowHandler = (task: AssignedTask, context: WorkflowContext) => unknown;
+
+/** The second argument as an agent passes it. Later releases may add members, so a test builds it with `fakeContext`. */
+export interface TaskContext<Message = unknown, Payload = unknown>
+  extends WorkflowContext<Message, Payload>, Tagging {}
+
+/** Whatever an agent can call. Every `WorkflowHandler` is one. */
+export type AnyHandler = (task: AssignedTask, context: TaskContext) => unknown;

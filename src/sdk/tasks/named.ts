@@ -15,7 +15,7 @@ export interface NamedSendOptions<Input = unknown> extends SendOptions {
   readonly once?: boolean | undefined;
   /** Options of the task that `orStart` starts. Default: those of the task type. */
   readonly startOptions?:
-    | Omit<TaskOptions, 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
+    | Omit<TaskOptions, 'name' | 'once' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
     | undefined;
 }
 

@@ -17,7 +17,7 @@ import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
-import type { Handler, WorkflowContext } from './handler.ts';
+import type { Handler, TaskContext } from './handler.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
@@ -105,7 +105,7 @@ export interface TaskType<
   handle(
     run: (
       task: AssignedTask<Payload>,
-      context: WorkflowContext<Message, PayloadInput>,
+      context: TaskContext<Message, PayloadInput>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
   ): TaskHandler;
 }
@@ -158,7 +158,7 @@ export function defineTask<
           payload: await received(payload, task.payload, 'payload'),
         });
         define(context, forSteps);
-        const returned = await run(taken, context as WorkflowContext<Message, PayloadInput>);
+        const returned = await run(taken, context as TaskContext<Message, PayloadInput>);
         if (returned instanceof Continuation)
           await received(payload, structuredClone(returned.payload), 'payload');
         else if (result !== null) await checkResult(result, returned);
@@ -235,10 +235,14 @@ export function untyped(task: TaskInput): TaskInput {
 /** The task as the `orStart` of a message. A task type's defaults may have the omitted fields, but there the address names the task, and the message has the version. */
 export function asStart(
   task: TaskInput,
-): Omit<TaskInput, 'type' | 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | keyof VersionFields> {
+): Omit<
+  TaskInput,
+  'type' | 'name' | 'once' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | keyof VersionFields
+> {
   const {
     type: _,
     name: _name,
+    once: _once,
     replaces: _replaces,
     maxDelayMs: _ms,
     idempotencyKey: _key,

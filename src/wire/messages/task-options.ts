@@ -8,6 +8,7 @@ import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import { storedOptionNames, viewNameOf, type ViewedOptions } from '../../domain/tasks/stored-options.ts';
 import { Type, type OptionalSchemas, type TSchema } from '../validation/schema.ts';
 import { TYPE_PATTERN } from '../../lib/parse/name.ts';
+import { OWN_TAGS_MAX, TAG_LENGTH_MAX, TAG_PATTERN } from '../../domain/base/tag-rules.ts';
 
 function schemaOf(value: ValueKind, description: string): TSchema {
   switch (value.kind) {
@@ -39,6 +40,11 @@ function schemaOf(value: ValueKind, description: string): TSchema {
       return Type.String({ pattern: TYPE_PATTERN, description });
     case 'names':
       return Type.Array(Type.String({ pattern: TYPE_PATTERN }), { maxItems: 256, description });
+    case 'tags':
+      return Type.Array(Type.String({ maxLength: TAG_LENGTH_MAX, pattern: TAG_PATTERN }), {
+        maxItems: OWN_TAGS_MAX,
+        description,
+      });
     default:
       return assertNever(value);
   }
@@ -54,9 +60,13 @@ export const viewedOptionSchemas = Object.fromEntries(
   storedOptionNames.map((name) => [viewNameOf(name), optionSchemas[name]]),
 ) as OptionalSchemas<ViewedOptions>;
 
+const inheritedTags = Type.Optional(
+  Type.Array(Type.String(), { description: 'the tags that it has from its ancestors; `tags` has its own' }),
+);
+
 /** Adds the stored options to the fields of a view. If this does not compile, give the option whose name is taken a `viewName`. */
 export function withViewedOptions<Fields extends object>(
   fields: Fields & { readonly [TypeName in keyof ViewedOptions]?: never },
-): Fields & typeof viewedOptionSchemas {
-  return { ...fields, ...viewedOptionSchemas };
+): Fields & typeof viewedOptionSchemas & { inheritedTags: typeof inheritedTags } {
+  return { ...fields, ...viewedOptionSchemas, inheritedTags };
 }

@@ -136,6 +136,8 @@ export const InboxSchema = Type.Union([
         tick: Type.Optional(Type.Object(TickSchema.properties)),
         name: Type.Optional(Type.String()),
         group: Type.Optional(Type.String()),
+        /** The task's own tags, so that a replay need not report them again. */
+        tags: Type.Optional(Type.Array(Type.String())),
         /** The version of the type that first ran the task. Default 1. */
         startVersion: Type.Optional(Count),
         /** The version that the leader has recorded for this attempt. Default 1. */

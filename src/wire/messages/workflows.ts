@@ -30,6 +30,7 @@ export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
 const {
   type: _,
   name: _name,
+  once: _once,
   replaces: _replaces,
   maxDelayMs: _ms,
   idempotencyKey: _key,
@@ -165,6 +166,8 @@ export const ChangesSchema = Closed({
   keepsFailures: Type.Optional(Type.Literal(true)),
   /** The attempt only waits from now on, so its agent may be given other work. Only if the fleet can reach format 5. */
   freesSlot: Type.Optional(Type.Literal(true)),
+  /** Tags to add to the task. Those beyond its limit are left out. Only if the fleet can reach format 5. */
+  tags: TaskSchema.properties.tags,
   /** Where the task stands, such as "waits for 20 children of scan". */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
   /** The active leaf states of a statechart, as dotted paths. */

@@ -13,6 +13,7 @@ import { decode, decodeAnswer, DEPTH_MAX } from '../encoding/codec.ts';
 import { unknownText } from './unknown-name.ts';
 import { ID_PATTERN, nameProblem, TYPE_PATTERN } from '../../lib/parse/name.ts';
 import { GROUP_PATTERN, GROUP_RULE, SCOPE_PATTERN, SCOPE_PROBLEM } from '../../domain/limits/scope-names.ts';
+import { TAG_PATTERN, TAG_RULE } from '../../domain/base/tag-rules.ts';
 
 export type Admitted<T> =
   | { readonly kind: 'ok'; readonly value: T }
@@ -148,6 +149,7 @@ function patternWords({ params }: SchemaError): string {
   const { pattern } = params as { readonly pattern: string | RegExp };
   if (String(pattern) === SCOPE_PATTERN) return SCOPE_PROBLEM;
   if (String(pattern) === GROUP_PATTERN) return `must be ${GROUP_RULE}`;
+  if (String(pattern) === TAG_PATTERN) return `must be ${TAG_RULE}`;
   if (String(pattern) === ID_PATTERN) return nameProblem('id');
   return String(pattern) === TYPE_PATTERN ? nameProblem('type') : `must match ${String(pattern)}`;
 }

@@ -96,6 +96,7 @@ function valueOf({ value: { kind } }: OptionField, text: string): Parsed<unknown
     case 'flag':
       return parseBoolean(text);
     case 'names':
+    case 'tags':
       return parseList(text);
     default:
       return assertNever(kind);
@@ -104,9 +105,15 @@ function valueOf({ value: { kind } }: OptionField, text: string): Parsed<unknown
 
 /** The inverse of `valueOf`. */
 function textOf({ value: { kind } }: OptionField, value: unknown): string {
-  if (Array.isArray(value)) return value.join(', ');
+  if (Array.isArray(value)) return value.map(listItem).join(', ');
   if (typeof value === 'number') return kind === 'duration' ? exactDuration(value) : String(value);
   return typeof value === 'string' ? value : '';
+}
+
+/** Quotes an item that `parseList` would otherwise split or strip. */
+function listItem(item: string): string {
+  if (!/,|^["'[]/.test(item)) return item;
+  return item.includes('"') ? `'${item}'` : `"${item}"`;
 }
 
 export function hintOf({ value: { kind }, help }: OptionField): string {

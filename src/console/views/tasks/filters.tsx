@@ -22,11 +22,13 @@ interface Props {
   readonly total: number | null;
   /** Suggestions for the group filter. */
   readonly groups: readonly string[];
+  /** Suggestions for the tag filter, which a list without tags does not show. */
+  readonly tags: readonly string[];
   /** Suggestions for the error code filter. */
   readonly codes: readonly string[];
 }
 
-export function Filters({ byStatus, byType, total, groups, codes }: Props) {
+export function Filters({ byStatus, byType, total, groups, tags, codes }: Props) {
   const { filter } = route.value;
   const crew = useCrew();
   const states = useStates(filter['type']);
@@ -57,6 +59,9 @@ export function Filters({ byStatus, byType, total, groups, codes }: Props) {
           values={groups}
           hint="A group such as tenant:acme, or a kind such as tenant:*"
         />
+        {(tags.length > 0 || filter['tag'] !== undefined) && (
+          <TextFilter name="Tag" of="tag" values={tags} hint="A whole tag, such as customer:42" />
+        )}
         {(filter['status'] === 'failed' || filter['code'] !== undefined) && <CodeFilter values={codes} />}
         <LinkedFilters
           names={{

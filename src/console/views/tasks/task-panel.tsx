@@ -30,6 +30,7 @@ import { optionFacts } from '../../../domain/tasks/option-fields.ts';
 import { snakeCase } from '../../../lib/snake-case.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
+import { Tags, tagsIn } from './tags.tsx';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
@@ -175,7 +176,9 @@ export function factsOf(task: Task): readonly Fact[] {
   if (version !== null) facts.push(['Version', version]);
   facts.push(['Statechart', <ChartLink task={task} />]);
   if (timeout !== null) facts.push(['Timeout', duration(timeout)]);
-  return [...facts, ...optionFacts(task, 'console', snakeCase)];
+  facts.push(...optionFacts({ ...task, tags: undefined }, 'console', snakeCase));
+  if (tagsIn(task).length > 0) facts.push(['Tags', <Tags task={task} />]);
+  return facts;
 }
 
 export function Actions({ task }: { readonly task: Task }) {

@@ -18,6 +18,7 @@ import { Filters } from './filters.tsx';
 import { NewTask } from './new-task.tsx';
 import { isRun } from './task-link.ts';
 import { TaskPanel } from './task-panel.tsx';
+import { tagsIn } from './tags.tsx';
 
 const idOf = ({ task_id: id }: Task): string => id;
 const nothing = {};
@@ -48,6 +49,7 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
           byType={statistics?.by_type ?? nothing}
           total={total}
           groups={[...new Set(rows.flatMap(({ group }) => group ?? []))]}
+          tags={[...new Set(rows.flatMap(tagsIn))]}
           codes={[...new Set(rows.flatMap(({ error }) => (error === undefined ? [] : codesOf(error))))]}
         />
         {problem !== null && (

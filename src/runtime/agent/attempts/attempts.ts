@@ -61,7 +61,14 @@ export class Attempts {
   readonly #sayTimer: Timeout;
   readonly #host: ContextHost = {
     progress: (running, share, note) => this.#progressed(running, share, note),
-    durable: (running) => this.#workflowOf(running),
+    durable: (running) => {
+      if (running.hasOnlyTagged === true) running.hasOnlyTagged = false;
+      return this.#workflowOf(running);
+    },
+    tag: (running, tags) => {
+      if (running.durable === null) running.hasOnlyTagged = true;
+      this.#workflowOf(running).tag(tags);
+    },
     write: (running, value) => {
       if (this.has(running.id, running.attempt)) writeValue(this.#options.output, running, value);
     },

@@ -26,18 +26,28 @@ export interface AttemptContext {
   readonly log: (text: string, fields?: object) => void;
 }
 
+/** Apart from `AttemptContext`, which test doubles of earlier releases implement. */
+export interface Tagging {
+  /**
+   * `tag('invoice:17')` adds tags to the task, and to the children that it starts from now on. It never waits, and a repeat changes
+   * nothing. Beyond ten tags it logs a warning instead. Throws `INVALID` for a malformed tag.
+   */
+  readonly tag: (...tags: readonly string[]) => void;
+}
+
 /** A handler as the runtime calls it. The SDK adds the steps to the context (`src/sdk/tasks/handler.ts`). */
-export type AttemptHandler = (task: AssignedTask, context: AttemptContext) => unknown;
+export type AttemptHandler = (task: AssignedTask, context: AttemptContext & Tagging) => unknown;
 
 /** What the members of a context do. One object serves all attempts of an agent. */
 export interface ContextHost {
   progress(running: RunningAttempt, share: number, note: unknown): void;
   durable(running: RunningAttempt): WorkflowAttempt;
+  tag(running: RunningAttempt, tags: readonly string[]): void;
   write(running: RunningAttempt, value: unknown): void;
   log(running: RunningAttempt, text: unknown, fields: unknown): void;
 }
 
-export function contextOf(running: RunningAttempt, host: ContextHost): AttemptContext {
+export function contextOf(running: RunningAttempt, host: ContextHost): AttemptContext & Tagging {
   return new Context(running, host) as Context & AttemptContext;
 }
 
@@ -69,6 +79,7 @@ class Context {
   declare readonly saved: AttemptContext['saved'];
   readonly write: AttemptContext['write'];
   readonly log: AttemptContext['log'];
+  readonly tag: Tagging['tag'];
   readonly [signalOf]: () => AbortSignal;
   readonly [workflowKey]: () => WorkflowAttempt;
 
@@ -80,6 +91,7 @@ class Context {
     this[workflowKey] = () => host.durable(running);
     this.write = (value) => host.write(running, value);
     this.log = (text, fields) => host.log(running, text, fields);
+    this.tag = (...tags) => host.tag(running, tags);
     Object.defineProperty(this, 'signal', Context.#signal);
   }
 

@@ -32,7 +32,8 @@ export function storeOutput(
 ): void {
   if (running === undefined) return;
   const { id, attempt, assignment, durable, formats } = running;
-  if (!(assignment.keepOutput ?? (durable !== null || assignment.name !== undefined))) return;
+  const isWorkflow = durable !== null && running.hasOnlyTagged !== true;
+  if (!(assignment.keepOutput ?? (isWorkflow || assignment.name !== undefined))) return;
   if ((formats.reachableFormat ?? FORMAT_UNKNOWN) < formatFor.storedOutput) return;
   for (let chunk = output.takeChunk(running); chunk !== null; chunk = output.takeChunk(running))
     report({ kind: 'wrote', id, attempt, ...chunk });

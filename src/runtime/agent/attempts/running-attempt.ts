@@ -33,6 +33,8 @@ export interface RunningAttempt {
   batch: Batch | null;
   /** The leader has aborted it, so readers get none of its further output. */
   isRevoked?: true;
+  /** It has `durable` only to commit tags, so its task is still a plain one. */
+  hasOnlyTagged?: boolean;
   interruption?: Interruption;
   /** Why the attempt has ended without its handler. A signal that is created later is aborted from the start. */
   leftBecause?: Error;

@@ -28,6 +28,7 @@ import { storeOutput, writeLog } from '../attempts/handler-output.ts';
 import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
 import { FailingPlace } from './failing-place.ts';
 import { finalIfLasting } from '../attempts/lasting-refusals.ts';
+import { AttemptTags } from './attempt-tags.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -96,6 +97,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly #input: AttemptInput;
   #completion: Changes | null = null;
   #blame: Blame | null = null;
+  #tags: AttemptTags | null = null;
   /** The last report, while it waits for commits. */
   #last: AgentReport | null = null;
 
@@ -181,6 +183,13 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       () => this.#host.onSlotFreed(this.#running),
       () => undefined,
     );
+  }
+
+  tag(given: readonly string[]): void {
+    const tags = (this.#tags ??= new AttemptTags(this, this.#running.assignment.tags)).add(given);
+    // As a barrier, the commit is held together with a step's result while the fleet is full: a replay would not repeat it.
+    // It fails only if the attempt is over, which the handler learns in other ways.
+    if (tags.length > 0) this.#commits.add({ tags }, undefined, true).catch(() => undefined);
   }
 
   reportLate(step: string): void {

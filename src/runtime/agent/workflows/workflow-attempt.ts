@@ -93,6 +93,8 @@ export interface WorkflowAttempt {
   readonly instance: InstanceInput | undefined;
   /** Lets the agent take other work while this attempt only waits. A fleet below format 5 cannot. */
   freeSlot(): void;
+  /** Stores the tags before every later commit and before the attempt's end. Throws `INVALID`. */
+  tag(tags: readonly string[]): void;
   /**
    * Resolves when the ledger has the changes. Rejects with `INVALID`, `TOO_LARGE` or another refusal, with `CONFLICT` if the attempt
    * is stale, and with `RetryLater` if a temporary refusal persists. `isBarrier`: later commits must not be stored without this one.

@@ -16,6 +16,7 @@ import { isCachedAfter } from '../../../domain/workflows/cached-values.ts';
 import type { CachedValues, Cancellation } from '../../../wire/messages/workflows.ts';
 import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { instanceInputOf } from './instance-input.ts';
+import { ownTagsOf } from '../../../domain/tags/tags.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -64,6 +65,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
   if (options?.name !== undefined) assignment.name = options.name;
   if (options?.group !== undefined) assignment.group = options.group;
+  if ((options?.tags ?? task.addedTags) !== undefined) assignment.tags = [...ownTagsOf(task)];
   if (options?.keepOutput !== undefined) assignment.keepOutput = options.keepOutput;
   if (spec.parent !== undefined)
     Object.assign(assignment, given({ parent: spec.parent.id, actor: runningRoleOf(spec) }));

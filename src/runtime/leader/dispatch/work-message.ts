@@ -105,7 +105,8 @@ function compose(
       featuresOf(member)?.includes('largeValues') !== true) ||
     // The assignment would show a cleanup whose start is not committed yet.
     (needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||
-    maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);
+    maxPayloadFor(state.tasks.get(task)?.spec ?? {}, state.tasks.get(task)?.addedTags) >
+      (maxPayload ?? RECEIVABLE_BYTES);
   const vote = take(box.vote, itemsMax, ([each]) =>
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );

@@ -31,6 +31,7 @@ import { wrongDeciders } from './deciders.ts';
 import { bytesOfProposals, bytesOfTasks, bytesOfValue } from './request-bytes.ts';
 import { proposalRequest, readNestedTask } from './submission.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
+import { tagsOf, distinctTags } from '../../../domain/tags/tags.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
@@ -120,6 +121,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       stop: changes.stop,
       keepsFailures: changes.keepsFailures,
       freesSlot: changes.freesSlot,
+      tags: changes.tags && distinctTags(changes.tags),
     }),
   };
 }
@@ -177,6 +179,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       2 * journalBytes(journal) +
       valueBytes(copies) +
       bytesOfValue(value);
+  if (changes.tags !== undefined) bytes += bytesInEntry.event + valueBytes(changes.tags);
   if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += bytesOfValue(successor.payload);
@@ -201,11 +204,14 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
 /** Upper bound of what new tasks inherit of this one: each its group, trace and version, and a successor everything but the payload. */
 export function inheritedBytesOf(
   task: Task | undefined,
-  { children, starts, sends = [], successor }: Changes,
+  { children, starts, sends = [], successor, tags }: Changes,
 ): number {
   if (task === undefined) return 0;
   const { traceparent, options } = task.spec;
-  const texts = [traceparent, options?.tracestate, options?.group].filter((text) => text !== undefined);
+  const tagsFrom = tags !== undefined || tagsOf(task).length > 0 ? task.spec.id : undefined;
+  const texts = [traceparent, options?.tracestate, options?.group, tagsFrom].filter(
+    (text) => text !== undefined,
+  );
   const versionBytes = task.versions === undefined ? 0 : 2 * bytesInEntry.field;
   const each = texts.reduce((sum, text) => sum + bytesInEntry.field + Buffer.byteLength(text), versionBytes);
   const started = sends.filter(({ orStart }) => orStart !== undefined).length;

@@ -15,6 +15,7 @@ import { answerTo, refuse, send, type ReplyPosition } from '../../messaging/resp
 import type { Dependencies } from '../../messaging/dependencies.ts';
 import { isOlderClient, withoutSuspended } from '../../../compat/older-client.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
+import { groupsFor } from '../../../compat/older-groups.ts';
 
 export interface Request<T> {
   readonly decide: (context: DecisionContext) => Verdict<T>;
@@ -132,7 +133,9 @@ export class RequestQueue {
       return;
     }
     const { value: whole, headers } = view();
-    const value = isOlderClient(message.headers) ? withoutSuspended(whole) : whole;
+    const value = isOlderClient(message.headers)
+      ? withoutSuspended(whole)
+      : groupsFor(message.headers, whole);
     const encoded = answerTo(message, value, this.limitFor(message).answerBytesMax);
     this.#wait(message.data.length + encoded.data.length, isConsistent, () =>
       this.#send(message, encoded, headers),

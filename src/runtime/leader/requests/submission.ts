@@ -39,6 +39,7 @@ import { roundTaskDurations } from '../../../wire/messages/durations.ts';
 import { largePreview } from '../../../domain/values/references.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from './request-bytes.ts';
+import { distinctTags } from '../../../domain/tags/tags.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
@@ -175,13 +176,18 @@ function payloadOf(
 
 function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => string): TaskRequest {
   const { traceparent } = task;
-  const options = storedOptionsIn(task);
+  const options = storedOptionsIn((task.tags ?? task.once) === undefined ? task : normalized(task));
   const request = inFull(task, payload, proposer);
   if (traceparent !== undefined) Object.assign(request, { traceparent });
   const runAt = task.runAt === undefined ? undefined : parseTime(task.runAt);
   if (runAt?.ok === true) Object.assign(request, { runAt: runAt.value });
   if (options !== undefined) Object.assign(request, { options });
   return task.idempotencyKey === undefined ? request : { ...request, digest: digestOfTask(request) };
+}
+
+/** Leaves out an empty list of tags and `once: false`, which must not require a ledger format. */
+function normalized({ tags = none, once, ...task }: TaskMessage): TaskMessage {
+  return { ...task, ...(tags.length > 0 && { tags: distinctTags(tags) }), ...(once === true && { once }) };
 }
 
 export function digestOfTask(task: TaskRequest): string {
@@ -278,6 +284,9 @@ function taskConflicts(task: SubmittedTask, toEach: boolean): FieldProblem[] {
       field: 'replaces',
       message: 'must not be given with approval: it would cancel a task before the vote',
     });
+  if (task.once === true && task.name === undefined) found.push({ field: 'once', message: 'requires name' });
+  if (task.once === true && task.replaces === true)
+    found.push({ field: 'once', message: 'must not be given with replaces' });
   if (task.maxDelayMs !== undefined && task.replaces !== true)
     found.push({ field: 'maxDelayMs', message: 'requires replaces' });
   if (task.payloadUpload !== undefined && task.payload !== undefined)

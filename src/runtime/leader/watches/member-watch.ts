@@ -142,7 +142,11 @@ export class MemberWatch {
     this.#leader.dispatch.release(id);
     const member = presentMember(this.#leader.state, heartbeat);
     if (member !== undefined)
-      takeBackUndelivered(this.#leader, member, ({ spec }) => maxPayloadFor(spec) > maxPayload);
+      takeBackUndelivered(
+        this.#leader,
+        member,
+        ({ spec, addedTags }) => maxPayloadFor(spec, addedTags) > maxPayload,
+      );
   }
 
   /** A heartbeat affects placement only if the application sets the load, or has just stopped setting it. */

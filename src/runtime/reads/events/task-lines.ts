@@ -90,6 +90,8 @@ export function taskLine(
       );
     case 'task.lowered':
       return plain(`${what} was lowered to version ${event.version}`, askedDetail(event));
+    case 'task.tagged':
+      return plain(`${what} was tagged`, clipped(event.tags.join(', ')));
     case 'task.saved':
       return savedLine(what, event);
     case 'task.suspended': {

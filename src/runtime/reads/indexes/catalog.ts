@@ -42,12 +42,15 @@ import { idOf, readable, type StoredTask } from '../../../domain/fleet/task-tabl
 import { itself } from '../paging/cursor.ts';
 import { ProposalList } from './proposal-list.ts';
 import { isSureMatch, mayMatch, scanFor } from './task-scan.ts';
+import { TagIndex } from './tag-index.ts';
 
 export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
 
 /** Filters with an index. Any other filter is applied by scanning. */
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
-const scanned = taskFilterNames.filter((name) => name !== 'name' && !indexed.some((each) => each === name));
+const scanned = taskFilterNames.filter(
+  (name) => name !== 'name' && name !== 'tag' && !indexed.some((each) => each === name),
+);
 
 /** A task's key in a cursor. `ordinalIn` parses it. */
 export function keyOfTask({ ordinal }: Pick<Task, 'ordinal'>): string {
@@ -84,6 +87,7 @@ export class Catalog {
   readonly #byType = new Facet();
   readonly #byAgent = new Facet();
   readonly #byCapability = new Facet();
+  readonly #tags = new TagIndex();
   readonly #types = new Map<string, TypeCounts>();
   readonly #pendingByGroup = new Map<string, Set<Task>>();
   readonly #rows = new IdMap<TaskId, Row>();
@@ -233,6 +237,7 @@ export class Catalog {
     this.#rows.set(id, row);
     this.#byOrdinal.set(ordinal, id);
     this.#tasks.set(ordinal);
+    this.#tags.update(stored);
     this.#times.add(ordinal, stored.submittedAt);
     if (stored.endedAt === null) this.#open.set(ordinal);
     else this.#times.add(ordinal, stored.endedAt);
@@ -251,6 +256,7 @@ export class Catalog {
     const { id, ordinal, shape } = row;
     const { type, status, agent } = shape;
     this.#rows.set(id, row);
+    if (task.addedTags !== undefined) this.#tags.update(task);
     if (task.endedAt !== null) this.#times.add(ordinal, task.endedAt);
     if (before.status === 'failed' || status === 'failed') this.#failures?.update(task);
     this.runs.touch(ordinal, task);
@@ -275,6 +281,7 @@ export class Catalog {
     this.#rows.delete(id);
     this.#byOrdinal.delete(ordinal);
     this.#tasks.clear(ordinal);
+    this.#tags.drop(ordinal);
     this.#open.clear(ordinal);
     this.#times.drop(ordinal, this.#tasks);
     this.#byStatus.remove(status, ordinal);
@@ -318,6 +325,7 @@ export class Catalog {
     for (const name of indexed)
       if (filter[name] !== undefined) sets.push(this.#facet(name).get(filter[name]));
     if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
+    if (filter.tag !== undefined) sets.push(this.#tags.tagged(filter.tag));
     if (sets.length === 0) sets.push(this.#tasks);
     if (filter.since !== undefined || filter.until !== undefined) sets.push(this.#times.candidates(filter));
     return sets.every((set) => set !== undefined) ? sets : null;

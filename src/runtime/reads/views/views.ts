@@ -47,6 +47,7 @@ import { enteredAtOf } from '../../../domain/workflows/runs.ts';
 import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../../domain/tasks/cleanup.ts';
 import { given } from '../../../domain/base/fields.ts';
+import { ownTagsOf } from '../../../domain/tags/tags.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -99,7 +100,10 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   if (task.durable !== undefined || task.status === 'suspended')
     Object.assign(view, { waiting: waitingView(task) }, lifetimeView(task));
   if (isRun(task)) Object.assign(view, { enteredAt: enteredAtOf(task) });
-  return options === undefined ? view : Object.assign(view, viewedOptions(options));
+  if (options !== undefined) Object.assign(view, viewedOptions(options));
+  if (task.addedTags !== undefined) Object.assign(view, { tags: ownTagsOf(task) });
+  if (task.inheritedTags !== undefined) Object.assign(view, { inheritedTags: task.inheritedTags });
+  return view;
 }
 
 function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup'> {
