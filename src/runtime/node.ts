@@ -180,6 +180,7 @@ export class FleetNode {
         this.worker.forgetTerms();
       },
       announce: (silenceMs) => this.worker.heartbeatTimer.announce(silenceMs),
+      isSoleLeader: () => this.isLeader && this.term <= (this.elector?.replica.state.term ?? 0),
       halt: (reason) => {
         if (this.#isEnded) return false;
         this.worker.attempts.abortAll(reason);
@@ -209,6 +210,7 @@ export class FleetNode {
       score: () => this.score,
       directedIntervalMs: () => this.worker.heartbeatTimer.directedMs,
       directiveWatch: this.#directiveWatch,
+      ownAttempts: () => this.worker.listAttempts(),
       hasJoined: () => this.worker.isActive,
       onBroken: (error) => {
         this.#brokenBy = error.message;

@@ -52,7 +52,8 @@ describe('replay of an intact ledger', () => {
       },
       vote: () => 'approve',
     });
-    const task = await agent.fleet.submit({ type: 'double', payload: 21 });
+    // With a time limit, its start is not in the entry of its assignment.
+    const task = await agent.fleet.submit({ type: 'double', payload: 21, runTimeoutMs: 600_000 });
     done = task.id;
     await vi.waitFor(async () => expect(await task.status()).toBe('running'), PATIENCE_MS);
     goOn();

@@ -80,7 +80,7 @@ describe('request', () => {
     expect((await instance.request(add)).context.n).toBe(1);
     const verbs = publish.mock.calls.map(([, { subject }]) => subject.split('.').at(-1));
     expect(verbs.filter((verb) => verb === 'send' || verb === 'workflow')).toEqual(['send', 'workflow']);
-    const stored = publish.mock.calls.findIndex(([, { subject }]) => subject.includes('.inbox.'));
+    const stored = publish.mock.calls.findIndex(([, { subject }]) => subject.endsWith('.task.assigned'));
     expect(verbs.indexOf('workflow')).toBeLessThan(stored);
   });
 

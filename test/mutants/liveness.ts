@@ -264,8 +264,8 @@ export const liveness: readonly Mutant[] = [
     rule: '6, an inbox',
     breaks: 'a deaf agent also loses the tasks that it has confirmed',
     file: 'src/runtime/leader/dispatch/reconcile.ts',
-    find: "if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))",
-    replace: 'if (task === undefined || !isMeant(task))',
+    find: ' || !leader.dispatch.isUndelivered(member.id, id)) continue;\n    if (!mayBeUndelivered(leader.state, task) || ',
+    replace: ' || ',
     tests: fleet("confirmed attempts continue while an agent's inbox is silent"),
   },
   {

@@ -9,6 +9,36 @@ const watched = of('simulation/stale-messages', 'broadcasts of agents and leader
 
 export const messages: readonly Mutant[] = [
   {
+    rule: 'own work',
+    breaks: 'a new leader does not deliver what its predecessor recorded as started',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
+    find: 'task !== undefined && mayBeUndelivered(this.#options.state, task)',
+    replace: "task?.status === 'assigned'",
+    tests: of(
+      'simulation/own-work',
+      'the next leader delivers an attempt whose start was stored as the term ended',
+    ),
+  },
+  {
+    rule: 'own work',
+    breaks: 'a start precedes its delivery although an earlier release may lead',
+    file: 'src/domain/placement/own-starts.ts',
+    find: 'state.format < formatFor.ownStarts || ',
+    replace: '',
+    tests: of(
+      'simulation/own-work',
+      'a fleet that an earlier release may lead records the start after the delivery',
+    ),
+  },
+  {
+    rule: 'own work',
+    breaks: 'a leader judges its own attempts by heartbeats that are out of date',
+    file: 'src/runtime/leader/watches/member-watch.ts',
+    find: 'isOwn ? { ...heartbeat, ...options.ownAttempts() } : heartbeat',
+    replace: 'heartbeat',
+    tests: of('simulation/own-work', 'heartbeats that an assignment has overtaken do not lose its attempt'),
+  },
+  {
     rule: '4, roots',
     breaks: 'inboxes are on watchable subjects, so a dead agent looks merely silent',
     file: 'src/wire/subjects.ts',

@@ -1,5 +1,6 @@
 /** The leader omits long payloads from assignments to agents whose replica has them. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { LocalBus } from '../../src/runtime/messaging/local-bus.ts';
 import type { FleetState } from '../../src/domain/base/state.ts';
 import { Inbox } from '../../src/runtime/agent/inbox.ts';
 import { Dispatch } from '../../src/runtime/leader/dispatch/dispatch.ts';
@@ -103,16 +104,16 @@ test('in a fleet, only the agent without a replica keeps getting long payloads',
   await simulation.joinFleet({ id: 'worker', tasks, electable: false });
   await simulation.pass(3_000);
   const full = new Map<string, number>();
-  simulation.world
-    .host('spy')
-    .ports('default')
-    .bus.subscribe(subjectsOf('default').inbox(agent('*')), ({ subject, data }) => {
-      const id = subject.slice(subject.lastIndexOf('.') + 1);
-      if (data.length > 3_000) full.set(id, (full.get(id) ?? 0) + 1);
-    });
+  // The broker does not see the leader's work for itself.
+  const sent = vi.spyOn(LocalBus.prototype, 'request');
+  onTestFinished(() => sent.mockRestore());
   for (let i = 0; i < 30; i += 1) {
     const payload = { text: long(i) };
     expect(await (await fleet.submit({ type: 'echo', payload })).result()).toEqual(payload);
+  }
+  for (const [{ subject, data }] of sent.mock.calls) {
+    const [, id] = subject.split('.inbox.');
+    if (id !== undefined && data.length > 3_000) full.set(id, (full.get(id) ?? 0) + 1);
   }
   expect(full.get('leader')).toBe(1);
   expect(full.get('worker')).toBe(10);

@@ -343,9 +343,9 @@ describe('messages and names', () => {
     await task.send('one');
     await pass(1_000);
     const written = entries.slice(before).map(({ events }) => events.map(({ type }) => type));
-    // A task that runs on the leader has its start recorded first.
-    expect(written.filter(([type]) => type !== 'task.started')).toEqual([
-      ['task.messaged', 'request.accepted', 'task.woken', 'task.assigned'],
+    // A task that runs on the leader has its start recorded with its assignment.
+    expect(written).toEqual([
+      ['task.messaged', 'request.accepted', 'task.woken', 'task.assigned', 'task.started'],
       ['task.saved', 'task.suspended'],
     ]);
   });

@@ -12,7 +12,7 @@ function addShapes(value: unknown, shapes: Set<string>): void {
 
 test('each object literal matches the rows that a fleet sends for plain tasks', async () => {
   const simulation = simulateFleet({ seed: 1 });
-  await simulation.joinFleet({ id: 'ada', slots: 10, tasks: { work: () => 1 } });
+  await simulation.joinFleet({ id: 'ada' });
   const fleet = await simulation.connectFleet();
   const shapes = new Set<string>();
   const ports = simulation.world.host('spy').ports('default');
@@ -23,7 +23,10 @@ test('each object literal matches the rows that a fleet sends for plain tasks', 
   ports.ledger.follow(1, { entry: (_, data) => add(data), stopped: () => undefined });
   await simulation.pass(100);
   const handles = await fleet.submitMany([1, 2, 3, 4].map((payload) => ({ type: 'work', payload })));
-  await simulation.settled(Promise.all(handles.map((handle) => handle.outcome())));
+  const outcomes = Promise.all(handles.map((handle) => handle.outcome()));
+  // The client waits before the tasks run, and they run on an agent that the leader reaches through the broker.
+  await simulation.joinFleet({ id: 'bob', slots: 10, tasks: { work: () => 1 } });
+  await simulation.settled(outcomes);
   await simulation.pass(100);
   expect(rowShapes.map(({ names }) => names.join()).filter((shape) => !shapes.has(shape))).toEqual([]);
 });

@@ -90,6 +90,7 @@ export const formatTable = [
     release: '0.5.0',
     adds: {
       stepOrigins: 'whether plain I/O led to a step, or a deployment added it',
+      ownStarts: "the start of a leader's own attempt, recorded before its delivery",
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
       unreadableRecords: 'the accepted loss of single records in the value stream',
       attemptRuns: "a compact form of a cold task's old attempts",

@@ -16,6 +16,7 @@ import { JoinWait } from './membership/join-wait.ts';
 import { AssignedWork, type WorkOptions } from './assigned-work.ts';
 import type { Attempts } from './attempts/attempts.ts';
 import { heartbeatOf, type HeartbeatSource } from './membership/heartbeat.ts';
+import type { RunningAttemptReport } from '../heartbeats/progress.ts';
 import { Inbox } from './inbox.ts';
 import { Occupancy } from './membership/occupancy.ts';
 import { MemberRequests, type JoinVerdict } from './membership/member-requests.ts';
@@ -80,7 +81,8 @@ export class Worker {
     this.#work = new AssignedWork({
       ...options,
       ballots,
-      isDraining: () => this.#chart.leaving === 'draining',
+      // An idle agent says goodbye at once. An assignment that crosses its goodbye is taken back, so it must not run here too.
+      isDraining: () => this.#chart.leaving !== null,
       onUnknown: () => {
         this.#chart.send({ type: 'membership.unknown' });
       },
@@ -160,6 +162,11 @@ export class Worker {
     if (this.#isClosed) return;
     this.#refusal = problem;
     this.#chart.send({ type: 'expelled' });
+  }
+
+  /** The part of a heartbeat that the leader reconciles with the ledger. */
+  listAttempts(): { running: RunningAttemptReport[]; reportsPending: number } {
+    return { running: this.attempts.list(), reportsPending: this.#work.reportsPending };
   }
 
   /** Call on becoming leader. Standbys probe its inbox and rely on its heartbeats, even before it has joined. */
@@ -334,9 +341,8 @@ export class Worker {
       intervalMs,
       lagMs,
       state: this.state,
-      running: this.attempts.list(),
       steps: this.attempts.listSteps(),
-      reportsPending: this.#work.reportsPending,
+      ...this.listAttempts(),
       holding: this.#work.holding,
     });
     this.lastHeartbeat = encode(heartbeat, 'json');

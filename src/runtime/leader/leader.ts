@@ -17,6 +17,7 @@ import type { Incoming } from '../../ports.ts';
 import { Alarm } from './watches/alarm.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch/dispatch.ts';
+import { OwnStarts } from './own-starts.ts';
 import { Feed } from './dispatch/feed.ts';
 import { InstancePolls } from './dispatch/instance-polls.ts';
 import { reachableFormat } from '../../domain/formats/format.ts';
@@ -64,6 +65,7 @@ export class Leader {
   readonly #ledgerWatch: LedgerWatch;
   readonly #serverClock = new ServerClockWatch(this);
   readonly #feed: Feed;
+  readonly #ownStarts = new OwnStarts(this);
   readonly #formatWatch: FormatWatch;
   /** Who requested an election. */
   #electionAsked: Pick<Asked, 'by'> = {};
@@ -284,6 +286,7 @@ export class Leader {
     this.workHealth.observe(event);
     this.instancePolls.logs.observe(event);
     this.values.observe(event);
+    this.#ownStarts.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }
@@ -330,6 +333,7 @@ export class Leader {
       if (this.retention.isFull) return;
       this.room.call();
       decidePlacement(this.context(), this.placement, () => this.committer.room);
+      this.#ownStarts.record();
       this.committer.pokeAt(this.room.queue.nextAt(this.placement.roomAt));
     });
   }

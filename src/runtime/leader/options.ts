@@ -5,7 +5,7 @@ import type { HandoverReason } from '../../domain/base/events.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { Charts } from '../../domain/base/transitions.ts';
 import type { Ports } from '../../ports.ts';
-import type { Roster } from '../heartbeats/roster.ts';
+import type { ReceivedHeartbeat, Roster } from '../heartbeats/roster.ts';
 import type { Appender } from '../ledger/appender.ts';
 import type { Replica } from '../ledger/replica.ts';
 import type { Inspector } from '../messaging/inspector.ts';
@@ -24,6 +24,8 @@ export interface LeaderParts extends AgentDependencies, Ports {
   readonly score: () => number;
   /** The heartbeat interval in the latest leader directives. */
   readonly directedIntervalMs: () => number;
+  /** What a heartbeat of this process would say of its attempts now. */
+  readonly ownAttempts: () => Pick<ReceivedHeartbeat, 'running' | 'reportsPending'>;
   /** The ledger says that this process was removed. */
   readonly onRemoved: () => void;
 }

@@ -1,10 +1,11 @@
-/** Wraps an agent's bus for slow links (`AnnouncingBus`) and leaf nodes (`GuardedBus`). */
+/** Wraps an agent's bus for slow links (`AnnouncingBus`), leaf nodes (`GuardedBus`) and messages to itself (`LocalBus`). */
 import type { Problem } from '../../domain/base/errors.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { Ports } from '../../ports.ts';
+import type { Bus, Ports } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { AnnouncingBus, type Announce } from '../heartbeats/announcing-bus.ts';
+import { LocalBus, type LocalBusOptions } from '../messaging/local-bus.ts';
 import type { Log } from '../messaging/log.ts';
 import { GuardedBus } from './guarded-bus.ts';
 import { LedgerGuard, supersededProblem, type LedgerGuardOptions } from './ledger-guard.ts';
@@ -20,16 +21,23 @@ export interface AgentPortsOptions {
 
 export interface AgentHooks extends Pick<LedgerGuardOptions, 'genesis' | 'onSwitched'> {
   readonly announce: Announce;
+  readonly isSoleLeader: LocalBusOptions['isSoleLeader'];
   /** Stops the process without notifying the fleet. Returns false if it has already ended. */
   readonly halt: (reason: string) => boolean;
 }
 
 export function agentPorts(options: AgentPortsOptions, hooks: AgentHooks): Ports {
+  const { ports, subjects, id, log } = options;
+  const local = { clock: ports.clock, subjects, id, log, isSoleLeader: hooks.isSoleLeader };
+  return { ...ports, bus: new LocalBus(busToBroker(options, hooks), local) };
+}
+
+function busToBroker(options: AgentPortsOptions, hooks: AgentHooks): Bus {
   const { ports, subjects, settings, log, onEnded } = options;
   const { clock, ledger } = ports;
   const { topology } = ledger;
   const bus = new AnnouncingBus(ports.bus, clock, hooks.announce);
-  if (topology === undefined) return { ...ports, bus };
+  if (topology === undefined) return bus;
   const guard = new LedgerGuard({
     ...hooks,
     clock,
@@ -44,5 +52,5 @@ export function agentPorts(options: AgentPortsOptions, hooks: AgentHooks): Ports
       }, 0);
     },
   });
-  return { ...ports, bus: new GuardedBus(bus, guard, options) };
+  return new GuardedBus(bus, guard, options);
 }

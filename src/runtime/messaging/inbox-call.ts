@@ -37,11 +37,13 @@ export function askInbox(
     readonly timeoutMs: number;
     /** The agent answered after `timeout` was reported. */
     readonly onLateReply?: (reply: InboxReply) => void;
+    /** As in `BusRequest`. Never for a probe, which tests the path through the broker. */
+    readonly mayStayLocal?: boolean;
   },
   done: (outcome: InboxOutcome) => void,
 ): void {
   const { clock, bus, subjects, rejections, serverOf } = caller;
-  const { id, data, timeoutMs, format = 'msgpack' } = message;
+  const { id, data, timeoutMs, format = 'msgpack', mayStayLocal = false } = message;
   const headers = { 'Content-Type': contentTypes[format] };
   const subject = subjects.inbox(id);
   const doubtMs = Math.min(DOUBT_MS, timeoutMs / 2);
@@ -60,7 +62,8 @@ export function askInbox(
     const reply = rejections.admit(validator, { subject, data: late.data, headers: inboxReplyHeaders });
     if (reply !== null) message.onLateReply?.(reply);
   };
-  const forgetRequest = bus.request({ subject, data, headers, timeoutMs, onLateReply }, (outcome) => {
+  const request = { subject, data, headers, timeoutMs, onLateReply, mayStayLocal };
+  const forgetRequest = bus.request(request, (outcome) => {
     clock.clearTimeout(doubt);
     forgetQuestion();
     if (outcome.kind === 'reply') {

@@ -130,6 +130,8 @@ export const InboxSchema = Type.Union([
         priority: Type.Integer(),
         /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
         isTimed: Type.Optional(Type.Boolean()),
+        /** The start is in the ledger already, so it need not be reported. Only electable agents get this. */
+        isStarted: Type.Optional(Type.Boolean()),
         traceparent: Type.Optional(Type.String()),
         tracestate: Type.Optional(Type.String()),
         /** Only for a task of a schedule. An agent that does not know the field runs the task as any other. */

@@ -123,16 +123,19 @@ export class Attempts {
     const startedAt = clock.now();
     const startedOnLedgerClock = clock.ledgerClock?.now() ?? startedAt;
     const accepted: RunningAttempt[] = [];
+    const recorded: RunningAttempt[] = [];
     for (const assignment of assignments) {
       const key = keyOf(assignment.id, assignment.attempt);
       if (this.#running.has(key) || this.#ended.has(key)) continue;
       const running = runningAttemptOf(assignment, { startedAt, startedOnLedgerClock, sentAt, formats });
       this.#running.set(key, running);
       this.actors.started(key, running);
-      if (assignment.largePayload === undefined) accepted.push(running);
-      else this.#fetch(running, assignment.largePayload);
+      if (assignment.largePayload !== undefined) this.#fetch(running, assignment.largePayload);
+      else if (assignment.isStarted === true) recorded.push(running);
+      else accepted.push(running);
     }
     if (accepted.length > 0) this.#schedule(accepted);
+    if (recorded.length > 0) this.#beginAfter(0, recorded);
     if (this.count !== count) onChanged(this.count);
   }
 
@@ -147,7 +150,7 @@ export class Attempts {
   }
 
   #schedule(accepted: readonly RunningAttempt[]): void {
-    const { clock, report } = this.#options;
+    const { report } = this.#options;
     const recordMs = this.#options.recordMs();
     for (const running of accepted) {
       const { id, attempt, assignment } = running;
@@ -155,10 +158,14 @@ export class Attempts {
       if (running.isStartReported) report({ kind: 'started', id, attempt });
     }
     if (recordMs === null) this.#sayAfter(START_REPORT_MS);
-    // Defer the handlers so that the assignment is acknowledged first: a handler may block or end this process.
-    const timer = clock.setTimeout(() => {
+    this.#beginAfter(recordMs ?? 0, accepted);
+  }
+
+  /** Even a delay of 0 lets the assignment be acknowledged first: a handler may block or end this process. */
+  #beginAfter(ms: number, accepted: readonly RunningAttempt[]): void {
+    const timer = this.#options.clock.setTimeout(() => {
       for (const running of accepted) this.#begin(running);
-    }, recordMs ?? 0);
+    }, ms);
     const batch = { waiting: accepted.length, timer };
     for (const running of accepted) running.batch = batch;
   }

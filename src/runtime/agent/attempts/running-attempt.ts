@@ -56,7 +56,7 @@ export function runningAttemptOf(
     formats: received.formats,
     durable: null,
     // Nothing is reported of an attempt that waits for its payload, so its run timeout does not begin.
-    isStartReported: assignment.largePayload !== undefined,
+    isStartReported: assignment.largePayload !== undefined || assignment.isStarted === true,
     batch: null,
   };
 }

@@ -141,7 +141,8 @@ export class ReportOutbox {
     }
     this.#inFlight = batch;
     // The timeout covers a commit: longer than the leader's append retry, shorter than its limit for giving up.
-    this.#forget = bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS }, (outcome) => {
+    const request = { subject, data, headers, timeoutMs: 4 * RESEND_MS, mayStayLocal: true };
+    this.#forget = bus.request(request, (outcome) => {
       this.#forget = null;
       this.#inFlight = [];
       this.#answered(batch, outcome);

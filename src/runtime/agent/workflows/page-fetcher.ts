@@ -45,7 +45,7 @@ export function fetchPages(options: PageFetcherOptions, request: PageRequest): v
   }
   const { id, attempt } = running;
   const data = encode({ incarnation, fetch: { id, attempt, cursor } } satisfies FetchMessage, 'columns');
-  bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS }, (outcome) => {
+  bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS, mayStayLocal: true }, (outcome) => {
     received(options, request, outcome);
   });
 }

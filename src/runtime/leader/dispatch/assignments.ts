@@ -60,6 +60,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (largePayload !== undefined) assignment.largePayload = largePayload;
   if (isOmitted) assignment.isPayloadOmitted = true;
   if (runTimeoutMs !== null) assignment.isTimed = true;
+  if (attempt.startedAt !== null) assignment.isStarted = true;
   if (spec.tick !== undefined) assignment.tick = spec.tick;
   if (traceparent !== undefined)
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));

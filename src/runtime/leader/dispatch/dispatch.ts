@@ -6,7 +6,8 @@
 import { ACTOR_MESSAGE } from '../../../domain/base/actor-tasks.ts';
 import type { AttemptEnd, LedgerEvent } from '../../../domain/base/events.ts';
 import { isElector } from '../../../domain/votes/decide-proposals.ts';
-import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
 import { attemptKey, currentAttempt, isPresent, type Member } from '../../../domain/base/state.ts';
 import { contentTypes, encode, type Format } from '../../../wire/encoding/codec.ts';
@@ -24,6 +25,8 @@ import { ActorOrder } from './actor-order.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
+  /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
+  readonly incarnation: Incarnation;
   /** Notified of how each inbox responds. */
   readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
   /** An agent replied with a higher term, so ours may be over. */
@@ -128,6 +131,11 @@ export class Dispatch {
     return this.#boxes.get(agent)?.assign.has(task) === true;
   }
 
+  /** Call when a heartbeat lists the task's current attempt. The assignment then needs no acknowledgement. */
+  confirmDelivery(agent: AgentId, task: TaskId): void {
+    this.#boxes.get(agent)?.assign.delete(task);
+  }
+
   /** Call when the agent has announced its maximum payload. Items held back until then go out with the next `flush`. */
   release(id: AgentId): void {
     if (this.#boxes.has(id)) this.#ready.add(id);
@@ -163,7 +171,8 @@ export class Dispatch {
     if (!isPresent(member)) return;
     for (const id of member.held) {
       const task = this.#options.state.tasks.get(id);
-      if (task?.status === 'assigned') this.#box(member.id).assign.set(id, task.attempt);
+      if (task !== undefined && mayBeUndelivered(this.#options.state, task))
+        this.#box(member.id).assign.set(id, task.attempt);
       if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
       this.#tellCleanup(id);
       this.#actorOrder.note(id);
@@ -274,7 +283,9 @@ export class Dispatch {
     const onLateReply = (reply: InboxReply): void => {
       if (this.#boxes.get(id) === box) this.#settled(id, box, message, { kind: 'reply', reply });
     };
-    askInbox(this.#options, { id, data, format, timeoutMs: RESEND_MS, onLateReply }, (outcome) => {
+    const mayStayLocal = message.to === this.#options.incarnation;
+    const request = { id, data, format, timeoutMs: RESEND_MS, onLateReply, mayStayLocal };
+    askInbox(this.#options, request, (outcome) => {
       if (this.#isStopped || this.#boxes.get(id) !== box) return;
       box.isBusy = false;
       if (outcome.kind === 'timeout') this.#options.liveness.unanswered(id, sentAt);

@@ -5,6 +5,7 @@
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { interrupt, lose } from '../../../domain/tasks/decide-attempts.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
+import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import {
   attemptKey,
@@ -41,6 +42,7 @@ export function reconcile(
     tellToRejoin(leader, heartbeat);
     return;
   }
+  confirmStarted(leader, member, heartbeat);
   stopUnknown(leader, member, heartbeat);
   loseMissing(leader, member, heartbeat, missed);
   // A large value that arrives after the assignment keeps that from being sent to this agent.
@@ -60,8 +62,8 @@ export function takeBackUndelivered(
 ): void {
   for (const id of member.held) {
     const task = leader.state.tasks.get(id);
-    if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))
-      continue;
+    if (task === undefined || !leader.dispatch.isUndelivered(member.id, id)) continue;
+    if (!mayBeUndelivered(leader.state, task) || !isMeant(task)) continue;
     const context = leader.context();
     interrupt(context, task, `agent ${member.id} did not acknowledge the assignment`);
     context.mayBreak?.();
@@ -74,6 +76,16 @@ function tellToRejoin(leader: Reconciler, heartbeat: ReceivedHeartbeat): void {
     if (presentMember(leader.state, heartbeat) !== undefined) return;
     leader.dispatch.tellUnknown(heartbeat.id, heartbeat.incarnation);
   });
+}
+
+/** A new leader resends what its predecessor started itself. If that agent's inbox fails, the attempts that it does run must continue. */
+function confirmStarted({ state, dispatch }: Reconciler, member: Member, heartbeat: ReceivedHeartbeat): void {
+  for (const { id, attempt } of heartbeat.running) {
+    if (!dispatch.isUndelivered(member.id, id as TaskId)) continue;
+    const task = state.tasks.get(id as TaskId);
+    if (task?.status === 'running' && task.attempt === attempt)
+      dispatch.confirmDelivery(member.id, task.spec.id);
+  }
 }
 
 function stopUnknown(leader: Reconciler, member: Member, heartbeat: ReceivedHeartbeat): void {

@@ -11,6 +11,7 @@ import {
   RECEIVABLE_BYTES,
   type MaxPayloadOf,
 } from '../../../domain/placement/message-size.ts';
+import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
 import { encode, encodeWithin, type Encoded } from '../../../wire/encoding/codec.ts';
@@ -148,8 +149,8 @@ function currentAssignment(
 ): Assignment | 'later' | null {
   const task = draft.state.tasks.get(id);
   const attempt = task === undefined ? undefined : currentAttempt(task);
-  if (task?.status !== 'assigned' || attempt?.agent !== agent || attempt.attempt !== attemptNumber)
-    return null;
+  if (task === undefined || attempt?.agent !== agent || attempt.attempt !== attemptNumber) return null;
+  if (!mayBeUndelivered(draft.state, task)) return null;
   if (isRecalling?.(id) === true || task.cold !== undefined) return 'later';
   if (task.segments === undefined) return assignmentOf(task, attempt, draft);
   const whole = withBases(task, baseTextsOf?.(id) ?? new Map());

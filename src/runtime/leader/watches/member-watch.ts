@@ -120,9 +120,12 @@ export class MemberWatch {
     this.#leader.directives.heard(heartbeat.id);
     if (this.#isLoadNews(heartbeat)) placement.touch(heartbeat.id);
     this.#noteAnnounced(heartbeat);
+    const isOwn = heartbeat.incarnation === options.author.incarnation;
     // The leader sends heartbeats before it has joined, and needs no reminder to join.
-    if (heartbeat.incarnation === options.author.incarnation && !state.members.has(heartbeat.id)) return;
-    reconcile(this.#leader, heartbeat, this.#missed);
+    if (isOwn && !state.members.has(heartbeat.id)) return;
+    // Another agent's heartbeats arrive in order with its acknowledgements and reports. The leader's own are overtaken by those, which
+    // bypass the broker, so they may lack an attempt that has been delivered since, or list one that has ended.
+    reconcile(this.#leader, isOwn ? { ...heartbeat, ...options.ownAttempts() } : heartbeat, this.#missed);
     committer.poke();
   }
 
