@@ -37,8 +37,12 @@ export default defineConfig([
       {
         name: 'page',
         generateBundle() {
-          const source = readFileSync('examples/chat/page/index.html');
-          this.emitFile({ type: 'asset', fileName: 'index.html', source });
+          for (const fileName of ['index.html', 'style.css'])
+            this.emitFile({
+              type: 'asset',
+              fileName,
+              source: readFileSync(`examples/chat/page/${fileName}`),
+            });
         },
       },
     ],

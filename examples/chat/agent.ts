@@ -32,21 +32,22 @@ const tools = {
       return { refunded: order };
     },
   }),
+  // It has no `execute`, so the page runs it.
+  localTime: tool({
+    description: "Gives the customer's date and time",
+    inputSchema: z.object({}),
+    outputSchema: z.string(),
+  }),
 };
 
 const support = defineTask<ModelMessage[]>('chat').handle(async ({ payload }, context) => {
-  const chat = chatSession(context);
+  const chat = chatSession(context, { history: payload, errorText: () => 'Sorry, that did not work.' });
   const stream = durable(context, streamText, { chat });
-  const messages = [...payload];
   for (let turn = 0; turn < 10; turn += 1) {
-    const question = await chat.question();
-    const answer = await chat.answer(
-      stream({ model, system, tools, messages: [...messages, question], stopWhen: stepCountIs(50) }),
-    );
-    // A question that the model has refused would make every later call fail too.
-    if (answer.length > 0) messages.push(question, ...answer);
+    await chat.question();
+    await chat.answer(stream({ model, system, tools, messages: chat.messages, stopWhen: stepCountIs(50) }));
   }
-  return context.continueAsNew(recentTurns(messages, 100_000));
+  return context.continueAsNew(recentTurns(chat.history, 100_000));
 });
 
 await joinFleet({ servers: NATS_URL, id: `chat-${process.pid}`, slots: 50, tasks: [support] });

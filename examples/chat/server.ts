@@ -1,4 +1,4 @@
-/** The backend of the support chat: it serves the page, and gives each visitor a token for one conversation. */
+/** The backend of the support chat: it serves the page, and gives each visitor tokens for their own conversations. */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { mintTaskToken } from 'conclave';
@@ -12,17 +12,18 @@ const script = fileOf('main.js');
 const app = fastify();
 app.get('/', (_, reply) => reply.type('text/html').send(html));
 app.get('/main.js', (_, reply) => reply.type('text/javascript').send(script));
-app.post('/token', async ({ headers }, reply) => {
-  // A real application takes the name from its signed-in user.
-  const name = /\bconversation=([\w-]{36})/.exec(headers.cookie ?? '')?.[1] ?? randomUUID();
-  void reply.header('Set-Cookie', `conversation=${name}; HttpOnly; SameSite=Strict`);
+app.get('/style.css', (_, reply) => reply.type('text/css').send(fileOf('style.css')));
+app.post<{ Params: { chat: string } }>('/token/:chat', async ({ headers, params }, reply) => {
+  // A real application takes this from its login.
+  const user = /\buser=([\w-]{36})/.exec(headers.cookie ?? '')?.[1] ?? randomUUID();
+  void reply.header('Set-Cookie', `user=${user}; HttpOnly; SameSite=Strict`);
   const { token } = await mintTaskToken({
     url: CONCLAVE_URL,
     token: CONCLAVE_TOKEN,
     type: 'chat',
-    name,
+    name: `${user}-${params.chat}`,
     start: { payload: [] },
-    send: ['question', 'approval:*'],
+    send: ['question', 'stop-answer', 'edit-question', 'regenerate-answer', 'approval:*', 'tool-output:*'],
     messageBytes: 8_000_000,
   });
   return token;

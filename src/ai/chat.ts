@@ -8,13 +8,31 @@ import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
+import { ChatHistory } from './chat-history.ts';
+import { runInPage, type PageToolCall } from './chat-page-tool.ts';
+import { OpenRound, type ToolOutcome } from './chat-round.ts';
+import { STOP, StopListener } from './chat-stop.ts';
 import { anyMessage, isCondition } from './conditions.ts';
-import { forModel, forPage, questionIn } from './question.ts';
+import {
+  forModel,
+  forPage,
+  questionIn,
+  refused,
+  triggers,
+  type ChatRequest,
+  type ChatQuestion,
+} from './question.ts';
+import { asJson } from './recent-turns.ts';
 import { TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
 
 export interface ChatOptions {
   /** What the page shows for the error of a model or a tool. The error itself goes to the log. Default `An error occurred.` */
   readonly errorText?: ((error: unknown) => string) | undefined;
+  /**
+   * The conversation so far: `[]`, or what an earlier task had as `chat.history`. With it, pages may edit and regenerate, so give the
+   * model `chat.messages`. Default none: the handler keeps its own list, and pages can only add to it.
+   */
+  readonly history?: readonly ModelMessage[] | undefined;
 }
 
 export interface ChatSession {
@@ -25,13 +43,51 @@ export interface ChatSession {
   /**
    * Takes what a function that is `durable` with this chat returns, and waits for its end. Returns the messages to add to the
    * conversation. If a model call fails for good, the page gets the error, and these are the messages of the rounds before it.
+   * After a Stop, they are the answer so far.
    */
   answer(result: object): Promise<ModelMessage[]>;
 }
 
+/** What `chatSession` returns. */
+export interface Conversation extends ChatSession {
+  /** What to give the model: the turns that no edit has replaced, ending with the open question. */
+  readonly messages: ModelMessage[];
+  /** What to give the next task's session. Unlike `messages`, it has the ids of the questions, and those that failed. */
+  readonly history: ModelMessage[];
+  /** What the page has sent with the latest question. */
+  readonly request: ChatRequest;
+  /** Aborted when a page stops the answer to the latest question. Durable calls with this chat follow it by themselves. */
+  readonly signal: AbortSignal;
+}
+
+/** A question, and its answer so far. */
+interface Turn {
+  readonly name: string;
+  readonly request: ChatRequest;
+  readonly stop: StopListener;
+  readonly round: OpenRound;
+  readonly pageTools: Set<unknown>;
+  isOpen: boolean;
+  /** Aborted by a condition of Conclave. Null until a generation begins. */
+  interrupted: AbortSignal | null;
+  messages: ModelMessage[];
+  finishReason?: string;
+}
+
+type Failure = { readonly error: unknown } | null;
+
+/** What a turn that did not end normally saves, because a replay could not tell. */
+interface EarlyEnd {
+  readonly isFailed: boolean;
+  readonly messages: ModelMessage[];
+}
+
+const ERROR_TEXT = 'An error occurred.';
+const NOT_EDITABLE = 'This conversation cannot be changed, because its chatSession has no history.';
+
 /** What versions 6 and 7 return from `streamText` and `generateText`. */
 interface Result {
-  readonly fullStream?: AsyncIterable<Chunk & { readonly error?: unknown }>;
+  readonly fullStream?: AsyncIterable<Chunk & { readonly error?: unknown; readonly reason?: string }>;
 }
 
 /** What a round of the SDK's loop leaves. */
@@ -44,151 +100,215 @@ export interface Round {
 export function chatSession(
   context: HandlerContext | Pick<WorkflowContext, 'step' | 'call' | 'signal'>,
   options: ChatOptions = {},
-): ChatSession {
-  const { errorText } = checkedOptions(options, { errorText: true }, '{ errorText: String }');
+): Conversation {
+  const { errorText, history = [] } = checkedOptions(
+    options,
+    { errorText: true, history: true },
+    '{ history: [] }',
+  );
+  if (!Array.isArray(history) || !history.every((each) => isRecord(each) && 'role' in each))
+    throw invalidField('history', 'must be a list of model messages, such as []');
   if (errorText !== undefined && typeof errorText !== 'function')
     throw invalidField('errorText', 'must be a function');
   return new Chat(context as WorkflowContext, options);
 }
 
-export class Chat implements ChatSession {
+export class Chat implements Conversation {
   readonly #context: WorkflowContext;
   readonly #options: ChatOptions;
-  /** The tool calls of the latest round that have not begun. The SDK runs none that is invalid, or that a rule denies. */
-  readonly #waiting = new Set<string>();
-  #turn = 0;
-  #isAnswering = false;
-  #stopped: AbortSignal | null = null;
-  #messages: ModelMessage[] = [];
-  #finishReason: string | undefined;
+  readonly #history: ChatHistory;
+  readonly #stoppedIds = new Set<unknown>();
+  #received = 0;
+  #latest: Turn | null = null;
 
   constructor(context: WorkflowContext, options: ChatOptions) {
     this.#context = context;
     this.#options = options;
+    this.#history = new ChatHistory(options.history ?? []);
+  }
+
+  get messages(): ModelMessage[] {
+    return this.#history.messages;
+  }
+
+  get history(): ModelMessage[] {
+    return this.#history.entries;
+  }
+
+  get request(): ChatRequest {
+    return this.#turn.request;
+  }
+
+  get signal(): AbortSignal {
+    return this.#turn.stop.signal;
   }
 
   question(): Promise<UserModelMessage>;
   question(options: { readonly timeoutMs: number }): Promise<UserModelMessage | null>;
   async question(options: { readonly timeoutMs?: number } = {}): Promise<UserModelMessage | null> {
-    const { receive, step } = this.#context;
-    if (this.#isAnswering) await this.#finish(null);
+    if (this.#latest?.isOpen === true) await this.#finish(null);
+    const type = [...Object.keys(triggers), STOP];
     for (;;) {
-      const name = `question-${(this.#turn += 1)}`;
-      const message = await receive(name, { ...options, type: 'question', schema: anyMessage });
-      if (message === null) return null;
-      const question = questionIn(message);
-      const { id, problem } = question;
-      await step(`${name}/shown`, () => {
-        this.write({ type: 'data-question', transient: true, data: forPage(question) });
-        this.write({ type: 'start', messageId: `${id}-answer` });
-        if (problem !== undefined)
-          this.write({ type: 'error', errorText: `The question is invalid: ${problem}.` });
-      });
+      const name = `question-${(this.#received += 1)}`;
+      const message = await this.#context.receive(name, { ...options, type, schema: anyMessage });
+      if (!isRecord(message)) return null;
+      // It came too late for its answer, and would otherwise stay in the mailbox.
+      if (message['type'] === STOP) continue;
+      const question = this.#completed(questionIn(message));
+      const wasRefused = await this.#context.step(`${name}/shown`, () => this.#show(question));
       // A page's mistake must not end the conversation.
-      if (problem !== undefined) continue;
-      this.#isAnswering = true;
+      if (wasRefused || question.problem !== undefined) continue;
+      this.#history.asked(question);
+      this.#latest = {
+        name,
+        request: question.request,
+        stop: new StopListener(this.#context, name, question.id, this.#stoppedIds),
+        round: new OpenRound(),
+        pageTools: new Set(),
+        isOpen: true,
+        interrupted: null,
+        messages: [],
+      };
       return forModel(question);
     }
   }
 
   async answer(given: object): Promise<ModelMessage[]> {
-    let failure: { readonly error: unknown } | null = null;
+    let failure: Failure = null;
     try {
       const { fullStream = [] } = (await Promise.resolve(given)) as Result;
-      for await (const { type, error } of fullStream) if (type === 'error') failure ??= { error };
+      for await (const { type, error, reason = 'The call was aborted.' } of fullStream) {
+        if (type === 'error') failure ??= { error };
+        if (type === 'abort') failure ??= { error: new DOMException(reason, 'AbortError') };
+      }
     } catch (error) {
       failure = { error };
     }
-    if (this.#stopped === null)
+    const turn = this.#latest;
+    if (turn?.isOpen !== true || turn.interrupted === null)
       throw invalidField('result', 'must come from durable(context, streamText, { chat })');
-    this.#stopped.throwIfAborted();
+    turn.stop.close();
+    turn.interrupted.throwIfAborted();
     if (failure !== null && isCondition(failure.error, this.#context)) throw failure.error;
-    const messages = this.#messages;
-    await this.#finish(failure);
-    return messages;
+    return this.#finish(failure);
   }
 
-  /** Call when a generation begins. `stopped` is aborted by a condition of Conclave. */
-  began(stopped: AbortSignal): void {
-    if (!this.#isAnswering) throw invalidField('chat', 'has no open question: await chat.question() first');
-    this.#stopped = stopped;
-    this.#messages = [];
+  /** Call when a generation begins. `interrupted` is aborted by a condition of Conclave. */
+  began(interrupted: AbortSignal): void {
+    const turn = this.#turn;
+    if (!turn.isOpen) throw noQuestion();
+    turn.interrupted = interrupted;
+    turn.messages = [];
   }
 
   roundEnded(round: Round): void {
+    const turn = this.#turn;
     // Version 6 lists the messages of all rounds so far, and version 7 those of this one.
-    const earlier = 'runtimeContext' in round ? this.#messages : [];
-    this.#messages = [...earlier, ...round.response.messages];
-    this.#finishReason = round.finishReason;
+    const earlier = 'runtimeContext' in round ? turn.messages : [];
+    turn.messages = [...earlier, ...round.response.messages];
+    turn.finishReason = round.finishReason;
+    turn.round.reported();
   }
 
   /** Call with the answer of each model call, also on replay. */
   modelAnswered(parts: readonly Chunk[]): void {
-    this.#waiting.clear();
-    for (const part of parts as readonly (Chunk & Readonly<Record<string, unknown>>)[])
-      if (part.type === 'tool-call' && part['providerExecuted'] !== true)
-        this.#waiting.add(String(part['toolCallId']));
+    this.#turn.round.modelAnswered(parts as readonly (Chunk & Readonly<Record<string, unknown>>)[]);
   }
 
   toolBegan(toolCallId: string): void {
-    this.#waiting.delete(toolCallId);
+    this.#turn.round.toolIs(toolCallId, 'begun');
+  }
+
+  /** Call when the pages have been shown the outcome, also on replay. */
+  toolEnded(toolCallId: string, outcome: ToolOutcome, tool: object = {}): void {
+    this.#turn.round.toolIs(toolCallId, { ...outcome, tool });
+  }
+
+  /** Returns the workflow code that has a page run this tool. Call before the model is called. */
+  pageTool(toolName: string, tool: object): (input: unknown, call: PageToolCall) => Promise<unknown> {
+    this.#turn.pageTools.add(toolName);
+    return (input, call) => runInPage(this.#context, tool, input, call);
   }
 
   /** Call inside the step that follows a round. */
   closeRound(): void {
-    for (const toolCallId of this.#waiting)
-      this.write({ type: 'tool-output-error', toolCallId, errorText: 'The tool was not run.' });
+    for (const call of this.#turn.round.unfinished) this.write({ type: 'tool-output-error', ...call });
   }
 
   /** Call inside a step. */
   write(chunk: Chunk & Readonly<Record<string, unknown>>): void {
-    this.#context.write(chunk);
+    const { round, pageTools } = this.#turn;
+    round.wrote(chunk);
+    const runsInPage = chunk.type === 'tool-input-available' && pageTools.has(chunk['toolName']);
+    this.#context.write(runsInPage ? { ...chunk, runsInPage } : chunk);
   }
 
   /** Logs the error, and returns its text for the page. */
   errorText(error: unknown): string {
-    this.#context.log('shown on the page as an error', { error });
-    return truncated(this.#options.errorText?.(error) ?? 'An error occurred.', TEXT_LENGTH_MAX);
+    const { log } = this.#context;
+    log('shown on the page as an error', { error });
+    try {
+      return truncated(this.#options.errorText?.(error) ?? ERROR_TEXT, TEXT_LENGTH_MAX);
+    } catch (cause) {
+      log('errorText has thrown, or returned no string', { error: cause });
+      return ERROR_TEXT;
+    }
   }
 
-  async #finish(failure: { readonly error: unknown } | null): Promise<void> {
-    await this.#context.step(`question-${this.#turn}/answered`, () => {
-      this.closeRound();
-      if (failure === null) this.write({ type: 'finish', finishReason: this.#finishReason });
-      else this.write({ type: 'error', errorText: this.errorText(failure.error) });
+  get #turn(): Turn {
+    if (this.#latest === null) throw noQuestion();
+    return this.#latest;
+  }
+
+  #completed(question: ChatQuestion): ChatQuestion {
+    if (question.problem !== undefined || question.request.trigger === 'question') return question;
+    return this.#options.history === undefined
+      ? refused(question, NOT_EDITABLE)
+      : this.#history.completed(question);
+  }
+
+  /** Returns whether the question is refused. A page of release 0.4.0 ignores `replaces`, and shows an edit as one more turn. */
+  #show(question: ChatQuestion): boolean {
+    const { write } = this.#context;
+    const { id, problem, request } = question;
+    write({
+      type: 'data-question',
+      transient: true,
+      data: forPage(question),
+      ...(this.#options.history !== undefined && { isEditable: true }),
+      ...(problem === undefined && request.trigger !== 'question' && { replaces: request.messageId }),
     });
-    this.#waiting.clear();
-    this.#isAnswering = false;
-    this.#stopped = null;
-    this.#finishReason = undefined;
+    write({ type: 'start', messageId: `${id}-answer` });
+    if (problem !== undefined) write({ type: 'error', errorText: problem });
+    return problem !== undefined;
   }
-}
 
-/**
- * `recentTurns(messages, length)` returns the latest whole turns whose JSON text has at most `length` characters, with a note in place of
- * each file. It suits the payload of `continueAsNew`. Throws `INVALID`.
- */
-export function recentTurns(messages: readonly ModelMessage[], length: number): ModelMessage[] {
-  if (!(length >= 0)) throw invalidField('length', 'must be a number of characters');
-  const kept: ModelMessage[] = [];
-  let [total, whole] = [0, 0];
-  for (const message of messages.toReversed()) {
-    const json = JSON.stringify(message, withoutFiles);
-    if ((total += json.length) > length) break;
-    kept.push(JSON.parse(json) as ModelMessage);
-    if (message.role === 'user') whole = kept.length;
-  }
-  return kept.slice(0, whole).reverse();
-}
-
-function withoutFiles(this: unknown, key: string, value: unknown): unknown {
-  if (key !== 'content' || !Array.isArray(value) || !isRecord(this) || !('role' in this)) return value;
-  return value.map((part: unknown) => {
-    if (!isRecord(part) || (part['type'] !== 'file' && part['type'] !== 'image')) return part;
-    const { filename } = part;
-    return {
-      type: 'text',
-      text: `[${typeof filename === 'string' ? filename : 'A file'} was attached here.]`,
+  async #finish(failure: Failure): Promise<ModelMessage[]> {
+    const turn = this.#turn;
+    turn.stop.close();
+    const saved = await this.#context.step(`${turn.name}/answered`, (): unknown => this.#end(turn, failure));
+    const { messages, isFailed } = (saved as EarlyEnd | null) ?? {
+      messages: turn.messages.map((each) => (each.role === 'tool' ? asJson(each) : each)),
+      isFailed: failure !== null,
     };
-  });
+    turn.isOpen = false;
+    this.#history.answered(messages, isFailed);
+    return messages;
+  }
+
+  async #end({ stop, round, messages, finishReason }: Turn, failure: Failure): Promise<EarlyEnd | null> {
+    const isStopped = stop.signal.aborted;
+    this.closeRound();
+    if (isStopped) {
+      this.write({ type: 'abort' });
+      this.write({ type: 'finish', finishReason: 'other' });
+    } else if (failure === null) this.write({ type: 'finish', finishReason });
+    else this.write({ type: 'error', errorText: this.errorText(failure.error) });
+    if (!isStopped && failure === null) return null;
+    return { isFailed: !isStopped, messages: asJson([...messages, ...(await round.messages(isStopped))]) };
+  }
+}
+
+function noQuestion(): Error {
+  return invalidField('chat', 'has no open question: await chat.question() first');
 }

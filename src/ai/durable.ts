@@ -43,7 +43,7 @@ export function durable<Target extends object>(
   checkOptions(options);
   const run = (call: (generation: Generation, options: CallOptions) => unknown) => (given: CallOptions) => {
     const generation = new Generation(context as WorkflowContext, options);
-    const abortSignal = anyOf(generation.signal, given.abortSignal);
+    const abortSignal = anyOf(anyOf(generation.signal, generation.chat?.signal), given.abortSignal);
     const result = call(generation, { ...given, ...roundHooks(generation, given), abortSignal });
     // A loop that has reached its last round makes no further call that could throw.
     return result instanceof Promise ? result.finally(() => generation.signal.throwIfAborted()) : result;

@@ -76,11 +76,12 @@ export class ToolCalls {
 
   #wrap(toolName: string, tool: AiTool): AiTool {
     const { execute, needsApproval } = tool;
-    // The client or the provider runs it.
-    if (execute === undefined) {
-      if (this.#generation.chat === undefined || tool.type === 'provider') return tool;
-      throw invalidField(`tools.${toolName}`, 'needs execute, because a chat page runs no tools');
-    }
+    const inPage =
+      execute === undefined && tool.type !== 'provider'
+        ? this.#generation.chat?.pageTool(toolName, tool)
+        : undefined;
+    // The caller or the provider runs it.
+    if (execute === undefined && inPage === undefined) return tool;
     return {
       ...tool,
       ...(needsApproval !== undefined && {
@@ -92,23 +93,28 @@ export class ToolCalls {
           const name = this.#nameOf(toolName, '');
           const { toolCallId } = options;
           const { chat, round } = this.#generation;
-          chat?.toolBegan(toolCallId);
           const isGated = this.#gated.has(`${round} ${toolCallId}`);
-          if (isGated) await this.#approve({ name: `${name}/approval`, toolName, toolCallId, input });
+          if (isGated)
+            await this.#approve({ name: `${name}/approval`, toolName, toolCallId, input }, options);
+          options.abortSignal?.throwIfAborted();
+          chat?.toolBegan(toolCallId);
           // Takes the request for approval off every page.
           const begin = (): void => {
             if (isGated)
               chat?.write({ type: 'tool-input-available', toolCallId, toolName, input: shown(input) });
           };
           const run = (step: ToolStep, abortSignal = options.abortSignal): Promise<unknown> =>
-            lastOf(execute.call(tool, input, { ...options, abortSignal, [stepKey]: step } as ExecuteOptions));
-          if (this.#generation.options.tools?.[toolName]?.workflow !== true)
+            inPage?.(input, { name, toolCallId, abortSignal }) ??
+            lastOf(
+              execute?.call(tool, input, { ...options, abortSignal, [stepKey]: step } as ExecuteOptions),
+            );
+          if (inPage === undefined && this.#generation.options.tools?.[toolName]?.workflow !== true)
             return this.#step({ name, toolName, toolCallId }, (key, signal) => {
               begin();
               return run({ name, key }, anyOf(signal, options.abortSignal));
             });
           if (isGated) await this.#showInStep(`${name} begun`, begin);
-          return this.#workflow(name, toolCallId, () => run({ name, key: null }));
+          return this.#workflow(name, toolName, toolCallId, () => run({ name, key: null }));
         }),
     };
   }
@@ -134,14 +140,17 @@ export class ToolCalls {
             ),
           );
     const type = isRecord(status) ? status['type'] : status;
-    const isRunHere = Object.hasOwn(this.#tools, toolName) && this.#tools[toolName]?.execute !== undefined;
+    const tool = Object.hasOwn(this.#tools, toolName) ? this.#tools[toolName] : undefined;
+    const isRunHere =
+      tool !== undefined &&
+      (tool.execute !== undefined || (generation.chat !== undefined && tool.type !== 'provider'));
     if (!isRunHere || (type !== true && type !== 'user-approval')) return status ?? undefined;
     this.#gated.add(`${generation.round} ${toolCallId}`);
     return undefined;
   }
 
-  async #approve(request: ApprovalRequest): Promise<void> {
-    const { approve = this.#receiveApproval.bind(this) } = this.#generation.options;
+  async #approve(request: ApprovalRequest, { abortSignal }: ExecuteOptions): Promise<void> {
+    const { approve = () => this.#receiveApproval(request, abortSignal) } = this.#generation.options;
     const approval: unknown = await approve(request);
     if (isRecord(approval) && approval['approved'] === true) return;
     const { toolCallId, name } = request;
@@ -149,10 +158,15 @@ export class ToolCalls {
       this.#generation.chat?.write({ type: 'tool-output-denied', toolCallId }),
     );
     const reason = isRecord(approval) ? approval['reason'] : undefined;
-    throw new Error(`The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`);
+    const error = new Error(`The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`);
+    this.#generation.chat?.toolEnded(toolCallId, { error });
+    throw error;
   }
 
-  async #receiveApproval({ name, toolName, toolCallId, input }: ApprovalRequest): Promise<unknown> {
+  async #receiveApproval(
+    { name, toolName, toolCallId, input }: ApprovalRequest,
+    signal?: AbortSignal,
+  ): Promise<unknown> {
     const { chat, context } = this.#generation;
     const { step, write, receive } = context;
     // The type is unique in the fleet, so that a repeated answer cannot approve another call.
@@ -162,7 +176,7 @@ export class ToolCalls {
       else chat.write({ type: 'tool-approval-request', approvalId: request.type, toolCallId });
       return request;
     });
-    return receive(name, { type, schema: anyMessage });
+    return receive(name, { type, schema: anyMessage, ...(chat !== undefined && { signal }) });
   }
 
   async #showInStep(name: string, write: () => void): Promise<void> {
@@ -177,7 +191,12 @@ export class ToolCalls {
     else chat?.write({ type: 'tool-output-available', toolCallId, output: shown(outcome.output) });
   }
 
-  async #workflow(name: string, toolCallId: string, run: () => Promise<unknown>): Promise<unknown> {
+  async #workflow(
+    name: string,
+    toolName: string,
+    toolCallId: string,
+    run: () => Promise<unknown>,
+  ): Promise<unknown> {
     let outcome: Outcome;
     try {
       outcome = { output: await run() };
@@ -186,6 +205,7 @@ export class ToolCalls {
       outcome = { error };
     }
     await this.#showInStep(`${name} shown`, () => this.#show(toolCallId, outcome));
+    this.#generation.chat?.toolEnded(toolCallId, outcome, this.#tools[toolName]);
     if ('error' in outcome) throw outcome.error;
     return outcome.output;
   }
@@ -214,6 +234,7 @@ export class ToolCalls {
       options,
     );
     const outcome = loaded(result, field, options.errors) as Outcome;
+    this.#generation.chat?.toolEnded(toolCallId, outcome, this.#tools[toolName]);
     if ('error' in outcome) throw withMarks(outcome.error);
     return outcome.output;
   }

@@ -31,7 +31,7 @@ interface Token {
 
 export interface Call {
   /** The last segment of the route. */
-  readonly route: 'messages' | 'requests' | 'snapshots' | 'output';
+  readonly route: 'messages' | 'requests' | 'snapshots' | 'output' | 'turns';
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: object;
@@ -67,19 +67,20 @@ export class Connection {
   }
 
   /** Repeats the call until the server accepts it or refuses it for good. Throws `RemoteError`, or the signal's reason. */
-  async post(call: Call): Promise<{ readonly status: number; readonly body: unknown }> {
+  async request(call: Call, tries = Infinity): Promise<{ readonly status: number; readonly body: unknown }> {
     for (let failures = 0; ; failures += 1) {
       try {
         const response = await this.#fetch(call);
         return { status: response.status, body: await response.json() };
       } catch (error) {
-        retryable(error, call.signal);
+        const failure = retryable(error, call.signal);
+        if (failures + 1 >= tries) throw failure;
       }
       await backOff(failures, call.signal);
     }
   }
 
-  /** The events up to and including `end`, each once, over as many connections as that takes. Throws like `post`. */
+  /** The events up to and including `end`, each once, over as many connections as that takes. Throws like `request`. */
   async *events(call: Call, onAttempt?: OnAttempt): AsyncGenerator<ServerEvent> {
     let { headers = {} } = call;
     for (let failures = 0; ;) {

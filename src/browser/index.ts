@@ -8,4 +8,5 @@ export {
   type RemoteSnapshot,
 } from './remote-actor.ts';
 export { remoteTask, type RemoteOutputOptions, type RemotePiece, type RemoteTask } from './remote-task.ts';
-export { remoteChat, type RemoteChatOptions } from './remote-chat.ts';
+export type { TurnState } from './chat-view.ts';
+export { remoteChat, turnOf, type RemoteChatOptions } from './remote-chat.ts';

@@ -14,6 +14,10 @@ const TIMEOUT_MS = 60_000;
 /** How long a request that waits for its snapshot holds up later messages. */
 const FIRST_WAIT_MS = 1_000;
 
+export function randomKey(): string {
+  return crypto.getRandomValues(new Uint32Array(4)).join('-');
+}
+
 export class MessageSender {
   readonly #connection: Connection;
   /** Settles when every message so far is stored or given up. */
@@ -29,8 +33,7 @@ export class MessageSender {
     message: unknown,
     options: RemoteSendOptions = {},
   ): Promise<unknown> {
-    const { idempotencyKey = crypto.getRandomValues(new Uint32Array(4)).join('-'), timeoutMs = TIMEOUT_MS } =
-      options;
+    const { idempotencyKey = randomKey(), timeoutMs = TIMEOUT_MS } = options;
     if (!/^[ -~]+$/.test(idempotencyKey))
       throw new RemoteError('INVALID', 'idempotencyKey must be printable ASCII');
     options.signal?.throwIfAborted();
@@ -54,12 +57,12 @@ export class MessageSender {
       );
     }, timeoutMs);
     const query = route === 'requests' ? { timeout_ms: FIRST_WAIT_MS } : {};
-    const stored = this.#tail.then(() => this.#connection.post({ ...call, query }));
+    const stored = this.#tail.then(() => this.#connection.request({ ...call, query }));
     // The caller gets the error.
     this.#tail = stored.catch(() => undefined);
     try {
       let answer = await abortable(stored, stop.signal);
-      while (answer.status === 202) answer = await this.#connection.post(call);
+      while (answer.status === 202) answer = await this.#connection.request(call);
       return answer.body;
     } finally {
       clearTimeout(timer);

@@ -35,6 +35,7 @@ import { addOperationRoutes } from './routes/operations.ts';
 import { addOutputRoutes } from './routes/output.ts';
 import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
+import { addTurnRoutes } from './routes/turns.ts';
 import { addSnapshotRoutes } from './routes/snapshots.ts';
 import { addTaskTokenRoute } from './routes/task-tokens.ts';
 import type { Shutdown } from './shutdown.ts';
@@ -143,6 +144,7 @@ function addRoutes(app: FastifyInstance, { backend, tokens, taskTokens, shutdown
   addMachineRoutes(app, backend);
   addOperationRoutes(app, backend);
   addOutputRoutes(app, backend, shutdown);
+  addTurnRoutes(app, backend);
   addSnapshotRoutes(app, backend, shutdown);
   addHistoryRoutes(app, backend);
   addSessionRoutes(app, tokens);

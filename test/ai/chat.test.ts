@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, recentTurns, stepOf } from '../../src/ai/index.ts';
+import { chunksIn, Transcript } from '../../src/browser/transcript.ts';
 import { Cancelled, defineTask, type ValuePiece } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { ai, apiError, scriptedModel, text, toolCall } from './support/scripted-model.ts';
@@ -184,16 +185,14 @@ test('names each misuse', async () => {
         early,
         await messageOf(() => ways.streamText(context, { chat: {} }, call)),
         await messageOf(() => chat.answer(ways.streamText(context, {}, call))),
-        await messageOf(() =>
-          chat.answer(ways.generateText(context, { chat }, { ...call, tools: { ask: toolOf(undefined) } })),
-        ),
+        await messageOf(() => chatSession(context, { history: null })),
       ];
     },
   });
   const task = await fleet.submit({ type: 'chat' });
   await task.send(question('q', text('Hi')));
   expect(await task.result()).toEqual(
-    ['chat.question()', 'chatSession(context)', '{ chat }', 'tools.ask'].map((each) =>
+    ['chat.question()', 'chatSession(context)', '{ chat }', 'history'].map((each) =>
       expect.stringContaining(each),
     ),
   );
@@ -213,4 +212,221 @@ test('recentTurns keeps whole turns, and the names of files', () => {
   ]);
   expect(recentTurns(messages, 50)).toEqual([]);
   expect(() => recentTurns(messages, undefined)).toThrow('length');
+});
+
+test('recentTurns shortens a last turn that is too long, and keeps the turns before it', () => {
+  const call = { toolCallId: 'c', toolName: 'read' };
+  const round = (value) => [
+    { role: 'assistant', content: [{ type: 'tool-call', ...call, input: {} }] },
+    { role: 'tool', content: [{ type: 'tool-result', ...call, output: { type: 'json', value } }] },
+  ];
+  const before = [
+    { role: 'user', content: 'I am Ada' },
+    { role: 'assistant', content: 'Hello' },
+    { role: 'user', content: 'Read it' },
+  ];
+  const last = { role: 'assistant', content: 'It is long' };
+  const kept = recentTurns([...before, ...round({ page: '😀'.repeat(9_000) }), last], 2_000);
+  expect(kept).toMatchObject([...before, {}, { content: [{ output: { type: 'text' } }] }, last]);
+  expect(JSON.stringify(kept).length).toBeLessThan(2_000);
+  const manyRounds = Array.from({ length: 50 }, () => round(1)).flat();
+  expect(recentTurns([...before, ...manyRounds, last], 2_000)).toEqual([...before, last]);
+});
+
+const stop = (id: string) => ({ type: 'stop-answer', id });
+const edit = (id, replaces, ...parts) => ({ type: 'edit-question', id, replaces, parts });
+const regenerate = (id, replaces) => ({ type: 'regenerate-answer', id, replaces });
+/** A prompt as one text for each part. */
+const linesOf = (prompt) =>
+  prompt.flatMap(({ content }) =>
+    content.map((part) => part.text ?? part.filename ?? part.output?.value ?? part.toolName),
+  );
+
+/** A conversation whose session keeps the history, and that continues as new after three turns. */
+async function remembering(generate, call, { errorText, ...options } = {}) {
+  const simulation = await stage({
+    chat: async ({ payload }, context) => {
+      const chat = chatSession(context, { history: payload, errorText });
+      for (let turn = 0; turn < 3; turn += 1) {
+        await chat.question();
+        await chat.answer(
+          generate(
+            context,
+            { chat, ...options },
+            { ...(await call(context, chat)), messages: chat.messages },
+          ),
+        );
+      }
+      return context.continueAsNew(recentTurns(chat.history, 10_000));
+    },
+  });
+  const task = await simulation.fleet.submit({ type: 'chat', payload: [] });
+  /** Returns the chunks of the latest turn. A replay that stalls would take longer than this waits. */
+  const say = async (...messages) => {
+    for (const message of messages) await task.send(message);
+    await simulation.pass(2_000);
+    const transcript = new Transcript();
+    for await (const piece of task.output({ follow: false, chain: true }))
+      if (piece.kind !== 'log') transcript.take(piece);
+    return chunksIn(transcript.turns.at(-1));
+  };
+  return { ...simulation, task, say };
+}
+
+const stoppedEnd = [{ type: 'abort' }, { type: 'finish', finishReason: 'other' }];
+const normalEnd = { type: 'finish', finishReason: 'stop' };
+
+describe.each(Object.entries(ways))('%s with a history', (_name, generate) => {
+  test('Stop ends an approval, and the model learns which tools have run', async () => {
+    const ran: string[] = [];
+    const { model, prompts } = scriptedModel((round) =>
+      round === 0 ? [toolCall('look'), toolCall('pay')] : [text('Fine.')],
+    );
+    const tools = {
+      look: toolOf(() => (ran.push('look'), { secret: 1 }), {
+        toModelOutput: () => ({ type: 'text', value: 'found' }),
+      }),
+      pay: toolOf(() => ran.push('pay'), { needsApproval: true }),
+    };
+    const { say } = await remembering(generate, () => ({ model, tools }));
+    const { approvalId } = (await say(question('a', text('Pay')))).find((each) => each.approvalId);
+    expect(await say(stop('earlier'))).not.toContainEqual({ type: 'abort' });
+    const stopped = await say(stop('a'), { type: approvalId, approved: true });
+    expect(stopped.slice(-2)).toEqual(stoppedEnd);
+    expect(await partsOf(stopped)).toMatchObject([{ state: 'output-available' }, { state: 'output-error' }]);
+    expect((await say(stop('a'), question('b', text('Next')))).at(-1)).toEqual(normalEnd);
+    expect(prompts.map(linesOf)).toEqual([
+      ['Pay'],
+      ['Pay', 'look', 'pay', 'found', expect.stringMatching(/not run|stopped/), 'Next'],
+    ]);
+    expect(ran).toEqual(['look']);
+  });
+
+  test('Stop waits for a tool that ignores it, and keeps its result', async () => {
+    let finish;
+    const { model, prompts } = scriptedModel((round) => (round === 0 ? [toolCall('pay')] : [text('Fine.')]));
+    const tools = { pay: toolOf(() => new Promise((resolve) => (finish = resolve))) };
+    const { say } = await remembering(generate, () => ({ model, tools }));
+    await say(question('a', text('Pay')));
+    await say(stop('a'));
+    finish('paid');
+    expect(await partsOf(await say())).toMatchObject([{ output: 'paid' }]);
+    await say(question('b', text('Next')));
+    expect(prompts.map(linesOf)).toEqual([['Pay'], ['Pay', 'pay', 'paid', 'Next']]);
+  });
+
+  test('a page gives the results of tools without execute', async () => {
+    const { model, toolResults } = scriptedModel((round) =>
+      round === 0 ? ['good', 'odd', 'bad'].map((id) => toolCall('locate', {}, id)) : [text('Fine.')],
+    );
+    const tools = { locate: toolOf(undefined, { outputSchema: z.string() }) };
+    const { say } = await remembering(generate, () => ({ model, tools }));
+    const asked = await say(question('a', text('Where am I?')));
+    expect(asked.filter(({ runsInPage }) => runsInPage)).toHaveLength(3);
+    const [good, odd, bad] = asked
+      .filter(({ type }) => type === 'data-tool-request')
+      .map(({ data }) => data.type);
+    await say({ type: good, output: 'Oslo' });
+    expect((await say({ type: odd, output: 7 }, { type: bad, errorText: 'No signal' })).at(-1)).toEqual(
+      normalEnd,
+    );
+    expect(toolResults().map(({ value }) => value)).toEqual([
+      'Oslo',
+      expect.stringContaining('invalid'),
+      expect.stringContaining('No signal'),
+    ]);
+  });
+});
+
+test('Stop aborts the model call, and both the page and the model keep its text', async () => {
+  const { model, prompts } = scriptedModel(() => [text('Fine.')]);
+  const signals: AbortSignal[] = [];
+  const doStream = async ({ abortSignal }) => {
+    signals.push(abortSignal);
+    const start = (controller) => {
+      controller.enqueue({ type: 'text-start', id: 't' });
+      controller.enqueue({ type: 'text-delta', id: 't', delta: 'Once upon' });
+      abortSignal.addEventListener('abort', () => controller.error(abortSignal.reason));
+    };
+    return { stream: new ReadableStream({ start }) };
+  };
+  const { say } = await remembering(ways.streamText, (_, { request }) => ({
+    model: request.body.slow ? { ...model, doStream } : model,
+  }));
+  await say({ ...question('a', text('A story')), body: { slow: true } });
+  const stopped = await say(stop('a'));
+  expect(stopped.slice(-2)).toEqual(stoppedEnd);
+  expect(await partsOf(stopped)).toMatchObject([{ text: 'Once upon' }]);
+  await say(question('b', text('Next')));
+  expect(prompts.map(linesOf)).toEqual([['A story', 'Once upon', 'Next']]);
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+});
+
+test('listening for Stop leaves no record, suspends no plain I/O, and is no rival of a receive', async () => {
+  const { model } = scriptedModel(() => [text('Fine.')]);
+  let finish;
+  const io = new Promise((resolve) => (finish = resolve));
+  const { say, fleet, task } = await remembering(ways.streamText, async ({ step, receive }) => {
+    await io;
+    await step('look', () => 1);
+    await receive('any');
+    return { model };
+  });
+  await say(question('a', text('Hi')));
+  expect((await fleet.workflow(task.id)).status).toBe('running');
+  finish();
+  await say();
+  expect((await say({ type: 'mine' })).at(-1)).toEqual(normalEnd);
+  expect((await fleet.workflow(task.id)).saved.filter(({ name }) => name.includes('stop'))).toEqual([]);
+});
+
+test('an edit or a regeneration takes the later turns from the model, also in a successor', async () => {
+  const { model, prompts } = scriptedModel((_, request) => [text(`answer ${request}`)]);
+  const { say } = await remembering(ways.streamText, () => ({ model }));
+  const file = { type: 'file', mediaType: 'image/png', filename: 'a.png' };
+  await say(
+    question('a', text('A')),
+    { ...question('b', text('B')), messageMetadata: { at: 1 } },
+    question('c', text('C')),
+  );
+  const [again] = await say({ ...regenerate('b2', 'b'), parts: [text('An edit without its grant')] });
+  expect(again).toMatchObject({ replaces: 'b', data: { parts: [text('B')], metadata: { at: 1 } } });
+  expect((await say(regenerate('c2', 'c'))).at(-1).errorText).toContain('can no longer be changed');
+  await say(
+    edit('a2', 'a', { ...file, url: 'data:image/png;base64,AAAA' }),
+    edit('a3', 'a', { ...file, url: '' }, text('A3')),
+  );
+  await say({ ...question('d', text('D')), replaces: 'a' });
+  expect(prompts.slice(3).map(linesOf)).toEqual([
+    ['A', 'answer 1', 'B'],
+    ['a.png'],
+    ['a.png', 'A3'],
+    ['[a.png was attached here.]', 'A3', 'answer 6', 'D'],
+  ]);
+});
+
+test('a handler that keeps its own list gets no edit', async () => {
+  const { model, prompts } = scriptedModel(() => [text('Hello.')]);
+  const { task, chunks } = await converse(ways.streamText, () => ({ model }));
+  await task.send(question('a', text('A')));
+  await task.send(edit('a2', 'a', text('B')));
+  expect((await chunks()).at(-1).errorText).toContain('no history');
+  expect(prompts).toHaveLength(1);
+});
+
+test('a refused question, an overlong result or a broken errorText ends only its turn', async () => {
+  const { model, prompts } = scriptedModel(() => {
+    const lines = linesOf(prompts.at(-1));
+    if (lines.includes('Forbidden') || JSON.stringify(lines).length > 20_000) throw apiError(400);
+    return lines.at(-1) === 'Read' ? [toolCall('read'), toolCall('clock')] : [text('Fine.')];
+  });
+  const tools = { read: toolOf(() => 'x'.repeat(30_000)), clock: toolOf(() => ({ at: new Date(0) })) };
+  const { say } = await remembering(ways.streamText, () => ({ model, tools }), {
+    errorText: (error) => error.no.such.field,
+  });
+  const failed = { type: 'error', errorText: 'An error occurred.' };
+  expect((await say(question('a', text('Read')))).at(-1)).toEqual(failed);
+  expect((await say(question('b', text('Forbidden')))).at(-1)).toEqual(failed);
+  expect((await say(question('c', text('Hi')))).at(-1)).toEqual(normalEnd);
+  expect((await say(edit('b2', 'b', text('Allowed')))).at(-1)).toEqual(normalEnd);
 });

@@ -1,30 +1,48 @@
 /** `remoteChat` with the AI SDK's own `Chat`, a task token and a real fleet. */
 import { Chat } from '@ai-sdk/react';
-import { expect, onTestFinished, test } from 'vitest';
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
 import { chatSession, durable } from '../../src/ai/index.ts';
-import { remoteChat } from '../../src/browser/index.ts';
+import { remoteChat, turnOf } from '../../src/browser/index.ts';
 import { mintTaskToken } from '../../src/index.ts';
-import { ai, apiError, scriptedModel, text } from '../ai/support/scripted-model.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { ai, apiError, scriptedModel, text, toolCall } from '../ai/support/scripted-model.ts';
+import { oldRelease } from '../support/old-release.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { withSites } from './site.ts';
 
 const site = withSites();
+const oldGrants = { send: ['question', 'approval:*'] };
+const send = [...oldGrants.send, 'stop-answer', 'edit-question', 'regenerate-answer', 'tool-output:*'];
+const tools = {
+  pay: ai.tool({ inputSchema: z.object({}), needsApproval: true, execute: () => 'paid' }),
+  locate: ai.tool({ inputSchema: z.object({}) }),
+};
 
-/** The model repeats the question. The answer to `wait` stays open until `goOn`, and that to `fail` breaks off. */
-async function start(grants = {}) {
+/** The model repeats the question, after calling the tool of that name. The answer to `wait` stays open until `goOn`, and that to `fail` breaks off. */
+async function start(grants = {}, settings = {}) {
   let goOn = (): void => undefined;
   const gate = new Promise<void>((resolve) => (goOn = resolve));
+  const requests = new Map<string, object>();
   const handler = async (_, context) => {
-    const chat = chatSession(context, { errorText: ({ message }) => message });
+    const chat = chatSession(context, { history: [], errorText: ({ message }) => message });
     for (;;) {
       const question = await chat.question();
       const said = question.content[0].text;
+      requests.set(said, chat.request);
       const failure = said === 'fail' ? [{ type: 'error', error: apiError(400) }] : [];
-      const { model } = scriptedModel(() => [text(`You said ${said}`), ...failure]);
+      const { model } = scriptedModel((round) =>
+        round === 0 && said in tools ? [toolCall(said)] : [text(`You said ${said}`), ...failure],
+      );
       const stream = durable(context, ai.streamText, { chat });
       await chat.answer(
         stream({
           model,
+          tools,
+          stopWhen: ai.stepCountIs(2),
           messages: [question],
           onError() {},
           onFinish: () => said === 'wait' && context.step('gate', () => gate),
@@ -32,14 +50,26 @@ async function start(grants = {}) {
       );
     }
   };
-  const { http, agents } = await site({ agents: [{ id: 'ada', tasks: { chat: handler } }] });
+  const { http, agents, servers, fleet } = await site({
+    agents: [{ id: 'ada', settings, tasks: { chat: handler } }],
+  });
   const address = { url: http.url, type: 'chat', name: 'one' };
   const token = async () =>
-    (await mintTaskToken({ ...address, send: ['question'], start: { payload: null }, ...grants })).token;
+    (await mintTaskToken({ ...address, send, start: { payload: null }, ...grants })).token;
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const open = (init = {}) => remoteChat(Chat, { url: http.url, token, signal: stop.signal, ...init });
-  return { open, goOn, named: agents[0].fleet.named('chat', 'one') };
+  const open = (init = {}, make = remoteChat) =>
+    make(Chat, { url: http.url, token, signal: stop.signal, ...init });
+  return {
+    open,
+    goOn,
+    requests,
+    token,
+    address: { servers, fleet },
+    url: http.url,
+    fleet: agents[0].fleet,
+    named: agents[0].fleet.named('chat', 'one'),
+  };
 }
 
 const shows = (chat, status: string, ...texts: string[]) =>
@@ -60,8 +90,10 @@ test('two pages show the same conversation, and a question waits for the answer 
   await shows(second, 'ready', 'hello', 'You said hello');
   void second.sendMessage({ text: 'wait' });
   await shows(first, 'streaming', 'hello', 'You said hello', 'wait', 'You said wait');
-  await first.sendMessage({ text: 'next' });
+  const next = first.sendMessage({ text: 'next' });
   goOn();
+  await next;
+  expect(finished).toEqual(['You said hello', 'You said wait', 'You said next']);
   for (const chat of [first, second])
     await shows(chat, 'ready', 'hello', 'You said hello', 'wait', 'You said wait', 'next', 'You said next');
 });
@@ -76,10 +108,16 @@ test('a failed answer loses its text and shows its error, also after a reload', 
   expect([first.error?.message, second.error?.message]).toEqual(['status 400', 'status 400']);
   await second.sendMessage({ text: 'again' });
   await shows(second, 'ready', 'fail', 'again', 'You said again');
+  expect(turnOf(second, second.messages[0])).toMatchObject({
+    status: 'failed',
+    error: { message: 'status 400' },
+  });
 });
 
-test('a page that has stopped reading gets the answer at its end', async () => {
-  const { open, goOn } = await start();
+test('a token for the chat of 0.4.0 gains nothing: Stop only stops reading, and edits are refused', async () => {
+  const warn = vi.spyOn(console, 'warn').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const { open, goOn } = await start(oldGrants);
   const chat = open();
   void chat.sendMessage({ text: 'wait' });
   await shows(chat, 'streaming', 'wait', 'You said wait');
@@ -88,6 +126,16 @@ test('a page that has stopped reading gets the answer at its end', async () => {
   goOn();
   await chat.sendMessage({ text: 'next' });
   await shows(chat, 'ready', 'wait', 'You said wait', 'next', 'You said next');
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('stop-answer')]]);
+  expect(turnOf(chat, chat.messages[0])).toEqual({ status: 'answered' });
+  for (const change of [
+    chat.regenerate,
+    () => chat.sendMessage({ text: 'other', messageId: chat.messages[0].id }),
+  ]) {
+    await change();
+    expect(chat.error).toMatchObject({ code: 'FORBIDDEN' });
+    await shows(chat, 'error', 'wait', 'You said wait', 'next', 'You said next');
+  }
 });
 
 test('says that the task was cancelled in the middle of an answer', async () => {
@@ -101,14 +149,156 @@ test('says that the task was cancelled in the middle of an answer', async () => 
   expect(chat.error).toMatchObject({ code: 'ALREADY_ENDED' });
 });
 
-test('reports a refused question, and refuses to regenerate', async () => {
+test('reports a refused question, which can then be corrected', async () => {
   const { open } = await start({ messageBytes: 1_000 });
   const chat = open();
   await chat.sendMessage({ text: 'hello' });
   await chat.sendMessage({ text: 'x'.repeat(2_000) });
   expect(chat.error).toMatchObject({ code: 'TOO_LARGE' });
-  await chat.regenerate();
-  expect(chat.error).toMatchObject({ code: 'INVALID' });
-  await until(() => chat.messages.length === 2);
-  await shows(chat, 'error', 'hello', 'You said hello');
+  await chat.sendMessage({ text: 'short', messageId: chat.lastMessage.id });
+  await shows(chat, 'ready', 'hello', 'You said hello', 'short', 'You said short');
+});
+
+async function partIn(chat, state: string) {
+  const find = () => chat.messages.flatMap(({ parts }) => parts).find((part) => part.state === state);
+  await until(() => find() !== undefined);
+  return find();
+}
+
+test('edits and regenerations reach every page, and the handler gets body and metadata', async () => {
+  const { open, requests } = await start();
+  const chat = open();
+  await chat.sendMessage(
+    { text: 'one', metadata: { at: 1 } },
+    { body: { model: 'small' }, metadata: 'mine' },
+  );
+  const [{ id: messageId }] = chat.messages;
+  const ofMessage = { messageId, messageMetadata: { at: 1 } };
+  expect(requests.get('one')).toEqual({
+    trigger: 'question',
+    ...ofMessage,
+    body: { model: 'small' },
+    metadata: 'mine',
+  });
+  const other = open();
+  await chat.sendMessage({ text: 'two' });
+  await chat.regenerate({ messageId: chat.messages[1].id, body: { model: 'large' } });
+  expect(requests.get('one')).toEqual({ trigger: 'regenerate', ...ofMessage, body: { model: 'large' } });
+  await expect.poll(() => other.messages, { timeout: PATIENCE_MS }).toEqual(chat.messages);
+  await shows(other, 'ready', 'one', 'You said one');
+  // The edit also stops the answer that it replaces.
+  void chat.sendMessage({ text: 'pay' });
+  await partIn(other, 'approval-requested');
+  await other.sendMessage({ text: 'three', messageId });
+  for (const each of [chat, other, open()]) {
+    await shows(each, 'ready', 'three', 'You said three');
+    expect(each.messages[0].id).toBe(messageId);
+  }
+});
+
+test('a question during an approval stays visible, also after a reload, and Stop lets it through', async () => {
+  const { open, named, url } = await start();
+  const chat = open();
+  void chat.sendMessage({ text: 'pay' });
+  await partIn(chat, 'approval-requested');
+  void chat.sendMessage({ text: 'why' });
+  await shows(chat, 'streaming', 'pay', 'why');
+  const { id } = await named.send({ type: 'private', id: 'p', replaces: 'p', parts: [text('a secret')] });
+  await until(
+    async () =>
+      (await (await fetch(`${url}/coordination/tasks/${id}/workflow`)).json()).messages.length === 2,
+  );
+  const reloaded = open();
+  await shows(reloaded, 'streaming', 'pay', 'why');
+  expect(turnOf(reloaded, reloaded.lastMessage)).toEqual({ status: 'queued' });
+  await reloaded.stop();
+  for (const each of [chat, reloaded]) {
+    await shows(each, 'ready', 'pay', 'why', 'You said why');
+    expect(turnOf(each, each.messages[1])).toEqual({ status: 'stopped' });
+  }
+});
+
+test('a page runs a tool once, also one that was called before it was loaded', async () => {
+  const { open } = await start();
+  const first = open();
+  void first.sendMessage({ text: 'locate' });
+  await partIn(first, 'input-available');
+  const calls: string[] = [];
+  const chat = open({
+    sendAutomaticallyWhen: ai.lastAssistantMessageIsCompleteWithToolCalls,
+    onToolCall: async ({ toolCall: { toolName: tool, toolCallId } }) => {
+      if (calls.push(tool) === 2) throw new Error('No signal');
+      await chat.addToolOutput({ tool, toolCallId, output: 'Oslo' });
+    },
+  });
+  await shows(chat, 'ready', 'locate', 'You said locate');
+  await chat.sendMessage({ text: 'locate' });
+  expect((await partIn(first, 'output-available')).output).toBe('Oslo');
+  expect((await partIn(first, 'output-error')).errorText).toContain('No signal');
+  expect(calls).toEqual(['locate', 'locate']);
+});
+
+test('turns come in pages, whose cursor leads to no other conversation', async () => {
+  const { open, url, token, fleet } = await start();
+  const chat = open();
+  const questions = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(10_000));
+  for (const each of questions) await chat.sendMessage({ text: each });
+  const headers = { Authorization: `Bearer ${await token()}` };
+  const get = async (query = '') =>
+    (
+      await fetch(`${url}/coordination/tasks/turns?task_type=chat&name=one&consistent=true${query}`, {
+        headers,
+      })
+    ).json();
+  const first = await get();
+  expect(first.turns).toHaveLength(2);
+  expect(await get(`&before=${first.before}`)).toMatchObject({ turns: [{}], before: null });
+  await shows(open(), 'ready', ...questions.flatMap((each) => [each, `You said ${each}`]));
+  const other = await fleet.submit({ type: 'chat', name: 'two' });
+  expect(await get(`&before=${other.id}`)).toMatchObject({ code: 'INVALID' });
+});
+
+test('a page of 0.4.0 works beside a new one, and a new page works with an HTTP server of 0.4.0', async ({
+  skip,
+}) => {
+  const { index } = (await oldRelease('0.4.0')) ?? skip();
+  const oldBrowser = await import(join(index, '../browser.js'));
+  const { open, address } = await start({}, { formatMax: 4 });
+  const old = open({}, oldBrowser.remoteChat);
+  void old.sendMessage({ text: 'pay' });
+  await old.addToolApprovalResponse({
+    id: (await partIn(old, 'approval-requested')).approval.id,
+    approved: true,
+  });
+  await shows(old, 'ready', 'pay', 'You said pay');
+
+  // The cached release is built without its console, whose page the server looks for.
+  mkdirSync(join(index, '../../console'), { recursive: true });
+  appendFileSync(join(index, '../../console/index.html'), '');
+  const release = createRequire(import.meta.url)(index);
+  const { url, close } = await release.startHttpServer({ ...address, port: 0, log: silentLog });
+  const closing = new AbortController();
+  try {
+    const token = async () => (await release.mintTaskToken({ url, type: 'chat', name: 'one', send })).token;
+    const chat = open({ url, token, signal: closing.signal });
+    await shows(chat, 'ready', 'pay', 'You said pay');
+    void chat.regenerate();
+    await partIn(chat, 'approval-requested');
+    await chat.stop();
+    await shows(old, 'ready', 'pay', 'You said pay', 'pay');
+    await old.sendMessage({ text: 'bye' });
+    await shows(chat, 'ready', 'pay', 'bye', 'You said bye');
+    await shows(
+      open({}, oldBrowser.remoteChat),
+      'ready',
+      'pay',
+      'You said pay',
+      'pay',
+      'bye',
+      'You said bye',
+    );
+  } finally {
+    closing.abort();
+    await close();
+  }
 });

@@ -69,6 +69,25 @@ export const output: readonly Mutant[] = [
   },
   {
     rule,
+    breaks: 'a cursor leads to the turns of another chat',
+    file: 'src/http/routes/turns.ts',
+    find: 'chainOf(id) !== chainOf(latest)',
+    replace: 'false',
+    tests: of('http/remote-chat', 'turns come in pages, whose cursor leads to no other conversation'),
+  },
+  {
+    rule,
+    breaks: "a page sees a chat's other unread messages",
+    file: 'src/http/routes/turns.ts',
+    find: "type === 'question' && ",
+    replace: '',
+    tests: of(
+      'http/remote-chat',
+      'a question during an approval stays visible, also after a reload, and Stop lets it through',
+    ),
+  },
+  {
+    rule,
     breaks: 'a cursor leads to the output of an unrelated task',
     file: 'src/runtime/output/family-reader.ts',
     find: 'await this.#checkChildren(root);',

@@ -15,6 +15,10 @@ export interface Answer {
   callTool(name: string, input: object): void;
   /** Resets the connection. */
   reset(): void;
+  /** Gives the answer the status 400. */
+  refuse(): void;
+  /** Resolves when the caller has hung up. */
+  readonly closed: Promise<unknown>;
 }
 
 /** Call it inside a test. An answer ends when `script` resolves. Returns the base URL. */
@@ -37,6 +41,8 @@ export async function startFakeModel(script: (asked: Asked, answer: Answer) => u
         send({ delta: { tool_calls: [call] } });
       },
       reset: () => void request.socket.resetAndDestroy(),
+      refuse: () => void (response.statusCode = 400),
+      closed: new Promise((resolve) => response.once('close', resolve)),
     };
     response.setHeader('Content-Type', 'text/event-stream');
     json(request)

@@ -174,6 +174,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/browser/': ['type:xstate', 'type:src/runtime/output/'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],
+  // It shows a chat as the handler and the page do.
+  'src/http/routes/turns.ts': [...http, 'src/ai/question.ts', 'src/browser/transcript.ts'],
   // The worker thread loads only what rebuilds historical state.
   'src/http/past/': [...http, 'src/runtime/reads/past/'],
   // In a browser: of the project's own it takes types, the pure rules of votes, and what draws the charts when it is built.

@@ -1,69 +1,62 @@
 /** The page of the support chat. */
 import { Chat, useChat } from '@ai-sdk/react';
-import { getToolName, isToolUIPart, type UIMessage } from 'ai';
-import { remoteChat } from 'conclave/browser';
-import type { ReactNode, SubmitEvent } from 'react';
+import type { UIMessage } from 'ai';
+import { remoteChat, turnOf } from 'conclave/browser';
+import { useRef, type ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
+import { Composer } from './composer.tsx';
+import { Message } from './message.tsx';
 
-const chat = remoteChat(Chat, {
+// The address names the conversation, so a reload keeps it, and Back returns to the one before.
+const conversation = new URLSearchParams(location.search).get('chat') ?? 'first';
+const chat: Chat<UIMessage> = remoteChat(Chat, {
   url: document.body.dataset['conclave'] ?? '',
-  token: async () => (await fetch('/token', { method: 'POST' })).text(),
+  token: async () => (await fetch(`/token/${encodeURIComponent(conversation)}`, { method: 'POST' })).text(),
+  onToolCall: async ({ toolCall: { toolName: tool, toolCallId } }) => {
+    if (tool === 'localTime') await chat.addToolOutput({ tool, toolCallId, output: new Date().toString() });
+  },
 });
 
 function App(): ReactNode {
-  const { messages, sendMessage, status, error } = useChat({ chat });
+  const { messages, sendMessage, stop, status, error } = useChat({ chat });
+  const scroller = useRef<HTMLElement>(null);
   const isBusy = status === 'submitted' || status === 'streaming';
-  const submit = (event: SubmitEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    const form = event.currentTarget;
-    const [file, text] = form.querySelectorAll('input');
-    void sendMessage({ text: text?.value ?? '', files: file?.files ?? [] });
-    form.reset();
+  const turns = messages.map((message) => turnOf(chat, message));
+  const send = (text: string, files: FileList | undefined): void => {
+    void sendMessage({ text, files: files ?? [] });
+    scroller.current?.scrollTo(0, 0);
   };
   return (
     <>
-      <h1>Support</h1>
-      <main>
+      <header>
+        <h1>Support</h1>
+        <button onClick={() => location.assign(`?chat=${Date.now()}`)}>New chat</button>
+      </header>
+      <main ref={scroller}>
         <div role="log" aria-busy={isBusy}>
-          {messages.map(({ id, role, parts }) => (
-            <article key={id} className={role}>
-              {parts.map((part, i) => (
-                <Part key={i} part={part} />
-              ))}
-            </article>
+          <div className="greeting">Hello! I can look up your orders and arrange refunds.</div>
+          {messages.map((message, i) => (
+            <Message
+              key={message.id}
+              chat={chat}
+              message={message}
+              {...(messages[i + 1]?.role !== 'assistant' && turns[i])}
+              isLast={i === messages.length - 1}
+            />
           ))}
-          {error && <p role="alert">{error.message}</p>}
+          {error && !turns.some((turn) => turn?.error === error) && <div role="alert">{error.message}</div>}
         </div>
       </main>
-      <form onSubmit={submit}>
-        <input type="file" aria-label="File" accept="image/*,application/pdf,text/plain" />
-        <input type="text" aria-label="Question" placeholder="Where is order 7?" required />
-        <button disabled={isBusy}>Send</button>
-      </form>
+      <footer>
+        <Composer label="Question" action="Send" takesFiles onSubmit={send}>
+          {isBusy && (
+            <button type="button" onClick={() => void stop()}>
+              Stop
+            </button>
+          )}
+        </Composer>
+      </footer>
     </>
-  );
-}
-
-function Part({ part }: { readonly part: UIMessage['parts'][number] }): ReactNode {
-  if (part.type === 'text') return <p>{part.text}</p>;
-  if (part.type === 'file') return <div className="file">{part.filename}</div>;
-  if (!isToolUIPart(part)) return null;
-  const decide = (approved: boolean) => () =>
-    void chat.addToolApprovalResponse({ id: part.approval?.id ?? '', approved });
-  return (
-    <div className={`tool ${part.state}`}>
-      <code>
-        {getToolName(part)} {JSON.stringify(part.input)}
-      </code>
-      {part.state === 'output-available' && <code>{JSON.stringify(part.output)}</code>}
-      {part.state === 'output-error' && <span>{part.errorText}</span>}
-      {part.state === 'output-denied' && <span>Denied</span>}
-      {part.state === 'approval-requested' && (
-        <span>
-          <button onClick={decide(true)}>Approve</button> <button onClick={decide(false)}>Deny</button>
-        </span>
-      )}
-    </div>
   );
 }
 

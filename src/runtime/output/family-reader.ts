@@ -300,6 +300,11 @@ class FamilyReader implements AsyncIterableIterator<OutputPiece> {
   }
 }
 
+/** The cursor with which a reader of a chain continues behind a piece of one of its tasks, or at its start if `after` is empty. */
+export function chainCursorOf(id: string, after: string): string {
+  return cursorOf(branchAt(id, after), 0);
+}
+
 function branchAt(id: string, after = '', lastChild = ''): Branch {
   return { id, after, lastChild, children: new Set() };
 }

@@ -27,3 +27,4 @@ export { attemptOf, Recoveries } from './events/recoveries.ts';
 export { oldestIn } from './indexes/run-index.ts';
 export { scheduleStreaks } from './views/schedule-views.ts';
 export { Timeout } from '../messaging/timeout.ts';
+export { chainCursorOf } from '../output/family-reader.ts';

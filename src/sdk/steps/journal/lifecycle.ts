@@ -88,6 +88,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** Call when the handler itself has begun an operation. */
   begun(operation: Operation, saved: SavedValue | undefined): void {
     const { attempt, late, cancellation } = this.#parts;
+    if (operation.behaviour.isBackground === true) return;
     cancellation.begun(operation, this.#cause);
     // A late branch may use the name of a step that has failed before.
     if (saved?.kind === recordKinds.failure) late.extend();
@@ -300,6 +301,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (refusal !== null) void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
     this.#handler.replay?.release();
+    for (const each of work.operations)
+      if (each.behaviour.isBackground === true) this.scopes.drop(each, lost);
     const own = [...work.operations].filter(({ scope }) => scope === null);
     const losers = own.filter(isLoser);
     const maySuspend = losers.length < own.length;

@@ -81,6 +81,11 @@ export interface Behaviour {
   readonly errors?: readonly ErrorClass[] | undefined;
   /** Withdraws a wait. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * A wait that a library keeps open beside the handler's own code, which must run as it would without it. It never suspends the task by
+   * itself, and has a record only if its message comes. When it is withdrawn, it stays unsettled.
+   */
+  readonly isBackground?: boolean;
 }
 
 /**

@@ -45,7 +45,7 @@ export class Replay {
   readonly #isInner: boolean;
   readonly #claims = new Heap<ClaimedEnd>((a, b) => a.entry.order < b.entry.order);
   readonly #added: AddedWork;
-  /** Steps without a record that an earlier attempt has, or may have, begun beside recorded work. */
+  /** Steps and background waits without a record that an earlier attempt has, or may have, begun beside recorded work. */
   readonly #repeated = new Set<Operation>();
   readonly #overtakers = new Set<Operation>();
   /** When the unprompted records began that have been claimed. Others of the same instant have no timer of their own to wait for. */
@@ -118,6 +118,10 @@ export class Replay {
 
   /** Call when the handler begins an operation that has no record. */
   beganNew(operation: Operation): void {
+    if (operation.behaviour.isBackground === true) {
+      this.#repeated.add(operation);
+      return;
+    }
     // A smaller pool goes on with its first items before it reaches those that had ended earlier.
     const isPoolWork =
       this.divergence.isUnconfirmed &&

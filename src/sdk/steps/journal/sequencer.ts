@@ -79,6 +79,8 @@ export class ScopeSequencer {
   /** Operations that are `held`, and waits whose withdrawal is. */
   #held: Operation[] = [];
   #openCount = 0;
+  /** How many of the open operations are background waits. */
+  #backgroundCount = 0;
   /** The wait that is due and works out its end. No other end may come before it. */
   #resuming: DueWait | null = null;
   /** When plain I/O made the code go on in this turn, and whether work was open then. */
@@ -113,12 +115,13 @@ export class ScopeSequencer {
   open(operation: Operation): void {
     const now = this.#parts.attempt.now();
     if (this.cause === null && this.#scope === null)
-      this.#unprompted ??= { at: now, isBesideWork: this.#openCount > 0 };
+      this.#unprompted ??= { at: now, isBesideWork: this.#openCount > this.#backgroundCount };
     operation.isUnprompted = this.#unprompted?.isBesideWork === true;
     operation.startedAt = this.#unprompted?.at ?? now;
     operation.after = this.delivered;
     operation.deliveries = this.deliveries;
     this.#openCount += 1;
+    if (operation.behaviour.isBackground === true) this.#backgroundCount += 1;
     this.#parts.work.add(operation);
     this.schedule();
   }
@@ -194,7 +197,7 @@ export class ScopeSequencer {
   /** A withdrawal cancels children, and so is an effect. */
   withdrawIfAborted(operation: Operation): void {
     if (operation.state !== 'waiting' || operation.behaviour.signal?.aborted !== true) return;
-    this.replay?.divergence.beganNew();
+    if (operation.behaviour.isBackground !== true) this.replay?.divergence.beganNew();
     if (this.isInDoubt) this.#held.push(operation);
     else this.#withdraw(operation);
     this.schedule();
@@ -330,7 +333,9 @@ export class ScopeSequencer {
     const { replay } = this;
     const { operations } = waits;
     const isComplete = replay === null || replay.addedWorkUntil > 0;
-    if (this.#isBusy || !this.#hasWaited(isComplete ? 0 : replay.graceBeside(operations))) this.#watch();
+    // With background waits alone, the handler is busy with plain I/O.
+    const isBusy = this.#isBusy || this.#openCount === this.#backgroundCount;
+    if (isBusy || !this.#hasWaited(isComplete ? 0 : replay.graceBeside(operations))) this.#watch();
     else this.#listener.idle?.(waits.conditions());
   }
 
@@ -368,7 +373,8 @@ export class ScopeSequencer {
   #withdraw(operation: Operation): void {
     const { isEnding, interruption } = this.#parts.attempt;
     if (isEnding || interruption?.isVisible === false) return;
-    this.#finish(operation, interruptedEnd(operation, operation.behaviour.signal?.reason), 0);
+    if (operation.behaviour.isBackground === true) this.drop(operation);
+    else this.#finish(operation, interruptedEnd(operation, operation.behaviour.signal?.reason), 0);
   }
 
   /** `at`: when it ended, unless it is a wait that was due. */
@@ -440,7 +446,10 @@ export class ScopeSequencer {
 
   #close(operation: Operation): void {
     const { work } = this.#parts;
-    if (work.operations.has(operation)) this.#openCount -= 1;
+    if (work.operations.has(operation)) {
+      this.#openCount -= 1;
+      if (operation.behaviour.isBackground === true) this.#backgroundCount -= 1;
+    }
     if (operation.state === 'held') this.#held = this.#held.filter((each) => each !== operation);
     work.remove(operation);
     this.replay?.closed(operation);

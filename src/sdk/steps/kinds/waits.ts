@@ -146,6 +146,9 @@ const receiveChecks = {
   schema: schemaCheck,
 } as const;
 
+/** An option of `receive` that is not public. See `Behaviour.isBackground`. */
+export const inBackground = Symbol.for('conclave.inBackground');
+
 export function receive(journal: Journal, name: string, options: ReceiveOptions = {}): Promise<unknown> {
   return journal.begin(name, 'receive', () => {
     const {
@@ -161,6 +164,7 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
       signal,
       cancellable,
       needsOrder,
+      isBackground: inBackground in options,
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         const found = messageIn(journal, saved);
@@ -196,7 +200,8 @@ async function arrival(
 ): Promise<MessageOf<'sent'> | null> {
   const { mailbox } = journal;
   const { name, saved, startedAt: since } = operation;
-  const rival = saved === undefined ? rivalOf(journal, operation, types) : undefined;
+  const { isBackground = false } = operation.behaviour;
+  const rival = saved === undefined && !isBackground ? rivalOf(journal, operation, types) : undefined;
   if (rival !== undefined)
     return journal.fail(
       misuse(
@@ -219,7 +224,7 @@ async function arrival(
     until,
     types,
     arrivedAt: () => oldest()?.at ?? null,
-    beginning: { value },
+    ...(!isBackground && { beginning: { value } }),
   });
   return oldest();
 }
@@ -232,7 +237,8 @@ function rivalOf(
 ): Operation | undefined {
   for (const each of journal.scopes.handler.openWaits().operations) {
     const types = each.wait?.types;
-    if (types === undefined || each.deliveries >= deliveries) continue;
+    if (types === undefined || each.deliveries >= deliveries || each.behaviour.isBackground === true)
+      continue;
     if (types === 'any' || wanted === 'any' || types.some((type) => wanted.includes(type))) return each;
   }
   return undefined;

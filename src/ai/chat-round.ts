@@ -1,0 +1,98 @@
+/**
+ * The round of the SDK's loop that is under way: a model call and its tool calls. The SDK reports only whole rounds. If Stop cuts one off,
+ * the model must still learn what the user has read, and above all which tools have had their effect.
+ */
+import type { JSONValue, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
+import type { Chunk } from './ui-chunks.ts';
+
+export type ToolOutcome = { readonly output: unknown } | { readonly error: unknown };
+
+/** What is used of the SDK's tool. */
+interface ToolDefinition {
+  readonly toModelOutput?: (call: object) => ToolResultPart['output'] | PromiseLike<ToolResultPart['output']>;
+}
+
+interface Call {
+  readonly part: ToolCallPart;
+  state: 'waiting' | 'begun' | (ToolOutcome & { readonly tool: ToolDefinition });
+}
+
+const NOT_RUN = 'The tool was not run.';
+const INTERRUPTED = 'The answer ended before this call had a result.';
+
+export class OpenRound {
+  /** The calls of the latest answer. The SDK runs none that is invalid, or that a rule denies. */
+  readonly #calls = new Map<string, Call>();
+  #text = '';
+  #isReported = false;
+
+  /** Call with each chunk that goes to the pages. */
+  wrote(chunk: Chunk & Readonly<Record<string, unknown>>): void {
+    if (chunk.type === 'start-step') this.#text = '';
+    if (chunk.type === 'text-delta') this.#text += String(chunk['delta']);
+  }
+
+  modelAnswered(parts: readonly (Chunk & Readonly<Record<string, unknown>>)[]): void {
+    this.#calls.clear();
+    this.#isReported = false;
+    for (const { type, toolCallId, toolName, input, providerExecuted, providerMetadata } of parts) {
+      if (type !== 'tool-call' || providerExecuted === true) continue;
+      const part = { type, toolCallId, toolName, input: parsed(input), providerOptions: providerMetadata };
+      this.#calls.set(String(toolCallId), { part: part as ToolCallPart, state: 'waiting' });
+    }
+  }
+
+  toolIs(toolCallId: string, state: Call['state']): void {
+    const call = this.#calls.get(toolCallId);
+    if (call !== undefined) call.state = state;
+  }
+
+  /** Call when the SDK has given the messages of this round. */
+  reported(): void {
+    this.#isReported = true;
+    this.#text = '';
+  }
+
+  /** The calls that have no outcome, each with the reason. */
+  get unfinished(): { readonly toolCallId: string; readonly errorText: string }[] {
+    return [...this.#calls].flatMap(([toolCallId, { state }]) =>
+      typeof state === 'string' ? { toolCallId, errorText: reasonFor(state) } : [],
+    );
+  }
+
+  /** What the SDK has not reported. Every call has a result, because providers refuse a prompt with an open one. */
+  async messages(hasText: boolean): Promise<ModelMessage[]> {
+    const calls = this.#isReported ? [] : [...this.#calls.values()];
+    const texts = hasText && this.#text.trim() !== '' ? [{ type: 'text', text: this.#text } as const] : [];
+    const messages: ModelMessage[] = [
+      { role: 'assistant', content: [...texts, ...calls.map(({ part }) => part)] },
+      { role: 'tool', content: await Promise.all(calls.map(resultOf)) },
+    ];
+    return messages.filter(({ content }) => content.length > 0);
+  }
+}
+
+async function resultOf({ part: { toolCallId, toolName, input }, state }: Call): Promise<ToolResultPart> {
+  const call = { type: 'tool-result', toolCallId, toolName } as const;
+  if (typeof state === 'string') return { ...call, output: { type: 'error-text', value: reasonFor(state) } };
+  if ('error' in state) return { ...call, output: { type: 'error-text', value: String(state.error) } };
+  const { tool, output = null } = state;
+  try {
+    const converted = await tool.toModelOutput?.({ toolCallId, input, output });
+    return { ...call, output: converted ?? { type: 'json', value: output as JSONValue } };
+  } catch {
+    return { ...call, output: { type: 'text', value: 'The tool has run, but its result cannot be shown.' } };
+  }
+}
+
+function reasonFor(state: 'waiting' | 'begun'): string {
+  return state === 'waiting' ? NOT_RUN : INTERRUPTED;
+}
+
+function parsed(input: unknown): unknown {
+  try {
+    return typeof input === 'string' ? JSON.parse(input) : input;
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * A chat's turns, whole and newest first. The output has a piece for each word, which costs a page many times its text. The server joins
+ * them with the page's own `Transcript`, so nothing is stored twice, and conversations of earlier releases load the same way.
+ */
+import { setImmediate } from 'node:timers/promises';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { forPage, questionIn } from '../../ai/question.ts';
+import {
+  chunksIn,
+  piecesIn,
+  Transcript,
+  type EndedTurn,
+  type Message,
+  type Turn,
+  type TurnsPage,
+} from '../../browser/transcript.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { chainOf } from '../../domain/base/ids.ts';
+import { chainCursorOf } from '../../runtime/reads/index.ts';
+import type { Backend } from '../backend.ts';
+import { reading } from '../requests/read-route.ts';
+import { answers } from '../schemas/openapi.ts';
+import { byId, queries as querySchemas } from '../schemas/pages.ts';
+import { asOf, exactly, someOf } from '../schemas/schemas.ts';
+import { nameParameters } from './snapshots.ts';
+
+interface TurnsRequest {
+  readonly Params: { readonly task_id?: string };
+  readonly Querystring: { readonly task_type: string; readonly name: string; readonly before?: string };
+}
+
+/** In bytes of JSON. The first page fills a screen. Later ones are larger, because each reads its task's output from the start. */
+const PAGE_BYTES = { first: 32_768, later: 524_288 };
+const QUEUED_MAX = 20;
+/** Other requests get their turn after this many pieces. */
+const PIECES_AT_ONCE = 2_000;
+
+const objects = (description: string) => ({
+  type: 'array',
+  description,
+  items: { type: 'object', additionalProperties: true },
+});
+const textOrNull = (description: string) => ({ anyOf: [{ type: 'string' }, { type: 'null' }], description });
+const fields = {
+  task_id: textOrNull('the task of the chain that these turns belong to; null if no task has the name'),
+  turns: objects(
+    "ended turns, oldest first, each with its `task` and the `chunks` of the AI SDK's UI message stream",
+  ),
+  pieces: objects(
+    'on the first page: the latest turn, as pieces of output that a `restart` may still withdraw',
+  ),
+  queued: objects('on the first page: the questions that wait behind an open turn, as UI messages'),
+  after: textOrNull('on the first page: the cursor from which to follow the output with `chain`'),
+  before: textOrNull('the cursor of the page with earlier turns, or null'),
+};
+const parameters = {
+  consistent: querySchemas.one.properties?.['consistent'] ?? {},
+  before: {
+    type: 'string',
+    pattern: '^[0-9A-Z]{26}([.][0-9]{1,9})?$',
+    description: '`before` of the previous page; default: the latest turns',
+  },
+};
+const empty: TurnsPage = { task_id: null, turns: [], pieces: [], queued: [], after: null, before: null };
+
+export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
+  const { reads, queries } = backend;
+  const common = {
+    tags: ['tasks'],
+    gives: answers('a page of turns', exactly({ ...fields, as_of: asOf })),
+    refusals: [404],
+  };
+  const config = { taskToken: { query: ['before'], shows: Object.keys(fields) } };
+  const handler = async (request: FastifyRequest<TurnsRequest>, reply: FastifyReply): Promise<object> => {
+    const { params, query } = request;
+    const id =
+      params.task_id === undefined
+        ? (queries.namedTask(query.task_type, query.name) ?? undefined)
+        : (queries.task(params.task_id, 0, { latest: true }) ?? queries.task(params.task_id, 0))?.id;
+    if (id === undefined && params.task_id !== undefined)
+      throw new ConclaveError('NOT_FOUND', queries.missingTask(params.task_id));
+    if (id === undefined) return reads.answer(reply, empty);
+    const gone = new AbortController();
+    reply.raw.once('close', () => gone.abort(new ConclaveError('CLOSED', 'the client has gone')));
+    const reader = { backend, signal: gone.signal };
+    return reads.answer(
+      reply,
+      await (query.before === undefined ? firstPage(reader, id) : laterPage(reader, id, query.before)),
+    );
+  };
+  const ofId = reading(reads, {
+    ...common,
+    operationId: 'getChatTurns',
+    summary: 'Get the turns of a chat, newest page first',
+    params: byId('task_id'),
+    querystring: someOf(parameters),
+  });
+  const ofName = reading(reads, {
+    ...common,
+    operationId: 'getChatTurnsByName',
+    summary: 'Get the turns of the chat that has a name, or had it last',
+    querystring: { ...someOf({ ...nameParameters, ...parameters }), required: Object.keys(nameParameters) },
+  });
+  app.get<TurnsRequest>('/coordination/tasks/:task_id/turns', { ...ofId, config }, handler);
+  app.get<TurnsRequest>('/coordination/tasks/turns', { ...ofName, config }, handler);
+}
+
+interface Reader {
+  readonly backend: Backend;
+  readonly signal: AbortSignal;
+}
+
+async function firstPage(reader: Reader, id: string): Promise<TurnsPage> {
+  const { turns, cursor } = await turnsOf(reader, id);
+  const latest = turns.pop();
+  return {
+    ...pageOf(reader, id, turns, PAGE_BYTES.first),
+    pieces: latest === undefined ? [] : piecesIn(latest),
+    queued: latest?.isDone === false ? await queuedIn(reader, id) : [],
+    after: chainCursorOf(id, cursor),
+  };
+}
+
+/** The cursor is a task of the chain and, if a page has had some of its turns, the number of those that are left. */
+async function laterPage(reader: Reader, latest: string, before: string): Promise<TurnsPage> {
+  const [id = '', count] = before.split('.');
+  if (chainOf(id) !== chainOf(latest))
+    throw invalidField('before', 'must come from a page of this conversation');
+  if (reader.backend.queries.task(id, 0)?.id !== id) return { ...empty, task_id: id };
+  const { turns } = await turnsOf(reader, id);
+  // The latest task may have no turn yet, and then the end of the one before it is the first that the user sees.
+  if (count === undefined) return pageOf(reader, id, turns, PAGE_BYTES.first);
+  return pageOf(reader, id, turns.slice(0, Number(count)), PAGE_BYTES.later);
+}
+
+async function turnsOf(
+  { backend, signal }: Reader,
+  task: string,
+): Promise<{ turns: Turn[]; cursor: string }> {
+  const transcript = new Transcript();
+  let [cursor, count] = ['', 0];
+  for await (const piece of backend.output(task, { follow: false, signal })) {
+    ({ cursor } = piece);
+    if (piece.kind !== 'log') transcript.take({ ...piece, task });
+    if ((count += 1) % PIECES_AT_ONCE === 0) await setImmediate();
+  }
+  return { turns: transcript.turns, cursor };
+}
+
+/** The last of these turns, up to and including the one that fills the page. */
+function pageOf({ backend }: Reader, task: string, all: readonly Turn[], bytesMax: number): TurnsPage {
+  const turns: EndedTurn[] = [];
+  let left = all.length;
+  for (let bytes = 0; left > 0 && bytes < bytesMax; left -= 1) {
+    const turn = { task, chunks: chunksIn(all[left - 1]) };
+    bytes += Buffer.byteLength(JSON.stringify(turn));
+    turns.unshift(turn);
+  }
+  const before = left > 0 ? `${task}.${left}` : (backend.queries.task(task, 0)?.predecessor ?? null);
+  return { ...empty, task_id: task, turns, before };
+}
+
+/** Only what the output will show of these questions when their turn comes. One that is a large value is left out. */
+async function queuedIn({ backend: { queries } }: Reader, id: string): Promise<Message[]> {
+  if ((queries.task(id, 0)?.waiting?.unread ?? 0) === 0) return [];
+  const { messages } = await queries.cold.completed(() => queries.workflow({ id, saved: false }));
+  return messages
+    .flatMap(({ type, value }) => (type === 'question' && isRecord(value) ? questionIn(value) : []))
+    .filter(({ problem }) => problem === undefined)
+    .slice(0, QUEUED_MAX)
+    .map((question) => forPage(question) as Message);
+}
