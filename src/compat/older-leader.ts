@@ -57,6 +57,11 @@ export function explainOlderPoll(error: unknown): unknown {
     : error;
 }
 
+/** Whether the error is the reply of a leader before 0.5.0 to a request of a wait session. */
+export function lacksWaitSessions({ code, fields }: ConclaveError): boolean {
+  return code === 'INVALID' && fields.some(({ field }) => field === 'session');
+}
+
 function rejects(error: unknown, name: string): boolean {
   const fields = error instanceof ConclaveError ? error.fields : [];
   return fields.some(({ field, message }) => field === name && message.startsWith('is unknown'));

@@ -1,7 +1,7 @@
 /** The dependencies of the routes: a read replica, writes through the leader, and a way to wait for ledger state. */
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../ports.ts';
-import type { Polling } from '../sdk/client.ts';
+import type { InstanceConnection } from '../sdk/client.ts';
 import type {
   InstanceLogs,
   OutputOptions,
@@ -30,7 +30,7 @@ export interface Backend {
   readonly output: (id: string, options: OutputOptions) => AsyncIterableIterator<OutputPiece>;
   /** The snapshots of watched instances, from this server's replica. */
   readonly instances: Pick<InstanceLogs, 'watch'>;
-  readonly polling: Polling;
+  readonly instanceConnection: InstanceConnection;
   readonly shutdown: Pick<Shutdown, 'onBegin' | 'hasBegun'>;
   /** Whether callers are identified by tokens. */
   readonly hasTokens: boolean;

@@ -12,7 +12,7 @@ import {
   readFamily,
   type OutputSource,
 } from '../runtime/reads/index.ts';
-import { defaultLog, openObserver, type Observer } from '../sdk/client.ts';
+import { defaultLog, openObserver, type Observer, Waits } from '../sdk/client.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
 import { EventLog } from './events/event-log.ts';
@@ -112,6 +112,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     instances.flush();
   });
   readReplica.onGap(() => instances.restart());
+  const waits = new Waits('instanceWaits', caller, { bus, clock, random });
   const backend: Backend = {
     queries,
     writes,
@@ -122,7 +123,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     largeBodies: new LargeBodies(),
     output: outputSourceOf({ bus, clock, subjects, readReplica }),
     instances,
-    polling: { caller, bus, clock },
+    instanceConnection: { caller, clock, waits },
     shutdown,
     hasTokens: options.tokens !== undefined,
     freshKey: () => random.id(),
@@ -131,7 +132,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   };
   const close = async (): Promise<void> => {
     await past.close();
-    for (const part of [source, events, metrics, caller]) part.close();
+    for (const part of [source, events, metrics, waits, caller]) part.close();
   };
   return { bus, clock, log, subjects, readReplica, events, counts, metrics, backend, shutdown, close };
 }

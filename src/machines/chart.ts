@@ -1,6 +1,8 @@
 /** A machine with the lookup tables that the driver needs, built once by `defineMachine`. */
-import type { AnyEventObject, AnyStateMachine } from 'xstate';
+import type { AnyEventObject, AnyStateMachine, AnyStateNode } from 'xstate';
 import { invalidFields, PROBLEMS_MAX } from '../domain/base/errors.ts';
+import { NAME_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
+import { sumOf } from '../lib/sum.ts';
 import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { StoredActor, PersistedState, StoredTimer } from './stored.ts';
 import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
@@ -74,6 +76,8 @@ export interface CompiledChart extends ChartSettings, MachineTables {
   readonly sources: Sources;
   /** How many microsteps one event may take in one actor. */
   readonly microstepsMax: number;
+  /** The paths of its active states always fit into a report. */
+  readonly areStatesReported: boolean;
 }
 
 /** About a tenth of a second, for which the agent does nothing else. XState's own default is no limit. */
@@ -86,11 +90,26 @@ export function chartOf(machine: AnyStateMachine, settings: ChartSettings): Comp
   if (problems.length > 0) throw invalidFields(problems.slice(0, PROBLEMS_MAX));
   const { maxIterations = Infinity } =
     (machine.config as { options?: { maxIterations?: number } }).options ?? {};
+  const tables = tablesOf(machine);
   return {
     ...settings,
-    ...tablesOf(machine),
+    ...tables,
+    areStatesReported:
+      activeLeavesMax(machine.root) <= STATES_MAX &&
+      [...tables.paths.keys()].every(({ length }) => length <= NAME_LENGTH_MAX),
     errors: [...settings.errors, ActorError, Cancelled],
     sources,
     microstepsMax: Number.isFinite(maxIterations) ? maxIterations + 1 : MICROSTEPS_MAX,
   };
+}
+
+/** How many leaf states in this one can be active together. */
+function activeLeavesMax({ type, states }: AnyStateNode): number {
+  const counts = Object.values(states).map(activeLeavesMax);
+  return type === 'parallel'
+    ? Math.max(
+        1,
+        sumOf(counts, (count) => count),
+      )
+    : Math.max(1, ...counts);
 }

@@ -22,7 +22,6 @@ import { atCall } from '../sdk/requests/stack.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt } from '../sdk/tasks/task.ts';
-import { untilAborted } from '../sdk/requests/awaiter.ts';
 import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
@@ -30,9 +29,9 @@ import type { CompiledChart } from './chart.ts';
 import { firstUnknown } from './known.ts';
 import { restoredSnapshot } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
-import { listeningMark, storedIn, untilInState } from './state-watch.ts';
+import { storedIn, untilInState } from './state-watch.ts';
 import { isStateValue, MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
-import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
+import { waitChecks, withinLimit, type WaitForOptions } from './wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
 import { marksOf, withMarks } from './sent-values.ts';
@@ -135,7 +134,7 @@ export interface InstanceHandle<
   request(event: Event, options?: RequestOptions<Input>): Promise<MachineInstanceSnapshot<Machine>>;
   /**
    * Gives the current snapshot, and then each stored one in order, until the instance has completed or was cancelled. If no task has
-   * the name yet, it waits for one. After a reconnect or an election it continues with the latest snapshot.
+   * the name yet, it waits for one. After an election or a long outage it continues with the latest snapshot.
    */
   subscribe(listener: InstanceObserver<Machine> | NonNullable<InstanceObserver<Machine>['next']>): {
     unsubscribe(): void;
@@ -144,9 +143,6 @@ export interface InstanceHandle<
   history(options?: HistoryOptions): Promise<InstanceHistory>;
 }
 
-/** Less than it takes to assign an instance and store its next state. */
-const JUST_SENT_MS = 1;
-
 export function instanceOf(
   chart: CompiledChart,
   definition: TaskType,
@@ -154,24 +150,7 @@ export function instanceOf(
   session: FleetSession,
 ): InstanceHandle {
   const { type, name } = handle;
-  const { root } = chart.machine;
-  const mayBeDone = (states: readonly string[]): boolean =>
-    states.every((path) => {
-      const node = chart.paths.get(path);
-      // A state of newer code may be final too.
-      return (
-        node === undefined || (node.type === 'final' && (node.parent === root || root.type === 'parallel'))
-      );
-    });
   const read = () => session.caller.ask('workflow', { type, name, value: MACHINE });
-  let sent: { readonly id: string; readonly at: number; readonly mark: number | null } | null = null;
-  /** The task whose answer to this handle's latest event cannot have passed unheard. */
-  const justSentTo = (): string | undefined => {
-    if (sent === null) return undefined;
-    // A large batch of receipts takes longer than `JUST_SENT_MS` to reach its callers.
-    const isListening = sent.mark !== null && sent.mark === listeningMark(session);
-    return isListening || session.clock.now() - sent.at < JUST_SENT_MS ? sent.id : undefined;
-  };
   const withChecked = async <Result>(
     event: unknown,
     send: (event: unknown) => Promise<Result>,
@@ -184,16 +163,10 @@ export function instanceOf(
     return send(withMarks({ json, marks, field: 'event' }, chart.errors));
   };
   const members: Omit<InstanceHandle, Exclude<keyof NamedHandle, 'send'>> = {
-    send: (event, options) =>
-      withChecked(event, async (checked) => {
-        const receipt = await handle.send(checked, options);
-        sent = { id: receipt.id, at: session.clock.now(), mark: listeningMark(session) };
-        return receipt;
-      }),
+    send: (event, options) => withChecked(event, (checked) => handle.send(checked, options)),
     request: async (event, options = {}) => {
       checkNames<RequestOptions>(options, { ...sendChecks, ...waitChecks });
       const { timeoutMs, signal, ...sending } = options;
-      signal?.throwIfAborted();
       const send = (): Promise<Followed> =>
         withChecked(event, (message) =>
           sendByName(session, definition, { type, name, message }, sending, (each) =>
@@ -210,7 +183,7 @@ export function instanceOf(
     snapshot: async () => {
       let answer = await read();
       while (storedIn(answer.value) === undefined) {
-        await untilInState(session, { type, name, paths: [], mayBeDone });
+        await untilInState(session, { type, name, paths: [], areStatesReported: true });
         answer = await read();
       }
       const { value: view, sequence } = answer;
@@ -229,10 +202,14 @@ export function instanceOf(
     },
     waitFor: async (state, options = {}) => {
       checkNames<WaitForOptions>(options, waitChecks);
-      const sentTo = justSentTo();
-      sent = null;
       const paths = pathsOf(chart.paths, state);
-      await untilInState(session, { type, name, paths, mayBeDone, sentTo, ...options });
+      await untilInState(session, {
+        type,
+        name,
+        paths,
+        areStatesReported: chart.areStatesReported,
+        ...options,
+      });
     },
   };
   // On Node 20, a spread with added fields takes several times as long.
@@ -245,18 +222,14 @@ async function request(
   send: () => Promise<Followed>,
   options: WaitForOptions,
 ): Promise<InstanceRecord> {
-  const isLimited = options.timeoutMs !== undefined || options.signal !== undefined;
-  const stop = isLimited ? new AbortController() : undefined;
   const text = (timeout: string): string =>
     `${title} did not take the event within ${timeout}; it is not withdrawn, and may be taken later`;
-  const limit = limitWait(session.clock, options, text, (error) => stop?.abort(error));
+  const taken = (signal?: AbortSignal): Promise<InstanceRecord> =>
+    send().then((receipt) => untilTaken(session.instances, receipt, signal));
   try {
-    const taken = send().then((receipt) => untilTaken(session.polling, receipt, stop?.signal));
-    return await session.wait(untilAborted(taken, stop?.signal));
+    return await session.wait(withinLimit(session.clock, options, text, taken));
   } catch (error) {
     throw error === options.signal?.reason ? error : atCall(error);
-  } finally {
-    limit.close();
   }
 }
 
@@ -289,7 +262,7 @@ function subscribe(
     }).catch((error: unknown) => logError('a listener of an instance threw', error));
   };
   const following = followSnapshots(
-    session.polling,
+    session.instances,
     { type, name },
     {
       onSnapshot: (stored) => {

@@ -2,8 +2,9 @@
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { fullDuration } from '../lib/duration.ts';
-import type { Clock, Subscription, TimerHandle } from '../ports.ts';
+import type { Clock, TimerHandle } from '../ports.ts';
 import { duration } from '../sdk/options/option-values.ts';
+import { untilAborted } from '../sdk/requests/awaiter.ts';
 
 export interface WaitForOptions {
   /** How long to wait before throwing `TIMEOUT`. Default: no limit. */
@@ -20,30 +21,34 @@ export const waitChecks = {
 /** A longer timer would fire early. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-/** Calls `fail` at the timeout or the abort, unless it is closed first. `timeoutText` gets the timeout, as in `5 s`. */
-export function limitWait(
+/**
+ * Settles like `wait`, unless the timeout or the abort comes first. `wait` then has its signal aborted; it gets none if nothing limits
+ * it. `timeoutText` gets the timeout, as in `5 s`.
+ */
+export function withinLimit<T>(
   clock: Clock,
   { timeoutMs = Infinity, signal }: WaitForOptions,
   timeoutText: (timeout: string) => string,
-  fail: (error: unknown) => void,
-): Subscription {
+  wait: (signal?: AbortSignal) => Promise<T>,
+): Promise<T> {
+  signal?.throwIfAborted();
+  if (timeoutMs === Infinity && signal === undefined) return wait();
+  const stop = new AbortController();
   // A simulation that skips idle time advances only the ledger's clock.
   const timers = clock.ledgerClock ?? clock;
   let timer: TimerHandle | null = null;
   const expireIn = (ms: number): void => {
     const expire = (): void => {
       if (ms > TIMER_MS_MAX) expireIn(ms - TIMER_MS_MAX);
-      else fail(new ConclaveError('TIMEOUT', timeoutText(fullDuration(timeoutMs))));
+      else stop.abort(new ConclaveError('TIMEOUT', timeoutText(fullDuration(timeoutMs))));
     };
     timer = timers.setTimeout(expire, Math.min(ms, TIMER_MS_MAX));
   };
-  const onAbort = (): void => fail(signal?.reason);
+  const onAbort = (): void => stop.abort(signal?.reason);
   signal?.addEventListener('abort', onAbort);
   if (timeoutMs !== Infinity) expireIn(timeoutMs);
-  return {
-    close: () => {
-      signal?.removeEventListener('abort', onAbort);
-      if (timer !== null) timers.clearTimeout(timer);
-    },
-  };
+  return untilAborted(wait(stop.signal), stop.signal).finally(() => {
+    signal?.removeEventListener('abort', onAbort);
+    if (timer !== null) timers.clearTimeout(timer);
+  });
 }

@@ -34,6 +34,8 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   deleteMany: forOperators,
   send: ({ send }) => (send.length === 0 ? null : sendTool(send)),
   workflow: { omitted: 'explain_task outlines it, and read_value reads a step' },
+  outcomeWaits: { omitted: 'wait_for_task waits for one task' },
+  instanceWaits: { omitted: 'explain_task shows the state of an instance' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },
   barrier: { omitted: 'only replicas need it' },

@@ -19,7 +19,8 @@ import { plainAwait } from './requests/awaiter.ts';
 
 export { lowerInSteps } from './fleet/lower-version.ts';
 export { openInstanceClient, type InstanceClient } from './instance-client.ts';
-export { decoded, untilTaken, type Polling } from './requests/instances.ts';
+export { decoded, untilTaken, type InstanceConnection } from './requests/instances.ts';
+export { Waits } from './requests/waits.ts';
 export { answered } from '../runtime/messaging/answered.ts';
 export { inSteps, type BulkOptions, type TaskSelection } from './fleet/bulk.ts';
 export type { Answer, Caller } from './requests/caller.ts';

@@ -80,8 +80,13 @@ import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
 
 /** Operations that have no `Fleet` method of their own name. */
 type WithoutMethod =
-  /** Task handles use it to wait. */
+  /** The handles of tasks and instances use them. */
   | 'outcomes'
+  | 'outcomeWaits'
+  | 'instanceWaits'
+  | 'instancePoll'
+  | 'instanceHistory'
+  | 'storedOutput'
   /** Only replicas need it. */
   | 'barrier'
   /** Offered as `elect`. */
@@ -89,11 +94,6 @@ type WithoutMethod =
   /** Offered as `limit` and `schedule` with null. */
   | 'removeLimit'
   | 'unschedule'
-  /** The handle of a machine's instance uses them. */
-  | 'instancePoll'
-  | 'instanceHistory'
-  /** A task handle's `output` uses it. */
-  | 'storedOutput'
   /** It cannot be undone, so only the command offers it. */
   | 'acceptLoss';
 

@@ -47,7 +47,11 @@ export async function openInstanceClient(
       const receipt = await ('id' in to
         ? sends.followed({ ...to, message, idempotencyKey: sending.idempotencyKey })
         : sendByName(session, null, { ...to, message }, sending, (outbound) => sends.followed(outbound)));
-      return present(instanceView(await untilTaken(session.polling, receipt)), 'state of task ', receipt.id);
+      return present(
+        instanceView(await untilTaken(session.instances, receipt)),
+        'state of task ',
+        receipt.id,
+      );
     },
     check: async (of) => {
       const { id, saved, totals } = await caller.call('workflow', { ...of, value: MACHINE, preview: 0 });
@@ -70,7 +74,7 @@ export async function openInstanceClient(
           ),
         );
       };
-      const following = followSnapshots(session.polling, of, { onSnapshot, onEnd });
+      const following = followSnapshots(session.instances, of, { onSnapshot, onEnd });
       return following;
     },
     history: (query) => readHistory(caller, query),

@@ -20,7 +20,7 @@ import { Trace, type TraceSink } from './engine/trace.ts';
 /** Captured at load, because fake timers such as Jest's may replace it. */
 const nextTick = process.nextTick.bind(process);
 
-/** No time is skipped for this long after a fault, so that a client whose long poll was lost has asked again. */
+/** No time is skipped for this long after a fault, so that a client whose push was lost has asked again. */
 const RECOVERY_MS = 10_000;
 const READ_MS = 100;
 /** A wait without a limit is deadlocked if nothing is due, and only heartbeats have been sent for this long. */

@@ -67,6 +67,7 @@ import {
 import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
+import { instanceSession, outcomeSession } from './messages/waits.ts';
 
 interface Messages {
   readonly asks: TSchema;
@@ -239,6 +240,8 @@ const withSharedSubject = {
     asks: InstancePollSchema,
     answers: Type.Union([SnapshotBatchSchema, MessageDeliverySchema]),
   },
+  outcomeWaits: { via: { subject: 'outcomes', field: 'session', is: 'present' }, ...outcomeSession },
+  instanceWaits: { via: { subject: 'workflow', field: 'session', is: 'present' }, ...instanceSession },
   instanceHistory: {
     via: { subject: 'workflow', field: 'history', is: 'present' },
     asks: InstanceHistoryQuerySchema,

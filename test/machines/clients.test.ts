@@ -55,26 +55,8 @@ function recorded(instance: Awaited<ReturnType<typeof start>>['instance']) {
 
 const upTo = (last: number): number[] => Array.from({ length: last + 1 }, (_, i) => i);
 
-test('waitFor after send reads nothing, however long a client that listens has been busy in between', async () => {
-  const { fleet, instance, world, pass } = await start();
-  const idle = fleet.named(counter, 'two');
-  await idle.request(add, { orStart: null });
-  const listening = idle.waitFor('busy');
-  await pass(100);
-  await instance.send({ type: 'work' });
-  const publish = vi.spyOn(world.broker, 'publish');
-  const { clock } = world.host('client-1').ports('default');
-  const later = vi.spyOn(clock, 'now').mockReturnValueOnce(clock.now() + 20);
-  const reached = instance.waitFor('busy');
-  later.mockRestore();
-  await reached;
-  expect(publish.mock.calls.filter(([, { subject }]) => subject.endsWith('.api.workflow'))).toEqual([]);
-  await idle.send({ type: 'work' });
-  await listening;
-});
-
 describe('request', () => {
-  test('sends its only poll before the message is stored', async () => {
+  test('sends its only wait before the message is stored', async () => {
     const { instance, world } = await start();
     const publish = vi.spyOn(world.broker, 'publish');
     expect((await instance.request(add)).context.n).toBe(1);

@@ -1,6 +1,6 @@
 /** Machines in a simulated fleet, through the public API. */
 import { createRequire } from 'node:module';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { assign, createMachine, emit, sendTo, setup } from 'xstate';
 import { z } from 'zod';
 import { defineTask, type TaskHandler } from '../../src/index.ts';
@@ -271,30 +271,11 @@ describe('waitFor', () => {
     await expect(instance.waitFor('c')).rejects.toMatchObject({ code: 'ALREADY_ENDED' });
   });
 
-  test('right after a send, it needs no read, unless the event of the new state is lost', async () => {
+  test('needs no public event', async () => {
     const { instance, world } = await started();
-    world.broker.mute('ada', 'conclave.default.api.workflow', 'lost');
-    await instance.send({ type: 'go' });
-    await instance.waitFor('c', { timeoutMs: 5_000 });
-    world.broker.mute('ada', 'conclave.default.api.workflow', null);
     world.broker.mute('client-1', 'conclave.default.event.task.saved', 'lost');
-    await instance.send({ type: 'ignored' });
-    await expect(instance.waitFor('c', { timeoutMs: 5_000 })).resolves.toBeUndefined();
-  });
-
-  test('a client that hears stored states does not read an instance whose agent is merely slow', async () => {
-    const { instance, fleet, world, pass } = await started();
-    const listening = instance.waitFor('z');
-    await instance.send({ type: 'ignored' });
-    await pass(100);
-    await fleet.pause('type:thing');
-    const requests = vi.spyOn(world.host('client-1').ports('default').bus, 'request');
-    await instance.send({ type: 'end' });
-    const waiting = instance.waitFor('z');
-    await pass(600);
-    expect(requests.mock.calls.map(([{ subject }]) => subject)).toEqual(['conclave.default.api.send']);
-    await fleet.resume('type:thing');
-    await Promise.all([listening, waiting]);
+    await instance.send({ type: 'go' });
+    await expect(instance.waitFor('c', { timeoutMs: 200 })).resolves.toBeUndefined();
   });
 
   test('finds a state whose event was lost', async () => {

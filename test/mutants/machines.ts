@@ -37,8 +37,8 @@ export const machines: readonly Mutant[] = [
   {
     rule: 'machines, clients',
     breaks: 'waitFor takes a stored state that lacks the sent event',
-    file: 'src/machines/state-watch.ts',
-    find: '(lastRead ?? 0) >= this.#message',
+    file: 'src/runtime/leader/waits/state-waits.ts',
+    find: '!durable.mailbox.has(wanted.message)',
     replace: 'true',
     tests: of('machines/clients'),
   },

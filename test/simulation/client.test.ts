@@ -83,12 +83,12 @@ test.each(kinds.flatMap((kind) => refusals.map((code) => ({ kind, code }))))(
   },
 );
 
-test('a pending wait fails when a later poll is permanently refused', async () => {
+test('a pending wait fails when a later request is permanently refused', async () => {
   const played = play();
   let isRefused = false;
   played.serve('outcomes', (message) => {
     if (isRefused) refuse(message, problem('FORBIDDEN', 'not any more'), mark);
-    else answer(message, { outcomes: [{ id: 't', status: 'running', agent: 'a', attempt: 1 }] }, mark);
+    else played.world.after(1_000, () => answer(message, { epoch: 'e', numbers: [], results: [] }, mark));
   });
   const ended = played.fleet.handle('t').outcome();
   played.world.runFor(5_000);
@@ -106,7 +106,11 @@ test('a wait survives temporary refusals and timeouts', async () => {
     else
       answer(
         message,
-        { outcomes: [{ id: 't', status: 'completed', result: 7, agent: 'a', attempt: 1 }] },
+        {
+          epoch: 'e',
+          numbers: [1],
+          results: [{ id: 't', status: 'completed', result: 7, agent: 'a', attempt: 1 }],
+        },
         mark,
       );
   });

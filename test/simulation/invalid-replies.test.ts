@@ -260,9 +260,9 @@ test('a malformed event is skipped and counted, with bounded logging', async () 
 test('a task event without an outcome does not settle a wait', async () => {
   const { world, client, mouth } = clientOf();
   const outcome = { id: 't', status: 'completed', result: 'real', agent: 'a', attempt: 1 };
-  let answered: object | null = { ...outcome, status: 'pending' };
+  let hasEnded = false;
   mouth.subscribe(subjects.api('outcomes'), (message) => {
-    say(message, { body: { outcomes: [answered] } });
+    if (hasEnded) say(message, { body: { epoch: 'e', numbers: [1], results: [outcome] } });
   });
   const result = client.handle('t').result();
   await world.advance(100);
@@ -278,7 +278,7 @@ test('a task event without an outcome does not settle a wait', async () => {
       headers: json,
     });
   await world.advance(100);
-  answered = outcome;
+  hasEnded = true;
   expect(await world.settle(result)).toBe('real');
 });
 

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Settings } from '../../src/domain/settings/settings.ts';
 import { WAITER_GRACE_MS } from '../../src/runtime/leader/dispatch/awaited-results.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
+import { FleetSession } from '../../src/sdk/fleet/session.ts';
 import { Stage } from './behaviours/stage.ts';
 
 const keptBytesMax = 1_500_000;
@@ -144,7 +145,10 @@ test('a result stays if its reply waited so long for the commit that the client 
   };
   stage.join({ a: { handlers: { slow, ping: () => 1 } } });
   await stage.led('a');
-  const result = (await stage.ask(stage.client.submit({ type: 'slow', delayMs: 1_000 }))).result();
+  const { id } = await stage.ask(stage.client.submit({ type: 'slow', delayMs: 1_000 }));
+  // Long polls, as a client of an earlier release sends them, have no acknowledgement.
+  const { name } = stage.fleet;
+  const outcome = new FleetSession(client.ports(name), name, {}).awaiting.outcomes.wait(id);
   await stage.until('the completion is held', () => isHeld);
   // The second long poll finds the task completed, but not yet committed.
   await stage.run(700);
@@ -155,6 +159,6 @@ test('a result stays if its reply waited so long for the commit that the client 
   await stage.ask(stage.fleet.client('other').submitMany(pings));
   await stage.until('others are dropped', () => stage.ledger.counts.tasksDropped > 10);
   client.heal();
-  expect(await stage.ask(result)).toBe('kept');
+  expect(await stage.ask(outcome)).toMatchObject({ result: '"kept"' });
   stage.over();
 });

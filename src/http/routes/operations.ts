@@ -35,6 +35,8 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   outcomes: { omitted: 'clients read the task or follow the event stream' },
   send: [addSend, addRequests],
   workflow: [addWorkflow],
+  outcomeWaits: { omitted: 'clients read the task or follow the event stream' },
+  instanceWaits: { omitted: 'a request to an instance uses it' },
   instancePoll: { omitted: 'the stream of snapshots follows the replica of this server' },
   instanceHistory: [addInstanceHistory],
   storedOutput: { omitted: 'the output routes read it from the replica of this server' },

@@ -172,16 +172,16 @@ async function requestSnapshot(
   outgoing: MessageRequest,
   timeoutMs = SNAPSHOT_WAIT_MS,
 ): Promise<object> {
-  const { polling, shutdown, reads } = backend;
+  const { instanceConnection, shutdown, reads } = backend;
   const stop = new AbortController();
   const giveUp = (): void => stop.abort();
-  const timer = polling.clock.setTimeout(giveUp, timeoutMs);
+  const timer = instanceConnection.clock.setTimeout(giveUp, timeoutMs);
   const closing = shutdown.onBegin(giveUp);
   reply.raw.once('close', giveUp);
   if (shutdown.hasBegun) giveUp();
   try {
     const answer = await store(backend, { request, reply }, { ...outgoing, isFollowed: true });
-    const snapshot = await untilTaken(polling, answer, stop.signal).catch((error: unknown) => {
+    const snapshot = await untilTaken(instanceConnection, answer, stop.signal).catch((error: unknown) => {
       if (error === stop.signal.reason) return null;
       throw error;
     });
@@ -189,7 +189,7 @@ async function requestSnapshot(
     if (view === null) return stored(backend, reply.code(202), answer);
     return reads.answer(reply.header(SEQUENCE_HEADER, String(view.sequence)), shapes.instance.outward(view));
   } finally {
-    polling.clock.clearTimeout(timer);
+    instanceConnection.clock.clearTimeout(timer);
     closing.close();
   }
 }

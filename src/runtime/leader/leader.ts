@@ -19,7 +19,6 @@ import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch/dispatch.ts';
 import { OwnStarts } from './own-starts.ts';
 import { Feed } from './dispatch/feed.ts';
-import { InstancePolls } from './dispatch/instance-polls.ts';
 import { reachableFormat } from '../../domain/formats/format.ts';
 import { FormatWatch } from './watches/format-watch.ts';
 import { LedgerWatch } from './watches/ledger-watch.ts';
@@ -32,7 +31,7 @@ import { ListIndex } from './list-index.ts';
 import { leaderQueries } from './leader-queries.ts';
 import { RequestQueue, type Phase } from './requests/request-queue.ts';
 import { LeaderRetention } from './watches/retention.ts';
-import { OutcomePolls } from './dispatch/outcome-polls.ts';
+import { ClientWaits } from './waits/client-waits.ts';
 import { workHealthOf, type WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
 import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
@@ -47,14 +46,13 @@ export class Leader {
   readonly options: LeaderOptions;
   readonly committer: Committer;
   readonly dispatch: Dispatch;
-  readonly instancePolls: InstancePolls;
   readonly liveness: Liveness;
   readonly directives: Directives;
   readonly placement: Placement;
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
   readonly room: LeaderRoom;
-  readonly waits: OutcomePolls;
+  readonly waits: ClientWaits;
   readonly workHealth: WorkHealth;
   readonly values: LeaderValues = new LeaderValues(this);
   /** Queries over the speculative state, including uncommitted entries. */
@@ -81,8 +79,7 @@ export class Leader {
       onCommitted: (entry, sequence) => this.#committed(entry, sequence),
       onOutcome: options.onOver,
     });
-    const requestQueue = (this.requestQueue = new RequestQueue(this));
-    this.instancePolls = new InstancePolls({ ...options, state, requestQueue });
+    this.requestQueue = new RequestQueue(this);
     this.room = new LeaderRoom(this);
     this.directives = new Directives({
       ...options,
@@ -104,10 +101,11 @@ export class Leader {
     this.#ledgerWatch = new LedgerWatch({ ...options, onClock: this.#serverClock.record });
     this.#formatWatch = new FormatWatch(this);
     this.retention = new LeaderRetention(this);
+    this.waits = new ClientWaits(this, state, this.retention.awaited);
     this.#alarm = new Alarm({
       ...options,
       state,
-      isAwaited: this.retention.awaited.has,
+      isAwaited: this.waits.isAwaited,
       openAt: () => this.committer.at,
       onRing: () => this.#runTimers(),
     });
@@ -122,7 +120,6 @@ export class Leader {
       onHigherTerm: () => this.verify(),
     });
     this.#feed = new Feed({ ...options, state });
-    this.waits = new OutcomePolls({ ...options, state, requestQueue, retention: this.retention });
     this.dispatch.flush();
     this.#alarm.set();
     this.committer.poke();
@@ -186,7 +183,7 @@ export class Leader {
       versionsOf: announcedVersions(roster),
       emit: (event) => this.committer.emit(event),
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
-      isAwaited: this.retention.awaited.has,
+      isAwaited: this.waits.isAwaited,
       roomQueue: this.room.queue,
       idleBacklog: () => this.values.idleBacklog,
       refusalOfNew: () => {
@@ -256,7 +253,6 @@ export class Leader {
     this.committer.stop();
     this.dispatch.stop();
     this.waits.stop();
-    this.instancePolls.stop();
     this.#members.close();
     this.directives.close();
     this.#ledgerWatch.close();
@@ -284,7 +280,7 @@ export class Leader {
     this.retention.observe(event);
     this.room.queue.observe(event);
     this.workHealth.observe(event);
-    this.instancePolls.logs.observe(event);
+    this.waits.instances.observe(event);
     this.values.observe(event);
     this.#ownStarts.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
@@ -294,7 +290,6 @@ export class Leader {
   #committed(entry: Entry, sequence: number): void {
     for (const event of entry.events) {
       this.dispatch.observe(event, sequence);
-      this.waits.observe(event, entry.at);
       this.room.committed(event);
       if (event.type === 'member.joined') this.directives.joined(event.id);
       if (event.type === 'format.raised')
@@ -303,7 +298,7 @@ export class Leader {
         this.#members.forget(event.id);
     }
     this.dispatch.flush();
-    this.waits.flush();
+    this.waits.committed(entry);
     this.#feed.publish(entry, sequence);
     this.#ledgerWatch.written();
     this.values.committed();
@@ -321,7 +316,7 @@ export class Leader {
 
   #seal(): void {
     this.#place();
-    this.instancePolls.logs.flush();
+    this.waits.sealed();
   }
 
   #place(): void {

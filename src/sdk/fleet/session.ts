@@ -13,7 +13,8 @@ import type { RequestDefaults } from '../requests/request-defaults.ts';
 import { Submits } from '../requests/submits.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
-import type { Polling } from '../requests/instances.ts';
+import type { InstanceConnection } from '../requests/instances.ts';
+import { Waits } from '../requests/waits.ts';
 import { Sends } from '../requests/sends.ts';
 
 export interface FleetOptions {
@@ -45,6 +46,8 @@ export class FleetSession {
   readonly caller: Caller;
   readonly submits: Submits;
   readonly sends: Sends;
+  readonly outcomes: Waits<'outcomeWaits'>;
+  readonly instances: InstanceConnection;
   readonly awaiting: OutcomePoller;
   readonly dependencies: Dependencies;
   readonly #closeListeners: ((why: Problem) => void)[] = [];
@@ -78,17 +81,15 @@ export class FleetSession {
       if (status === 'closed') this.close(problem('CLOSED', 'the connection to NATS was closed'));
     });
     this.submits = new Submits({ clock, random, caller: this.caller });
-    this.sends = new Sends({ clock, random, caller: this.caller });
+    this.outcomes = new Waits('outcomeWaits', this.caller, ports);
+    this.instances = { clock, caller: this.caller, waits: new Waits('instanceWaits', this.caller, ports) };
+    this.sends = new Sends({ ...this.instances, random });
     this.awaiting = pollOutcomes({
       clock,
       wait: this.wait,
       caller: this.caller,
       onItems: (kind, listen) => this.onItems(kind, listen),
     });
-  }
-
-  get polling(): Polling {
-    return { caller: this.caller, clock: this.clock, bus: this.dependencies.bus };
   }
 
   /** Throws the reason for closing, if the session is closed. */
@@ -110,6 +111,8 @@ export class FleetSession {
   close(why: Problem): void {
     if (this.#end !== null) return;
     this.#end = why;
+    this.outcomes.close(why);
+    this.instances.waits.close(why);
     this.caller.close(why);
     this.submits.close(why);
     this.sends.close(why);

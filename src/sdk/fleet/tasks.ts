@@ -42,7 +42,9 @@ export function taskHandle<Result>(
   const outcome = async (options?: ResultOptions): Promise<TaskOutcome<Result>> => {
     const signal = signalIn(options);
     try {
-      const view = await outcomes.wait(id, signal);
+      const view =
+        (await session.wait(session.outcomes.until<EndedView>({ id }, signal))) ??
+        (await outcomes.wait(id, signal));
       const ended = view.resultPreview === undefined ? view : await withResult(session, view, signal);
       const schema = type?.result ?? null;
       return schema === null

@@ -172,6 +172,18 @@ export class Caller {
     }
   }
 
+  /** The term of the leader that has answered last, or 0. */
+  get term(): number {
+    return this.#term;
+  }
+
+  /** Sends a request once, and expects no reply. */
+  tell<V extends OperationName>(operation: V, body: RequestBody<V>): void {
+    const { ports, subjects } = this.#options;
+    const subject = subjects.api(subjectOf(operation));
+    ports.bus.publish({ subject, data: encode(body, 'columns'), headers: contentType });
+  }
+
   /** The value of the leader's answer. Throws what `ask` throws. */
   async call<V extends OperationName>(
     operation: V,

@@ -1,12 +1,12 @@
 /**
  * A client's waits for the snapshots of an instance. They need no code of its machine, so the SDK, the HTTP server and the command
- * share them. Each is a long poll of the leader, which is repeated through elections and outages.
+ * share them. They go into the client's session, or are long polls under a leader of release 0.4.0.
  */
 import { explainOlderPoll } from '../../compat/older-leader.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
-import type { Bus, Clock, Subscription, TimerHandle } from '../../ports.ts';
+import type { Clock, Subscription } from '../../ports.ts';
 import {
   isLast,
   isReadableState,
@@ -15,38 +15,31 @@ import {
   type SnapshotBatch,
   type InstanceRecord,
 } from '../../wire/messages/instances.ts';
-import type { RequestBody, Sendable } from '../../wire/operations.ts';
+import type { Sendable } from '../../wire/operations.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
-import { isFinal } from './pending-results.ts';
-import { plainAwait } from './awaiter.ts';
+import { plainAwait, untilAborted } from './awaiter.ts';
+import type { PendingWait, Waits } from './waits.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import { withLargeState, type ValueReader } from './large-values.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
 
-/** What a poll needs of a connection. */
-export interface Polling {
+/** What a wait for an instance needs of a connection. */
+export interface InstanceConnection {
   readonly caller: Caller;
-  readonly bus: Pick<Bus, 'onStatus'>;
   readonly clock: Clock;
+  readonly waits: Waits<'instanceWaits'>;
 }
 
 const POLL_WAIT_MS = 5_000;
-/** Delay after a failed poll. */
+/** Delay after a failed request. */
 const RETRY_MS = 1_000;
 const asking: AskOptions = { timeoutMs: 60_000, heldMs: POLL_WAIT_MS, wait: plainAwait };
 
 /** The receipt of a message whose sender waits for the snapshot. */
 export interface Followed extends Pick<ReceiptView, 'id' | 'number'> {
-  readonly firstPoll?: Promise<MessageDelivery | null> | undefined;
-}
-
-/** Asks what becomes of the message that has just been sent with this request key. Resolves with null after any error. */
-export function pollForSent(caller: Pick<Caller, 'call'>, key: string): Promise<MessageDelivery | null> {
-  return caller.call('instancePoll', { sent: key, waitMs: POLL_WAIT_MS }, asking).then(
-    (reply: unknown) => reply as MessageDelivery,
-    () => null,
-  );
+  /** The wait that left together with the message. Its result is null after any error. */
+  readonly earlyWait?: PendingWait<MessageDelivery> | undefined;
 }
 
 /**
@@ -54,30 +47,19 @@ export function pollForSent(caller: Pick<Caller, 'call'>, key: string): Promise<
  * without it, `INVALID` if it was dropped, `CONFLICT` if the task is no instance, or the signal's reason.
  */
 export async function untilTaken(
-  client: Polling,
-  { id, number, firstPoll }: Followed,
+  client: InstanceConnection,
+  { id, number, earlyWait }: Followed,
   signal?: AbortSignal,
 ): Promise<InstanceRecord> {
-  let latest: MessageDelivery = { id, number, status: 'waiting' };
-  signal?.throwIfAborted();
-  await new Promise<void>((resolve, reject) => {
-    const end = (settle: () => void): void => {
-      poll.close();
-      signal?.removeEventListener('abort', onAbort);
-      settle();
-    };
-    const onAbort = (): void => end(() => reject(signal?.reason as Error));
-    const poll = repeatPoll<MessageDelivery>(client, {
-      firstPoll,
-      query: () => ({ id: latest.id, message: latest.number }),
-      onReply: (delivery) => {
-        latest = delivery;
-        if (delivery.status !== 'waiting') end(resolve);
-      },
-      onError: (error) => end(() => reject(error)),
-    });
-    signal?.addEventListener('abort', onAbort);
-  });
+  let early = earlyWait && (await untilAborted(earlyWait.result, signal, () => earlyWait.close()));
+  if (early && hasLargeValues(early)) early = await withLargeStates(client.caller, early).catch(() => null);
+  let latest: MessageDelivery = early ?? { id, number, status: 'waiting' };
+  while (latest.status === 'waiting')
+    latest = await nextResult<MessageDelivery>(
+      client,
+      () => ({ id: latest.id, message: latest.number }),
+      signal,
+    );
   return snapshotIn(latest);
 }
 
@@ -112,33 +94,35 @@ interface SnapshotListener {
 
 /** Gives the current snapshot and each later one. A name without a task stands for the next task that gets it. */
 export function followSnapshots(
-  client: Polling,
+  client: InstanceConnection,
   first: Pick<InstancePoll, 'id' | 'type' | 'name'>,
   { onSnapshot, onEnd }: SnapshotListener,
 ): Subscription {
   let address = first;
   let after: string | undefined;
   let last: InstanceRecord | undefined;
-  let isOpen = true;
-  const close = (): void => {
-    isOpen = false;
-    poll.close();
-  };
+  const stop = new AbortController();
+  const close = (): void => stop.abort();
+  const isOpen = (): boolean => !stop.signal.aborted;
   const give = (snapshot: InstanceRecord): void => {
     const { id, status, state } = snapshot;
     [address, last] = [{ id }, snapshot];
     if (state !== undefined || isOneOf(endStatuses, status)) onSnapshot(decoded(snapshot));
-    if (!isOpen || !isLast(snapshot)) return;
+    if (!isOpen() || !isLast(snapshot)) return;
     close();
     onEnd();
   };
-  const poll = repeatPoll<SnapshotBatch>(client, {
-    query: (isAfterOutage) => ({ ...address, after: (after = isAfterOutage ? undefined : after) }),
-    onReply: ({ snapshots, isCurrent, cursor }) => {
+  // After a failure, the next snapshot may be one whose large state has been replaced, so the current one takes its place.
+  const query: Query = (hasFailed) => ({ ...address, after: hasFailed ? undefined : after });
+  const follow = async (): Promise<void> => {
+    while (isOpen()) {
+      const { snapshots, isCurrent, cursor } = await nextResult<SnapshotBatch>(client, query, stop.signal);
       after = cursor;
-      for (const each of snapshots) if (isOpen && !(isCurrent && isSame(last, each))) give(each);
-    },
-    onError: onEnd,
+      for (const each of snapshots) if (isOpen() && !(isCurrent && isSame(last, each))) give(each);
+    }
+  };
+  follow().catch((error: unknown) => {
+    if (isOpen()) onEnd(error as ConclaveError);
   });
   return { close };
 }
@@ -166,71 +150,68 @@ export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery
   });
 }
 
-/** The reply to a poll with the texts of its large values. */
-function withLargeStates(
-  caller: Caller,
-  reply: Partial<SnapshotBatch & MessageDelivery>,
-): object | Promise<object> {
-  const { snapshot, snapshots = snapshot === undefined ? [] : [snapshot] } = reply;
-  if (snapshots.every(({ largeState, largeResult }) => (largeState ?? largeResult) === undefined))
-    return reply;
-  const reader: ValueReader = { readValue: (address) => caller.readValue(address, {}, asking) };
-  return Promise.all(snapshots.map((each) => withLargeState(reader, each))).then(
-    (whole) => (snapshot === undefined ? { ...reply, snapshots: whole } : { ...reply, snapshot: whole[0] }),
-    (error: unknown) => {
-      // The next poll gets the state that has replaced it.
-      const { code, message } = problemOf(error);
-      throw code === 'CONFLICT' ? new ConclaveError('TIMEOUT', message) : error;
-    },
-  );
-}
+type SnapshotResult = Partial<SnapshotBatch & MessageDelivery>;
+type Query = (hasFailed: boolean) => Sendable<Omit<InstancePoll, 'waitMs'>>;
 
-interface Poller<Reply> {
-  /** A poll that is already under way. It resolves with null if it has failed. */
-  readonly firstPoll?: Promise<Reply | null> | undefined;
-  readonly query: (isAfterOutage: boolean) => Omit<RequestBody<'instancePoll'>, 'waitMs'>;
-  readonly onReply: (reply: Reply) => void;
-  /** Gets an error that no retry can mend. The polling has ended. */
-  readonly onError: (error: ConclaveError) => void;
-}
-
-/** Polls until it is closed. A reconnect starts a new poll at once, since the reply to the open one may be lost. */
-function repeatPoll<Reply>({ caller, bus, clock }: Polling, poller: Poller<Reply>): Subscription {
-  /** Counts the polls. The reply to any but the latest is ignored. */
-  let latest = 0;
-  let pause: TimerHandle | null = null;
-  const abandon = (): number => {
-    if (pause !== null) clock.clearTimeout(pause);
-    pause = null;
-    return (latest += 1);
-  };
-  const close = (): void => {
-    abandon();
-    statuses.close();
-  };
-  const ask = (isAfterOutage: boolean, begun?: Promise<unknown>): void => {
-    const own = abandon();
-    const replied =
-      begun ?? caller.call('instancePoll', { ...poller.query(isAfterOutage), waitMs: POLL_WAIT_MS }, asking);
-    replied
-      .then((reply) => reply && withLargeStates(caller, reply))
-      .then(
-        (reply) => {
-          if (own === latest && reply !== null) poller.onReply(reply as Reply);
-          if (own === latest) ask(false);
-        },
-        (error: unknown) => {
-          if (own !== latest) return;
-          if (isFinal(error)) {
-            close();
-            poller.onError(explainOlderPoll(error) as ConclaveError);
-          } else pause = clock.setTimeout(() => ask(true), RETRY_MS);
-        },
-      );
-  };
-  const statuses = bus.onStatus((status) => {
-    if (status === 'online') ask(true);
+/** The result of one wait, with its large values. That of a long poll may say that nothing has happened. */
+function nextResult<Result extends SnapshotResult>(
+  { caller, clock, waits }: InstanceConnection,
+  query: Query,
+  signal: AbortSignal | undefined,
+): Promise<Result> {
+  const poll = (asked: ReturnType<Query>): Promise<unknown> =>
+    caller.call('instancePoll', { ...asked, waitMs: POLL_WAIT_MS }, asking).catch((error: unknown) => {
+      throw explainOlderPoll(error);
+    });
+  return persistently(clock, signal, async (hasFailed) => {
+    const asked = query(hasFailed);
+    const result =
+      (await waits.until<Result>(asked, signal)) ?? ((await untilAborted(poll(asked), signal)) as Result);
+    return hasLargeValues(result) ? untilAborted(withLargeStates(caller, result), signal) : result;
   });
-  ask(false, poller.firstPoll);
-  return { close };
+}
+
+/** Repeats `ask` until it succeeds, throws an error that no retry can mend, or the signal is aborted. */
+export async function persistently<T>(
+  clock: Clock,
+  signal: AbortSignal | undefined,
+  ask: (hasFailed: boolean) => Promise<T>,
+): Promise<T> {
+  for (let hasFailed = false; ; hasFailed = true) {
+    signal?.throwIfAborted();
+    try {
+      return await ask(hasFailed);
+    } catch (error) {
+      if (!(error instanceof ConclaveError && error.isRetryable) || signal?.aborted === true) throw error;
+    }
+    await new Promise<void>((resolve) => {
+      clock.setTimeout(resolve, RETRY_MS);
+    });
+  }
+}
+
+function snapshotsIn({ snapshot, snapshots = [] }: SnapshotResult): readonly InstanceRecord[] {
+  return snapshot === undefined ? snapshots : [snapshot];
+}
+
+function hasLargeValues(result: SnapshotResult): boolean {
+  return snapshotsIn(result).some(({ largeState, largeResult }) => (largeState ?? largeResult) !== undefined);
+}
+
+/** The result with the texts of its large values. */
+async function withLargeStates<Result extends SnapshotResult>(
+  caller: Caller,
+  result: Result,
+): Promise<Result> {
+  const reader: ValueReader = { readValue: (address) => caller.readValue(address, {}, asking) };
+  try {
+    const whole = await Promise.all(snapshotsIn(result).map((each) => withLargeState(reader, each)));
+    return result.snapshot === undefined
+      ? { ...result, snapshots: whole }
+      : { ...result, snapshot: whole[0] };
+  } catch (error) {
+    // The next wait gets the state that has replaced it.
+    const { code, message } = problemOf(error);
+    throw code === 'CONFLICT' ? new ConclaveError('TIMEOUT', message) : error;
+  }
 }

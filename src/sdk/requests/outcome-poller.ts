@@ -1,4 +1,4 @@
-/** A client's pending waits for task assignments, task outcomes and proposal decisions. */
+/** Polls for the assignments of tasks and the decisions of proposals, and for the outcomes that a wait session has refused. */
 import type { EndStatus } from '../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import { ConclaveError, type Problem } from '../../domain/base/errors.ts';

@@ -2,30 +2,53 @@
 import { ConclaveError, invalidField, type Problem } from '../../domain/base/errors.ts';
 import type { Sendable } from '../../wire/operations.ts';
 import type { SendMessage } from '../../wire/messages/send.ts';
+import { Timeout } from '../../runtime/messaging/timeout.ts';
 import { Batcher } from './batcher.ts';
-import type { AskOptions } from './caller.ts';
+import type { AskOptions, Caller } from './caller.ts';
 import { explainOlderPoll } from '../../compat/older-leader.ts';
-import type { SubmitsOptions } from './submits.ts';
+import type { Clock, Random } from '../../ports.ts';
+import type { MessageDelivery } from '../../wire/messages/instances.ts';
+import type { PendingWait, Waits } from './waits.ts';
 import type { Receipt } from '../tasks/task.ts';
-import { pollForSent, type Followed } from './instances.ts';
+import type { Followed } from './instances.ts';
 import { plainAwait } from './awaiter.ts';
 
-export type Outbound = Sendable<Omit<SendMessage, 'key' | 'isFollowed'>> & { readonly eventMarks?: string };
+export type Outbound = Sendable<Omit<SendMessage, 'key'>> & { readonly eventMarks?: string };
+
+interface SendsOptions {
+  readonly clock: Clock;
+  readonly random: Pick<Random, 'id'>;
+  readonly caller: Pick<Caller, 'ask'>;
+  readonly waits: Waits<'instanceWaits'>;
+}
+
+/** A message that is stored. */
+interface Stored {
+  readonly id: string;
+  readonly message: number;
+  /** The ledger sequence of its receipt. */
+  readonly since: number;
+  /** Identifies the turn of the event loop in which the receipt arrived. */
+  readonly turn: number;
+}
 
 /** A client remembers its latest message to at least this many addresses. */
 const REMEMBERED = 10_000;
 
 export class Sends {
-  readonly #options: SubmitsOptions;
-  readonly #batcher: Batcher<Outbound, Receipt>;
-  /** By task id and by `recipientOf`: the number of the latest stored message. The first map replaces the second when it is full. */
-  #numbers = new Map<string, number>();
-  #olderNumbers = new Map<string, number>();
+  readonly #options: SendsOptions;
+  readonly #batcher: Batcher<Outbound, Receipt & Followed>;
+  /** By task id and by `recipientOf`: the latest stored message. The first map replaces the second when it is full. */
+  #latest = new Map<string, Stored>();
+  #older = new Map<string, Stored>();
   #hasForgotten = false;
+  #turn = 0;
+  readonly #turnEnd: Timeout;
 
-  constructor(options: SubmitsOptions) {
+  constructor(options: SendsOptions) {
     this.#options = options;
-    this.#batcher = new Batcher<Outbound, Receipt>(
+    this.#turnEnd = new Timeout(options.clock);
+    this.#batcher = new Batcher<Outbound, Receipt & Followed>(
       options.clock,
       (messages, asking) => this.#send(messages, asking),
       recipientOf,
@@ -33,26 +56,20 @@ export class Sends {
   }
 
   /** Resolves when the message is stored. */
-  async one(outbound: Outbound): Promise<Receipt> {
-    if (outbound.message === undefined) throw invalidField('message', 'is required');
-    if (outbound.idempotencyKey === undefined) return await this.#batcher.add(outbound);
+  one(outbound: Outbound): Promise<Receipt> {
+    if (outbound.message === undefined) return Promise.reject(invalidField('message', 'is required'));
+    // A leader of release 0.4.0 follows only a message that comes alone.
+    const isAlone =
+      outbound.idempotencyKey !== undefined ||
+      (outbound.isFollowed === true && this.#options.waits.hasOlderLeader);
+    if (!isAlone) return this.#batcher.add(outbound);
     this.#batcher.flush();
-    return (await this.#send([outbound], { wait: plainAwait }))[0] as Receipt;
+    return this.#send([outbound], { wait: plainAwait }).then(([receipt]) => receipt as Receipt);
   }
 
-  /** Like `one`, but the leader keeps the recipient's snapshots for `untilTaken`, whose first poll leaves with the message. */
-  async followed(outbound: Outbound): Promise<Followed> {
-    const { caller, random } = this.#options;
-    this.#batcher.flush();
-    const body = { key: random.id(), isFollowed: true, ...outbound } as const;
-    const sent = caller.call('send', body, { wait: plainAwait });
-    // The leader does not remember the request key of a message that has an idempotency key.
-    const firstPoll = outbound.idempotencyKey === undefined ? pollForSent(caller, body.key) : undefined;
-    const receipt = (await sent.catch((error: unknown) => {
-      throw explainOlderPoll(error);
-    })) as Receipt;
-    this.#remember(outbound, receipt);
-    return { firstPoll, ...receipt };
+  /** Like `one`, for a sender that passes the receipt to `untilTaken`. */
+  followed(outbound: Outbound): Promise<Followed> {
+    return this.one({ isFollowed: true, ...outbound });
   }
 
   /**
@@ -61,39 +78,78 @@ export class Sends {
    */
   latestTo(task: { readonly id: string; readonly type: string; readonly name: string }): number | null {
     const { id, ...named } = task;
-    const isUnknown = this.#hasForgotten || this.#numberOf(recipientOf(named)) !== undefined;
-    return this.#numberOf(id) ?? (isUnknown ? null : 0);
+    const isUnknown = this.#hasForgotten || this.#latestOf(recipientOf(named)) !== undefined;
+    return this.#latestOf(id)?.message ?? (isUnknown ? null : 0);
+  }
+
+  /** This client's latest message to the holder of the name, if a receipt from it has arrived in this turn of the event loop. */
+  justStoredFor({ type, name }: { readonly type: string; readonly name: string }): Stored | null {
+    const stored = this.#latestOf(recipientOf({ type, name }));
+    return stored?.turn === this.#turn ? (this.#latestOf(stored.id) ?? null) : null;
   }
 
   close(why: Problem): void {
     this.#batcher.close(why);
   }
 
-  async #send(messages: readonly Outbound[], options: AskOptions): Promise<readonly Receipt[]> {
+  async #send(messages: readonly Outbound[], options: AskOptions): Promise<readonly (Receipt & Followed)[]> {
     const { caller, random } = this.#options;
+    const key = random.id();
     const body = messages.length === 1 ? (messages[0] as Outbound) : { messages };
-    const answer = await caller.call('send', { ...body, key: random.id() }, options);
-    const receipts = 'receipts' in answer ? answer.receipts : [answer];
-    if (receipts.length !== messages.length)
-      throw new ConclaveError(
-        'INTERNAL',
-        `the leader returned ${receipts.length} receipts for ${messages.length} messages`,
-      );
-    messages.forEach((each, i) => this.#remember(each, receipts[i] as Receipt));
-    return receipts;
-  }
-
-  #numberOf(address: string): number | undefined {
-    return this.#numbers.get(address) ?? this.#olderNumbers.get(address);
-  }
-
-  #remember(outbound: Outbound, { id, number }: Receipt): void {
-    if (this.#numbers.size >= REMEMBERED) {
-      this.#hasForgotten ||= this.#olderNumbers.size > 0;
-      [this.#numbers, this.#olderNumbers] = [new Map<string, number>(), this.#numbers];
+    const answered = caller.ask('send', { ...body, key }, options);
+    const earlyWaits = this.#earlyWaits(messages, key);
+    try {
+      const { value, sequence } = await answered;
+      const receipts = 'receipts' in value ? value.receipts : [value];
+      if (receipts.length !== messages.length)
+        throw new ConclaveError(
+          'INTERNAL',
+          `the leader returned ${receipts.length} receipts for ${messages.length} messages`,
+        );
+      if (!this.#turnEnd.isSet) this.#turnEnd.set(0, () => (this.#turn += 1));
+      return receipts.map((receipt, i) => {
+        const earlyWait = earlyWaits[i];
+        this.#remember(messages[i] as Outbound, receipt, sequence);
+        return earlyWait === undefined ? receipt : { earlyWait, ...receipt };
+      });
+    } catch (error) {
+      for (const wait of earlyWaits) wait?.close();
+      throw explainOlderPoll(error);
     }
-    const latest = Math.max(number, this.#numberOf(id) ?? 0);
-    this.#numbers.set(id, latest).set(recipientOf(outbound), latest);
+  }
+
+  /**
+   * Waits for the followed messages by their request key, right behind that request. Waiting for the receipts first would cost a round
+   * trip. The snapshots cannot come with the receipts, because whoever may send need not be allowed to read.
+   */
+  #earlyWaits(messages: readonly Outbound[], sent: string): (PendingWait<MessageDelivery> | undefined)[] {
+    const { waits } = this.#options;
+    const added = messages.map(({ isFollowed, idempotencyKey }, index) => {
+      // The leader does not remember the request key of a message that has an idempotency key.
+      if (isFollowed !== true || idempotencyKey !== undefined) return undefined;
+      const wait = waits.add<MessageDelivery>({ sent, index });
+      return { result: wait.result.catch(() => null), close: () => wait.close() };
+    });
+    if (added.some((wait) => wait !== undefined)) waits.flush();
+    return added;
+  }
+
+  #latestOf(address: string): Stored | undefined {
+    return this.#latest.get(address) ?? this.#older.get(address);
+  }
+
+  #remember(outbound: Outbound, { id, number }: Receipt, since: number): void {
+    if (this.#latest.size >= REMEMBERED) {
+      this.#hasForgotten ||= this.#older.size > 0;
+      [this.#latest, this.#older] = [new Map<string, Stored>(), this.#latest];
+    }
+    const stored = {
+      id,
+      message: Math.max(number, this.#latestOf(id)?.message ?? 0),
+      since,
+      turn: this.#turn,
+    };
+    this.#latest.set(id, stored).set(recipientOf(outbound), stored);
   }
 }
 

@@ -33,7 +33,17 @@ export const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 export const DEPTH_FORWARDED_MAX = 40;
 
 /** Fields of messages and entries that hold long lists of similar objects. */
-const lists = ['tasks', 'reports', 'assign', 'outcomes', 'events', 'messages', 'receipts'] as const;
+const lists = [
+  'tasks',
+  'reports',
+  'assign',
+  'outcomes',
+  'events',
+  'messages',
+  'receipts',
+  'waits',
+  'results',
+] as const;
 
 /** Decoded cells allowed even in a short message, since a value that all rows share takes no bytes per row. */
 const CELLS_MAX = 100_000;

@@ -36,9 +36,15 @@ const messageFields = {
   ...versionFields,
 };
 
+/** The sender will wait for the snapshot. The reply does not have it, since a user who may send need not be allowed to read. */
+const isFollowed = Type.Optional(Type.Literal(true));
+
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
-  messages: Type.Array(Closed({ ...messageFields, ...uploadFields }), { minItems: 1, maxItems: SENDS_MAX }),
+  messages: Type.Array(Closed({ ...messageFields, ...uploadFields, isFollowed }), {
+    minItems: 1,
+    maxItems: SENDS_MAX,
+  }),
   key,
 });
 
@@ -53,8 +59,7 @@ export const SendSchema = Closed({
         'a message to the same address with the same key is stored once, until the key window (1 h) after its recipient has ended',
     }),
   ),
-  /** The sender will poll for the snapshot. The reply does not have it, since a user who may send need not be allowed to read. */
-  isFollowed: Type.Optional(Type.Literal(true)),
+  isFollowed,
 });
 export type SendMessage = Static<typeof SendSchema>;
 

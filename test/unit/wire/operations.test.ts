@@ -21,6 +21,8 @@ test.each([
   ['retry', { type: 'scan' }, 'retryMany'],
   ['workflow', { id }, 'workflow'],
   ['workflow', { id, waitMs: 0 }, 'instancePoll'],
+  ['workflow', { session: 'a-session', request: 1 }, 'instanceWaits'],
+  ['outcomes', { session: 'a-session', request: 1 }, 'outcomeWaits'],
   ['workflow', { id, history: true }, 'instanceHistory'],
   ['workflow', { id, outputAfter: { attempt: 1, number: 0 } }, 'storedOutput'],
   ['limit', { name: '*', running: 1 }, 'limit'],

@@ -36,7 +36,7 @@ export class AwaitedResults {
   };
 
   /** The sender of `request` waits for these tasks. */
-  add(request: Incoming, ids: readonly TaskId[], waitMs: number): void {
+  add(request: Pick<Incoming, 'replyTo'>, ids: readonly TaskId[], waitMs: number): void {
     const client = clientOf(request);
     const own = [{ client, until: this.#clock.now() + waitMs + WAITER_GRACE_MS }];
     for (const asked of ids) {
@@ -84,6 +84,6 @@ export class AwaitedResults {
 }
 
 /** The reply subjects of one connection differ only in their last token. */
-function clientOf({ replyTo }: Incoming): string {
+function clientOf({ replyTo }: Pick<Incoming, 'replyTo'>): string {
   return replyTo?.slice(0, replyTo.lastIndexOf('.')) ?? '';
 }

@@ -92,7 +92,9 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
       unlessUnreadable(message, query, queries.workflow(query, fitting(limit))),
     )(leader, query, message);
   },
-  instancePoll: (leader, poll, message) => leader.instancePolls.add(message, poll),
+  outcomeWaits: ({ waits }, body, message) => waits.outcomeSessions.serve(message, body),
+  instanceWaits: ({ waits }, body, message) => waits.instanceSessions.serve(message, body),
+  instancePoll: ({ waits }, poll, message) => waits.longPolls.forInstance(message, poll),
   instanceHistory: list(({ queries }, query, limit) => queries.history(query, fitting(limit))),
   // JSON escapes the stored text once more, and a character takes up to three bytes.
   storedOutput: one(

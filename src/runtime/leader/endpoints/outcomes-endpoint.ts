@@ -1,9 +1,9 @@
 /** Answers a client that asks for the outcomes of tasks, at once or when one of them ends. */
-import { errorKinds, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
+import { errorOf, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import { isEnded, type Task } from '../../../domain/base/state.ts';
+import { isEnded } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
-import { bytesToRead, needsRead } from '../../../domain/base/stored-value.ts';
+import { bytesToRead } from '../../../domain/base/stored-value.ts';
 import { wasDropped } from '../../../domain/tasks/missing-task.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -13,8 +13,7 @@ import { answerFormat } from '../../messaging/respond.ts';
 import { outcomeView } from '../../reads/views/views.ts';
 import type { Leader } from '../leader.ts';
 import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
-
-const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
+import { withResult } from '../waits/outcome-waits.ts';
 
 /** With `waitMs`, waits up to that long for one of the tasks to end. Without it, returns their current status. */
 export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
@@ -27,8 +26,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
   const areAllShown = waitMs === null || asked.some(({ task }) => task === undefined);
   const shown = areAllShown ? asked : asked.filter(({ task }) => task !== undefined && isEnded(task));
   if (waitMs !== null && shown.length === 0 && ids.length > 0) {
-    if (waits.isFull) requestQueue.refuse(message, tooManyWait);
-    else waits.add(message, [...new Set(ids)], waitMs);
+    waits.longPolls.forOutcomes(message, [...new Set(ids)], waitMs);
     return;
   }
   const format = answerFormat(message);
@@ -50,7 +48,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
     for (const { id, task } of shown) {
       // The task may have continued while a result was being read.
       const latest = task === undefined ? undefined : (latestOf(state, id) ?? task);
-      const whole = latest === undefined ? undefined : withResult(leader, latest);
+      const whole = latest === undefined ? undefined : withResult(queries.cold, latest);
       if (whole !== undefined && 'code' in whole) {
         // A long poll may leave out a task whose result cannot be read now, so that the client still gets the other outcomes.
         if (areAllShown) throw errorOf(whole);
@@ -68,13 +66,4 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
     if ('value' in outcome) requestQueue.read(message, () => reply(outcome.value), areAllShown);
     else requestQueue.refuse(message, outcome.problem);
   });
-}
-
-/** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. One that cannot be read now gives the reason. */
-function withResult({ queries }: Leader, stored: Task): Task | Problem {
-  if (!needsRead(stored.result)) return stored;
-  const { task, problem: why } = queries.cold.shown(stored);
-  if (why === undefined) return task;
-  if (errorKinds[why.code].isRetryable) return why;
-  return { ...task, status: 'failed', result: undefined, error: { message: why.message, code: why.code } };
 }

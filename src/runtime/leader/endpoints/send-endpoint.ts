@@ -53,9 +53,12 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     bytes,
     decide: (context) => decideSend(context, request, messages),
     view: (receipts) => ('messages' in body ? { receipts } : receipts[0]),
-    ...('isFollowed' in body && {
-      onCommitted: ([receipt]) => leader.instancePolls.follow(receipt as MessageReceipt),
-    }),
+    onCommitted: (receipts) => {
+      const sent = 'messages' in body ? body.messages : [body];
+      receipts.forEach((receipt, i) => {
+        if (sent[i]?.isFollowed === true) leader.waits.instances.follow(receipt);
+      });
+    },
   });
 }
 

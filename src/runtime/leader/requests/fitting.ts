@@ -114,6 +114,6 @@ function withShortReasons<T extends Pick<ProposalView, 'ballots'>>(voted: T): T 
   return { ...voted, ballots };
 }
 
-function listBytesMax({ answerBytesMax }: Limit): number {
+export function listBytesMax({ answerBytesMax }: Limit): number {
   return Math.min(ANSWER_BYTES_MAX, answerBytesMax / 2);
 }

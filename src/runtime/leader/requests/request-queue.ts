@@ -62,6 +62,13 @@ export function entryBytesMaxOf(
   return Math.min(settings.entryBytesMax, bus.payloadBytesMax - bytesInEntry.entry);
 }
 
+export function answerTooLarge(bytes: number): Problem {
+  return problem(
+    'TOO_LARGE',
+    `the answer has ${bytes} bytes, too many for NATS: use the HTTP API, or raise max_payload`,
+  );
+}
+
 export class RequestQueue {
   readonly #leader: AnsweringLeader;
   /** Requests held during `settle`; null at other times. */
@@ -218,14 +225,7 @@ export class RequestQueue {
     const { length } = encoded.data;
     if (length <= this.limitFor(message).answerBytesMax)
       send(message, encoded, this.#leader.position, headers);
-    else
-      this.refuse(
-        message,
-        problem(
-          'TOO_LARGE',
-          `the answer has ${length} bytes, too many for NATS: use the HTTP API, or raise max_payload`,
-        ),
-      );
+    else this.refuse(message, answerTooLarge(length));
   }
 
   #wait(bytes: number, isFresh: boolean, run: () => void): void {

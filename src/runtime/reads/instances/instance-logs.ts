@@ -10,7 +10,6 @@ import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
-import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { isLargeValue, isStub, type JsonText, type StoredValue } from '../../../domain/base/stored-value.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
@@ -21,6 +20,7 @@ import type { MessageDelivery } from '../../../wire/messages/instances.ts';
 import {
   isChange,
   snapshotAfter,
+  snapshotBytes,
   snapshotOf,
   stateOf,
   type InstanceChange,
@@ -31,8 +31,6 @@ import {
 const SNAPSHOTS_KEPT_MS = 30_000;
 /** All logs together. The oldest snapshots go first. */
 const KEPT_BYTES_MAX = 67_108_864;
-/** A snapshot without its values, in memory or as JSON. */
-const SNAPSHOT_BYTES = 300;
 
 export type InstanceAddress = { readonly id: string } | { readonly type: string; readonly name: string };
 
@@ -186,8 +184,7 @@ export class InstanceLogs {
     if (snapshot === null) return;
     if (saved !== undefined) this.#forget(log.entries.splice(-1));
     const position = (this.#position += 1);
-    const { state, result, error } = snapshot;
-    const bytes = SNAPSHOT_BYTES + valueBytes(state) + valueBytes(result) + valueBytes(error);
+    const bytes = snapshotBytes(snapshot);
     log.entries.push({
       position,
       snapshot,

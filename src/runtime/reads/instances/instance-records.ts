@@ -4,6 +4,7 @@ import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { needsRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { baseOf } from '../../../domain/cold/bases.ts';
 import { digestsOf, type Segment } from '../../../domain/values/segments.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
@@ -75,6 +76,14 @@ export function encodedSnapshot(format: Format, snapshot: StoredInstanceRecord):
     ...(result !== undefined && { result: encodedFor(format, result) }),
     ...given({ largeState: largeIn(state), largeResult: largeIn(result) }),
   };
+}
+
+/** A snapshot without its values, in memory or as JSON. */
+const SNAPSHOT_BYTES = 300;
+
+/** Without what it has in the value stream. */
+export function snapshotBytes({ state, result, error }: StoredInstanceRecord): number {
+  return SNAPSHOT_BYTES + valueBytes(state) + valueBytes(result) + valueBytes(error);
 }
 
 export function stateOf(task: Task | undefined): StoredValue | undefined {

@@ -1,8 +1,9 @@
-/** When a leader answers those who wait for tasks to end. */
+/** When a leader answers a long poll for outcomes. */
 import { expect, it } from 'vitest';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Incoming } from '../../src/ports.ts';
-import { OutcomePolls } from '../../src/runtime/leader/dispatch/outcome-polls.ts';
+import { LongPolls } from '../../src/runtime/leader/waits/long-polls.ts';
+import { OutcomeWaits } from '../../src/runtime/leader/waits/outcome-waits.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { Harness } from './harness.ts';
 
@@ -17,14 +18,15 @@ function scene() {
     answers.push([subject, ...(value as { outcomes: { id: string }[] }).outcomes.map(({ id }) => id)]);
   };
   const { clock } = world.host('leader').ports('default');
-  const waits = new OutcomePolls({
-    retention: { awaited: { delivered: () => undefined } },
+  const outcomes = new OutcomeWaits(fleet.state, () => undefined);
+  const waits = new LongPolls({
+    awaited: { delivered: () => undefined },
     clock,
-    state: fleet.state,
+    outcomes,
     requestQueue: { answer, limitFor: () => ({ answerBytesMax: Infinity }) },
   });
   const ask = (subject: string, ids: TaskId[], waitMs = 1_000): void => {
-    waits.add(
+    waits.forOutcomes(
       { subject, data: new Uint8Array(0), headers: {}, replyTo: null, respond: () => true },
       ids,
       waitMs,
@@ -32,8 +34,7 @@ function scene() {
   };
   const end = (id: TaskId): void => {
     fleet.completed(id);
-    waits.observe(fleet.events().at(-1)!, fleet.at);
-    waits.flush();
+    outcomes.observe(fleet.events().at(-1)!, fleet.at);
   };
   return { world, waits, one, two, answers, ask, end };
 }

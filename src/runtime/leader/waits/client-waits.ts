@@ -1,0 +1,55 @@
+/** Everything that clients wait for in one term. Each subject has sessions of its own, so a result needs the right to that subject. */
+import type { Entry } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import type { InstanceWait } from '../../../wire/messages/waits.ts';
+import type { AwaitedResults } from '../dispatch/awaited-results.ts';
+import { InstanceWaits } from './instance-waits.ts';
+import { LongPolls } from './long-polls.ts';
+import { OutcomeWaits } from './outcome-waits.ts';
+import { WaitSessions, type SessionLeader } from './sessions.ts';
+
+export class ClientWaits {
+  readonly instances: InstanceWaits;
+  readonly outcomeSessions: WaitSessions<{ readonly id: string }>;
+  readonly instanceSessions: WaitSessions<InstanceWait>;
+  readonly longPolls: LongPolls;
+  readonly #outcomes: OutcomeWaits;
+  readonly #awaited: AwaitedResults;
+
+  constructor(leader: SessionLeader, state: FleetState, awaited: AwaitedResults) {
+    const { requestQueue, options } = leader;
+    const { clock, author } = options;
+    const outcomes = new OutcomeWaits(state, (id) => awaited.add({ replyTo: null }, [id], 0));
+    const instances = new InstanceWaits(clock, state, author.term);
+    this.#outcomes = outcomes;
+    this.#awaited = awaited;
+    this.instances = instances;
+    this.outcomeSessions = new WaitSessions(leader, ({ id }, waiter) => outcomes.open(id as TaskId, waiter));
+    this.instanceSessions = new WaitSessions(leader, (wait, waiter, message) =>
+      instances.open(wait, waiter, requestQueue.limitFor(message)),
+    );
+    this.longPolls = new LongPolls({ clock, outcomes, instances, requestQueue, awaited });
+  }
+
+  /** Whether retention must keep the task for a client. */
+  readonly isAwaited = (id: TaskId): boolean => this.#outcomes.has(id) || this.#awaited.has(id);
+
+  /** Call before an entry is sent. */
+  sealed(): void {
+    this.instances.flush();
+    this.instanceSessions.flush();
+  }
+
+  committed({ events, at }: Entry): void {
+    for (const event of events) this.#outcomes.observe(event, at);
+    this.outcomeSessions.flush();
+  }
+
+  stop(): void {
+    this.longPolls.stop();
+    this.outcomeSessions.stop();
+    this.instanceSessions.stop();
+    this.instances.stop();
+  }
+}

@@ -1,0 +1,114 @@
+/** Waits that last for a single request. The `nats` command, the MCP server and clients before release 0.5.0 wait this way. */
+import { ConclaveError, problemOf } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { Clock, Incoming } from '../../../ports.ts';
+import type { InstancePoll } from '../../../wire/messages/instances.ts';
+import type { OutcomeView } from '../../../wire/views/views.ts';
+import { answerFormat } from '../../messaging/respond.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import type { AwaitedResults } from '../dispatch/awaited-results.ts';
+import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
+import type { RequestQueue } from '../requests/request-queue.ts';
+import type { InstanceWaits } from './instance-waits.ts';
+import { tooManyWait, type OutcomeWaits } from './outcome-waits.ts';
+import type { Waiter } from './waiter.ts';
+
+interface LongPollsOptions {
+  readonly clock: Clock;
+  readonly outcomes: OutcomeWaits;
+  readonly instances: InstanceWaits;
+  readonly requestQueue: Pick<
+    RequestQueue,
+    'answer' | 'limitFor' | 'read' | 'readCold' | 'refuse' | 'refuseLater'
+  >;
+  readonly awaited: Pick<AwaitedResults, 'delivered'>;
+}
+
+/** How long the first outcome waits for others: tasks that start together tend to end together. */
+const LINGER_MS = 20;
+
+export class LongPolls {
+  readonly #options: LongPollsOptions;
+  /** The timer of each held request, with what to do for it when the term ends. */
+  readonly #held = new Map<Timeout, (() => void) | null>();
+
+  constructor(options: LongPollsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Answers when all of the tasks have ended, shortly after the first has, or after `waitMs`. The ids must be distinct, and their tasks
+   * open, so every outcome comes from a committed event.
+   */
+  forOutcomes(message: Incoming, ids: readonly TaskId[], waitMs: number): void {
+    const { clock, outcomes, requestQueue, awaited } = this.#options;
+    if (!outcomes.hasRoomFor(ids.length)) {
+      requestQueue.refuse(message, tooManyWait);
+      return;
+    }
+    const format = answerFormat(message);
+    const timeout = new Timeout(clock);
+    const ended: OutcomeView[] = [];
+    const answer = (): void => {
+      this.#release(timeout);
+      for (const wait of waits) wait.close();
+      // Outcomes that do not fit are returned at once by the client's next request.
+      const sent = fittingOutcomes(readableBy(message, ended), requestQueue.limitFor(message), format);
+      awaited.delivered(
+        message,
+        sent.filter(isWhole).map(({ id }) => id as TaskId),
+      );
+      requestQueue.answer(message, { outcomes: sent });
+    };
+    const settle: Waiter['settle'] = (result) => {
+      if (result.kind === 'value') ended.push(result.value as OutcomeView);
+      if (ended.length === ids.length) answer();
+      else if (ended.length === 1) {
+        timeout.set(LINGER_MS, answer);
+        this.#held.set(timeout, answer);
+      }
+    };
+    const waiter = { format, settle };
+    const waits = ids.map((id) => outcomes.open(id, waiter));
+    timeout.set(waitMs, answer);
+    this.#held.set(timeout, null);
+  }
+
+  forInstance(message: Incoming, { waitMs, ...asked }: InstancePoll): void {
+    const { clock, instances, requestQueue } = this.#options;
+    const timeout = new Timeout(clock);
+    const settle: Waiter['settle'] = (result, isCommitted = false) => {
+      this.#release(timeout);
+      if (result.kind === 'cold') requestQueue.readCold(message, result.read);
+      else if (result.kind === 'value') requestQueue.read(message, () => result.value, false);
+      else if (result.problem.code === 'NOT_FOUND' && !isCommitted)
+        requestQueue.refuseLater(message, result.problem);
+      else requestQueue.refuse(message, result.problem);
+    };
+    this.#held.set(timeout, null);
+    try {
+      const wait = instances.open(
+        asked,
+        { format: answerFormat(message), settle },
+        requestQueue.limitFor(message),
+      );
+      if (this.#held.has(timeout)) timeout.set(waitMs, () => wait.expire?.());
+    } catch (error) {
+      if (!(error instanceof ConclaveError)) throw error;
+      settle({ kind: 'refused', problem: problemOf(error) });
+    }
+  }
+
+  /** Sends the outcomes that are known. For the rest, the clients ask the next leader. */
+  stop(): void {
+    for (const [timeout, answer] of this.#held) {
+      this.#release(timeout);
+      answer?.();
+    }
+  }
+
+  #release(timeout: Timeout): void {
+    timeout.clear();
+    this.#held.delete(timeout);
+  }
+}

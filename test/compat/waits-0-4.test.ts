@@ -1,0 +1,55 @@
+/** Waiting in a fleet whose leader or client runs the real release 0.4.0, which has no wait sessions. */
+import { createRequire } from 'node:module';
+import { expect, onTestFinished, test } from 'vitest';
+import { assign, createMachine } from 'xstate';
+import * as current from '../../src/index.ts';
+import * as machines from '../../src/machines/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { withServer } from '../support/nats-server.ts';
+import { oldRelease } from '../support/old-release.ts';
+
+const release = await oldRelease('0.4.0');
+const server = withServer();
+const machine = createMachine({
+  context: { n: 0 },
+  initial: 'open',
+  on: { add: { actions: assign({ n: ({ context }) => context.n + 1 }) } },
+  states: { open: { on: { close: 'closed' } }, closed: { type: 'final' } },
+  output: ({ context }) => context.n,
+});
+
+test.skipIf(release === null).each(['leader', 'client'])(
+  'every kind of wait works with an older %s',
+  async (older) => {
+    const load = createRequire(release.index);
+    const old = { ...load(release.index), ...load('conclave/machines') };
+    const now = { ...current, ...machines };
+    const [leading, calling] = older === 'leader' ? [old, now] : [now, old];
+    const address = { servers: server().url, fleet: older, log: silentLog };
+    const tasks = [leading.defineMachine('counter', machine).handle()];
+    const leader = await leading.joinFleet({ ...address, id: 'ada', handleSignals: false, tasks });
+    onTestFinished(() => leader.leave());
+    const fleet = await calling.connectFleet(address);
+    onTestFinished(() => fleet.close());
+    const counter = calling.defineMachine('counter', machine);
+    const instances = ['a', 'b', 'c', 'd', 'e'].map((name) => fleet.named(counter, name));
+
+    // The first batch finds out what the leader is, and the second knows.
+    for (const n of [1, 2]) {
+      const snapshots = await Promise.all(
+        instances.map((each) => each.request({ type: 'add' }, { orStart: null })),
+      );
+      expect(snapshots.map(({ context }) => context.n)).toEqual(instances.map(() => n));
+    }
+    const [first] = instances;
+    const values = [];
+    first.subscribe(({ value }) => values.push(value));
+    await expect.poll(() => values).toEqual(['open']);
+    const results = Promise.all(instances.map((each) => each.result()));
+    await Promise.all(
+      instances.map((each) => each.send({ type: 'close' }).then(() => each.waitFor('closed'))),
+    );
+    expect(await results).toEqual(instances.map(() => 2));
+    await expect.poll(() => values).toEqual(['open', 'closed']);
+  },
+);
