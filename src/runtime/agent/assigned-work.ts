@@ -143,7 +143,7 @@ export class AssignedWork {
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
     for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });
-    for (const { id, attempt } of message.mail ?? []) this.attempts.actors.mailed(id, attempt);
+    for (const { id, attempt } of message.mail ?? []) this.attempts.mailed(id, attempt);
     this.#takeForHeld(message);
     for (const request of vote) this.#options.ballots.ask(request);
   }
@@ -152,6 +152,7 @@ export class AssignedWork {
   askAgain(): void {
     this.#reportOutbox.askAgain();
     this.#options.ballots.askAgain();
+    this.attempts.fetchAgain();
   }
 
   sendResults(): void {

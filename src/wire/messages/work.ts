@@ -163,7 +163,7 @@ export const InboxSchema = Type.Union([
     abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
     /** Attempts whose task has begun to clean up. Their handlers go on. Only for tasks that have stored `cleanupMs`. */
     cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
-    /** Listeners of statecharts that have new messages to fetch. */
+    /** Running attempts that have new messages to fetch. */
     mail: Type.Optional(Type.Array(Type.Object(ofAttempt))),
     /** Ended attempts whose held commits the leader has room for. Report them as `saved`, and then the held outcome or `returned`. */
     offer: Type.Optional(Type.Array(Type.Object(ofAttempt))),

@@ -355,6 +355,8 @@ export const FetchReplySchema = Type.Object({
   page: Type.Union([Type.Object(pageFields), Type.Null()]),
   /** The leader's ledger time. The last page of later messages has all that were stored before it. */
   now: Type.Optional(Type.Number()),
+  /** With later messages: this leader will list the attempt under `mail` when there is another. */
+  isWatched: Type.Optional(Type.Boolean()),
 });
 export type FetchReply = Shown<typeof FetchReplySchema>;
 export type WorkflowPage = NonNullable<FetchReply['page']>;

@@ -1,6 +1,6 @@
 /** The attempts on this agent that run promises and listeners of statecharts. */
 import { slotlessOf } from '../../../domain/base/actor-tasks.ts';
-import { keyOf, type RunningAttempt } from './running-attempt.ts';
+import type { RunningAttempt } from './running-attempt.ts';
 import type { Listener } from '../workflows/workflow-attempt.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 
@@ -35,22 +35,15 @@ export class ActorAttempts {
     this.#waits.delete(key);
   }
 
-  /** The attempt's task has a new message. */
-  mailed(id: string, attempt: number): void {
-    const running = this.#listeners.get(keyOf(id, attempt));
-    if (running?.listener !== undefined) running.listener.onMessage();
-    else if (running !== undefined) running.hasMail = true;
-  }
-
   /** Listeners never finish by themselves, so a leaving agent does not wait for them. */
   release(): void {
-    for (const { listener } of this.#listeners.values()) listener?.onLeave();
+    for (const { listener } of this.#listeners.values()) listener?.onLeave?.();
   }
 }
 
 /** Also tells the listener what has happened since the assignment. */
 export function setListener(running: RunningAttempt, listener: Listener, isLeaving: boolean): void {
   running.listener = listener;
-  if (isLeaving) listener.onLeave();
+  if (isLeaving) listener.onLeave?.();
   else if (running.hasMail === true) listener.onMessage();
 }

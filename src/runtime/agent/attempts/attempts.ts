@@ -195,6 +195,19 @@ export class Attempts {
     if (running !== undefined) this.#workflowOf(running).cancelled(cancellation);
   }
 
+  /** The attempt's task has a new message. */
+  mailed(id: string, attempt: number): void {
+    const running = this.#running.get(keyOf(id, attempt));
+    if (running?.listener !== undefined) running.listener.onMessage();
+    else if (running !== undefined) running.hasMail = true;
+  }
+
+  /** A new leader does not know which workflows wait for messages until they fetch again. It does know the listeners of statecharts. */
+  fetchAgain(): void {
+    for (const { assignment, listener } of this.#running.values())
+      if (assignment.actor === undefined) listener?.onMessage();
+  }
+
   abortAll(reason: string): void {
     for (const running of this.#running.values()) stop(running, reason, false);
   }

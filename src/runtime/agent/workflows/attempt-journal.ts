@@ -151,14 +151,15 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   }
 
   fetchMessages(after: number): ReturnType<WorkflowAttempt['fetchMessages']> {
-    const news = { messages: [] as MailboxMessage[], at: this.at };
+    const news = { messages: [] as MailboxMessage[], at: this.at, isWatched: false };
     return new Promise((resolve) => {
       fetchPages(this.#host, {
         running: this.#running,
         cursor: `${NEWS_CURSOR}${after}`,
-        onPage: ({ messages }, now) => {
+        onPage: ({ messages }, reply) => {
           for (const message of messages) news.messages.push(parsedMessage(message));
-          news.at = now ?? news.at;
+          news.at = reply?.now ?? news.at;
+          news.isWatched = reply?.isWatched === true;
         },
         // After a cancellation or a time limit, the handler still runs its `finally` blocks.
         onDone: (isComplete) =>

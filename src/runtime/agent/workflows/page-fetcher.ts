@@ -7,6 +7,7 @@ import {
   NEWS_CURSOR,
   type WorkflowPage,
   type FetchMessage,
+  type FetchReply,
 } from '../../../wire/messages/workflows.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import { answered } from '../../messaging/answered.ts';
@@ -26,8 +27,8 @@ export interface PageRequest {
   readonly cursor: string;
   /** When the leader first refused this page, in monotonic time. */
   readonly refusedAt?: number | undefined;
-  /** `now`: the leader's ledger time, with a page of later messages. */
-  readonly onPage: (page: WorkflowPage, now: number | undefined) => void;
+  /** `reply` is absent for the page in an assignment. */
+  readonly onPage: (page: WorkflowPage, reply: FetchReply | undefined) => void;
   /** Called once. `isComplete` is false if the attempt was aborted, or is no longer assigned to this agent. */
   readonly onDone: (isComplete: boolean) => void;
   readonly onError: (error: Error) => void;
@@ -55,12 +56,12 @@ export function takePage(
   options: PageFetcherOptions,
   page: WorkflowPage,
   request: Omit<PageRequest, 'cursor'>,
-  now?: number,
+  reply?: FetchReply,
 ): void {
   fetchLargeValues(options, request.running, page, (whole) => {
     if (whole === null) return request.onDone(false);
     if (whole instanceof Error) return request.onError(whole);
-    request.onPage(whole, now);
+    request.onPage(whole, reply);
     if (page.next === undefined) request.onDone(true);
     else fetchPages(options, { ...request, cursor: page.next, refusedAt: undefined });
   });
@@ -69,9 +70,9 @@ export function takePage(
 function received(options: PageFetcherOptions, request: PageRequest, outcome: RequestOutcome): void {
   const heard = answered(outcome, { ...options, validator });
   if (heard.kind === 'answer') {
-    const { page, now } = heard.value;
+    const { page } = heard.value;
     if (page === null) request.onDone(false);
-    else takePage(options, page, request, now);
+    else takePage(options, page, request, heard.value);
   } else if (
     heard.kind === 'refused' &&
     heard.problem.code === 'LIMIT_REACHED' &&

@@ -44,12 +44,21 @@ export interface Interruption {
   readonly isVisible: boolean;
 }
 
-/** A handler that runs for as long as its parent wants. */
+/** The unread messages that were stored after an attempt's assignment. */
+export interface LaterMessages {
+  readonly messages: readonly MailboxMessage[];
+  /** The ledger time up to which there are no others. */
+  readonly at: number;
+  /** The attempt's `Listener` will be told of the next one. A leader before 0.5.0 does not do that. */
+  readonly isWatched: boolean;
+}
+
+/** What waits for messages while its attempt runs. */
 export interface Listener {
   /** There may be later messages to fetch. */
   onMessage(): void;
-  /** Its agent is leaving, and waits for it to hand the task back. */
-  onLeave(): void;
+  /** For a statechart's callback or observable: its agent is leaving, and waits for it to hand the task back. */
+  onLeave?(): void;
 }
 
 /** `saved`, `messages` and `open` describe the task at the assignment. The attempt's own commits do not change them. */
@@ -67,10 +76,8 @@ export interface WorkflowAttempt {
   readonly messages: readonly MailboxMessage[];
   /** Number of the latest message that it is shown, read or not. */
   readonly shown: number;
-  /** The later unread messages, and the ledger time up to which there are no others. Never settles if the attempt ends first. */
-  fetchMessages(
-    after: number,
-  ): Promise<{ readonly messages: readonly MailboxMessage[]; readonly at: number }>;
+  /** Never settles if the attempt ends first. */
+  fetchMessages(after: number): Promise<LaterMessages>;
   /** The fleet's ledger format, or `FORMAT_UNKNOWN` if its leader runs release 0.3.0 or an earlier one. */
   readonly format: number;
   /** The format to which a commit could raise the fleet. */
@@ -135,7 +142,7 @@ export interface WorkflowAttempt {
   readonly cancellation: Cancellation | null;
   /** Called when `cancellation` is set during the attempt. The runtime does not abort the handler's signal for it. */
   onCancellation: (() => void) | null;
-  /** For the task of a statechart's callback or observable, which the leader tells of new messages. */
+  /** The task of a statechart's callback or observable is told of every message, and any other of the first one after each fetch. */
   listen(listener: Listener): void;
   /** True while saved steps remain to be replayed. Output from outside a step is withheld then. */
   isReplaying: boolean;

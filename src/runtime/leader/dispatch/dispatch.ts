@@ -9,7 +9,7 @@ import { isElector } from '../../../domain/votes/decide-proposals.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
-import { attemptKey, currentAttempt, isPresent, type Member } from '../../../domain/base/state.ts';
+import { attemptKey, currentAttempt, isPresent, type Member, type Task } from '../../../domain/base/state.ts';
 import { contentTypes, encode, type Format } from '../../../wire/encoding/codec.ts';
 import {
   NOT_ASSIGNED,
@@ -22,6 +22,7 @@ import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../../
 import { acknowledge, needsNotice, type Outbox } from './work-items.ts';
 import { composeWork, type ComposeOptions } from './work-message.ts';
 import { ActorOrder } from './actor-order.ts';
+import { MailWatch } from './mail-watch.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
@@ -36,6 +37,7 @@ export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'
 const headers = { 'Content-Type': contentTypes.json };
 
 export class Dispatch {
+  readonly mailWatch: MailWatch;
   readonly #options: DispatchOptions;
   readonly #boxes = new Map<AgentId, Outbox>();
   readonly #ready = new Set<AgentId>();
@@ -49,6 +51,7 @@ export class Dispatch {
 
   constructor(options: DispatchOptions) {
     this.#options = options;
+    this.mailWatch = new MailWatch(options.state);
     this.#actorOrder = new ActorOrder(options.state);
     this.#turnTimer = new Timeout(options.clock);
     for (const member of options.state.members.values()) this.#derive(member);
@@ -73,7 +76,7 @@ export class Dispatch {
         this.#abortCurrent(event.id, 'cancelled');
         break;
       case 'task.messaged':
-        if (event.messageType === ACTOR_MESSAGE) this.#tellMail(event.id);
+        if (event.messageType === ACTOR_MESSAGE) this.#tellListener(event.id);
         break;
       case 'task.cleanupStarted':
         this.#actorOrder.note(event.id);
@@ -142,6 +145,7 @@ export class Dispatch {
   }
 
   flush(): void {
+    for (const task of this.mailWatch.takeMailed()) this.#tellMail(task);
     for (const id of this.#emptied) this.#ready.add(id);
     this.#emptied.clear();
     for (const id of this.#actorOrder.waiting) this.#ready.add(id);
@@ -176,7 +180,7 @@ export class Dispatch {
       if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
       this.#tellCleanup(id);
       this.#actorOrder.note(id);
-      if ((task?.durable?.sent ?? 0) > 0) this.#tellMail(id);
+      if ((task?.durable?.sent ?? 0) > 0) this.#tellListener(id);
     }
     for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
   }
@@ -188,11 +192,17 @@ export class Dispatch {
     if (attempt?.end === null && needsNotice(task)) this.#box(attempt.agent).cleanup.set(id, attempt.attempt);
   }
 
-  #tellMail(id: TaskId): void {
+  /** The listener of a statechart is told of every message, whether or not it has fetched any. */
+  #tellListener(id: TaskId): void {
     const task = this.#options.state.tasks.get(id);
-    const attempt = task?.spec.parent?.actor === 'listener' ? currentAttempt(task) : undefined;
+    if (task?.spec.parent?.actor === 'listener') this.#tellMail(task);
+  }
+
+  /** A notice has no content, and the answer to the fetch that follows it waits for the commit. */
+  #tellMail(task: Task): void {
+    const attempt = currentAttempt(task);
     if (attempt?.end === null)
-      this.#box(attempt.agent).mail.set(id, { attempt: attempt.attempt, isSent: false });
+      this.#box(attempt.agent).mail.set(task.spec.id, { attempt: attempt.attempt, isSent: false });
   }
 
   /** Aborts the handlers still running on a member that was declared dead and has rejoined. */

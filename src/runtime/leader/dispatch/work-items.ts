@@ -17,7 +17,7 @@ export interface Outbox {
   readonly abort: Map<string, string>;
   /** The attempt to tell, by task, of a cleanup whose start is committed. */
   readonly cleanup: Map<TaskId, number>;
-  /** The attempt to tell, by task, of a committed message. A later message resets `isSent`, so the acknowledgement leaves the item. */
+  /** The attempt to tell, by task, of a new message. A later message resets `isSent`, so the acknowledgement leaves the item. */
   readonly mail: Map<TaskId, { attempt: number; isSent: boolean }>;
   readonly vote: Map<ProposalId, null>;
   isBusy: boolean;
@@ -96,7 +96,7 @@ export function takeNotices(
   });
 }
 
-/** Like `takeNotices`, for listeners that have new messages. */
+/** Like `takeNotices`, for attempts that have new messages. */
 export function takeMail(
   box: Outbox,
   assign: WorkMessage['assign'],

@@ -257,7 +257,9 @@ export function fetchPage(
       term,
       page: newsOf(task?.durable, wanted, { version: ranVersion(task ?? {}), readsLarge }),
       now: leader.committer.at,
+      isWatched: attempt.end === null,
     });
+    if (task !== undefined && task.spec.parent?.actor !== 'listener') leader.dispatch.mailWatch.add(task);
     requestQueue.read(message, news, false);
     return;
   }

@@ -1,16 +1,20 @@
 /** The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since. */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Listener, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { MailboxMessage } from '../../../wire/messages/workflows.ts';
 
 export type MessageOf<Kind extends MailboxMessage['kind']> = Extract<MailboxMessage, { readonly kind: Kind }>;
 type ReceivedMessage = MessageOf<'sent'>;
 
-export class Mailbox {
+export class Mailbox implements Listener {
   /** Ledger time up to which it has every message. */
   completeUntil: number;
   /** Number of the latest message, once the attempt has fetched any. */
   shown: number | undefined;
+  /** The leader will tell of the next message. */
+  isWatched = false;
+  /** The leader has told of a message since the latest fetch began. */
+  hasNews = false;
   /** Keys of the open children and votes. */
   readonly open: Set<string>;
   /** By key. */
@@ -21,9 +25,11 @@ export class Mailbox {
   /** Sets, which keep the order and remove in constant time. */
   readonly #sent = new Set<ReceivedMessage>();
   readonly #sentByType = new Map<string | null, Set<ReceivedMessage>>();
+  readonly #onNews: () => void;
   #fetching: Promise<void> | null = null;
 
-  constructor(attempt: WorkflowAttempt) {
+  constructor(attempt: WorkflowAttempt, onNews: () => void) {
+    this.#onNews = onNews;
     this.#attempt = attempt;
     this.completeUntil = attempt.at;
     this.open = new Set(attempt.open);
@@ -37,6 +43,11 @@ export class Mailbox {
   /** Fetches the messages that were stored since. A fetch that is under way is shared. */
   fetch(): Promise<void> {
     return (this.#fetching ??= this.#fetch());
+  }
+
+  onMessage(): void {
+    this.hasNews = true;
+    this.#onNews();
   }
 
   oldest(types: 'any' | readonly string[]): ReceivedMessage | undefined {
@@ -57,7 +68,10 @@ export class Mailbox {
   async #fetch(): Promise<void> {
     const attempt = this.#attempt;
     const askedAt = Math.max(attempt.now(), attempt.cancellation?.at ?? 0);
-    const { messages, at } = await attempt.fetchMessages(this.shown ?? attempt.shown);
+    attempt.listen(this);
+    this.hasNews = false;
+    const { messages, at, isWatched } = await attempt.fetchMessages(this.shown ?? attempt.shown);
+    this.isWatched = isWatched;
     for (const message of messages) this.#add(message);
     this.shown = messages.at(-1)?.number ?? this.shown;
     this.completeUntil = Math.max(this.completeUntil, at, askedAt);

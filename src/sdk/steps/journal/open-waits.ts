@@ -16,7 +16,11 @@ export interface DueWait {
 
 /** A shorter pause between the tries of a step is not worth a suspension. */
 const HELD_PAUSE_MS_MAX = 1_000;
-const POLL_MS = { first: 25, max: 500 };
+/**
+ * The first fetch asks the leader to tell of further messages. It waits a moment, because a short step causes a fetch anyway. A leader
+ * that does not tell is polled, and one that does is asked again now and then, in case it has forgotten this attempt.
+ */
+const POLL_MS = { first: 25, max: 500, watched: 5_000 };
 
 export class OpenWaits {
   readonly mailbox: Mailbox;
@@ -42,7 +46,7 @@ export class OpenWaits {
     this.#recorder = recorder;
     this.#cancellation = cancellation;
     this.#onChange = onChange;
-    this.mailbox = new Mailbox(attempt);
+    this.mailbox = new Mailbox(attempt, onChange);
     this.#alarm = new Deadline(attempt, 'ledger', onChange);
   }
 
@@ -132,12 +136,13 @@ export class OpenWaits {
     if (!this.#recorder.isOrdered || this.mailbox.isFetching) return;
     const next = this.#nextAt;
     const { knownUntil } = this;
-    if (endedAt > knownUntil || next <= this.#attempt.now()) {
+    const { hasNews, isWatched } = this.mailbox;
+    if (endedAt > knownUntil || (hasNews && knownUntil < Infinity) || next <= this.#attempt.now()) {
       this.#fetch();
       return;
     }
     if (knownUntil < Infinity)
-      this.#stopPoll ??= this.#attempt.setTimer(this.#pollMs, 'local', () => {
+      this.#stopPoll ??= this.#attempt.setTimer(isWatched ? POLL_MS.watched : this.#pollMs, 'local', () => {
         this.#stopPoll = null;
         this.#pollMs = Math.min(POLL_MS.max, 2 * this.#pollMs);
         this.#fetch();
