@@ -30,6 +30,36 @@ it('every list survives a round trip', () => {
   );
 });
 
+it('alternating rows and lists of one item survive a round trip, in fewer bytes', () => {
+  const pair = fc.tuple(row, value).map(([item, other]) => [
+    { type: 'saved', values: [item], read: [[other]] },
+    { type: 'suspended', other },
+  ]);
+  const parts = fc.array(fc.oneof({ weight: 9, arbitrary: pair }, fc.tuple(row)), {
+    minLength: 4,
+    maxLength: 30,
+  });
+  const bytes = { dense: 0, plain: 0 };
+  fc.assert(
+    fc.property(parts, (nested) => {
+      const rows = nested.flat();
+      const data = encode(toColumns(rows, { isDense: true }), 'msgpack');
+      expect(fromColumns(decodeTrusted(data) as unknown[])).toEqual(there(rows));
+      bytes.dense += data.length;
+      bytes.plain += encode(toColumns(rows), 'msgpack').length;
+    }),
+  );
+  expect(bytes.dense).toBeLessThan(bytes.plain);
+});
+
+it.each([[[true, [{}], [{}]]], [[1, 'a', 4, [1, [0]]]]])(
+  'a message may not use the forms of entries: %j',
+  (run) => {
+    expect(fromColumns([run])).not.toHaveLength(0);
+    expect(() => fromColumns([run], 100)).toThrow(/run|column/);
+  },
+);
+
 it('rows that differ in one value take little more than that value', () => {
   const rows = Array.from({ length: 1_000 }, (_, n) => ({
     type: 'task.assigned',

@@ -93,6 +93,7 @@ export const formatTable = [
       ownStarts: "the start of a leader's own attempt, recorded before its delivery",
       storedBases: 'a long payload or state that stays in the value stream when its task wakes',
       unreadableRecords: 'the accepted loss of single records in the value stream',
+      denseColumns: 'a shorter encoding of entries with many saves',
       attemptRuns: "a compact form of a cold task's old attempts",
       earlyDrops: 'a count of the ended tasks that the value stream had no room for',
       eventTimes: 'an instance that takes the messages of late actors before older events',

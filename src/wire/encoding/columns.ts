@@ -6,9 +6,11 @@
  * - 0: the value of every row;
  * - 1: a list with one value per row;
  * - 2: a nested run, whose rows are the values;
- * - 3: ids, as encoded by `id-runs.ts`.
+ * - 3: ids, as encoded by `id-runs.ts`;
+ * - 4: `[how, value]` of the items, where each row's value is a list of one item.
  *
- * A row that is itself a list is written as `[null, list]`.
+ * A row that is itself a list is written as `[null, list]`. Rows of two types that alternate, as the saves and suspensions of many
+ * instances do, are written as `[true, firsts, seconds]`, with two lists in this encoding.
  */
 import { assert } from '../../lib/assert.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
@@ -24,6 +26,8 @@ export interface ColumnOptions {
    * values are shared between rows. Default false.
    */
   readonly isMessage?: boolean;
+  /** Also uses lists of one item, and alternating rows. Only for entries of a format whose readers know them. Default false. */
+  readonly isDense?: boolean;
 }
 
 /** Shorter runs are smaller as plain rows. */
@@ -34,6 +38,7 @@ const SAME = 0;
 const EACH = 1;
 const RUN = 2;
 const IDS = 3;
+const SINGLES = 4;
 /** Interns common strings: V8 compares source literals by address, but decoded strings character by character in every `switch`. */
 const words = new Map<unknown, string>(
   [...Object.keys(eventTable), 'completed', 'null'].map((word) => [word, word]),
@@ -56,6 +61,12 @@ export function toColumns(rows: readonly unknown[], options: ColumnOptions = {})
   while (from < rows.length) {
     const run = rows.length - from < ROWS_MIN ? null : runFrom(rows, from, true);
     const row = rows[from];
+    const pairs = run === null && options.isDense === true ? pairsFrom(rows, from) : null;
+    if (pairs !== null) {
+      list.push([true, toColumns(pairs.firsts, options), toColumns(pairs.seconds, options)]);
+      from += 2 * pairs.firsts.length;
+      continue;
+    }
     if (run !== null) list.push(columnsOf(run, options));
     else list.push(Array.isArray(row) ? [null, row] : options.isMessage === true ? row : withIdRuns(row));
     from += run?.count ?? 1;
@@ -72,6 +83,7 @@ export function fromColumns(list: readonly unknown[], cellsMax = Infinity): unkn
   const rows: unknown[] = [];
   for (const item of list) {
     if (Array.isArray(item) && item[0] === null) rows.push(item[1]);
+    else if (Array.isArray(item) && item[0] === true && cellsMax === Infinity) addAlternating(rows, item);
     else if (Array.isArray(item)) for (const row of rowsOf(item, budget)) rows.push(row);
     else rows.push(cellsMax < Infinity ? item : withIds(item));
   }
@@ -90,6 +102,29 @@ export function withIds(value: unknown, countMax = Infinity): unknown {
   if (!isObject(value) || !Array.isArray(value['idRuns'])) return value;
   const { idRuns, ...rest } = value;
   return { ...rest, ids: idsIn(idRuns as IdRuns, countMax) };
+}
+
+/** The rows from `from` on for as long as two types alternate, or null if they are too few. */
+function pairsFrom(rows: readonly unknown[], from: number): { firsts: unknown[]; seconds: unknown[] } | null {
+  const [first, second] = [typeOf(rows[from]), typeOf(rows[from + 1])];
+  if (first === undefined || second === undefined || first === second) return null;
+  const [firsts, seconds]: [unknown[], unknown[]] = [[], []];
+  for (let i = from; typeOf(rows[i]) === first && typeOf(rows[i + 1]) === second; i += 2) {
+    firsts.push(rows[i]);
+    seconds.push(rows[i + 1]);
+  }
+  return firsts.length < ROWS_MIN ? null : { firsts, seconds };
+}
+
+function typeOf(row: unknown): unknown {
+  return isObject(row) ? row['type'] : undefined;
+}
+
+function addAlternating(rows: unknown[], [, first, second]: readonly unknown[]): void {
+  assert(Array.isArray(first) && Array.isArray(second), 'alternating rows must be two lists');
+  const [firsts, seconds] = [fromColumns(first), fromColumns(second)];
+  assert(firsts.length === seconds.length, 'alternating rows must come in pairs');
+  for (let i = 0; i < firsts.length; i += 1) rows.push(firsts[i], seconds[i]);
 }
 
 /** The longest run starting at `from`, or null if it is too short. `isOfOneKind` requires one `type` or `kind`. */
@@ -137,13 +172,33 @@ function columnsOf({ count, names, first, columns }: Run, options: ColumnOptions
   const written: unknown[] = [count];
   names.forEach((name, i) => {
     const column = columns[i] ?? (isMessage && !isShort(first[i]) ? repeated(first[i], count) : null);
-    const inner = column === null || isMessage ? null : runFrom(column, 0, false);
     if (column === null) written.push(name, SAME, first[i]);
-    else if (inner?.count === count) written.push(name, RUN, columnsOf(inner, options));
-    else if (name === 'id' && areTexts(column)) written.push(name, IDS, runsOf(column));
-    else written.push(name, EACH, column);
+    else written.push(name, ...writtenColumn(name, column, options));
   });
   return written;
+}
+
+function writtenColumn(
+  name: string,
+  column: readonly unknown[],
+  options: ColumnOptions,
+): [how: number, value: unknown] {
+  const inner = options.isMessage === true ? null : runFrom(column, 0, false);
+  if (inner?.count === column.length) return [RUN, columnsOf(inner, options)];
+  if (name === 'id' && areTexts(column)) return [IDS, runsOf(column)];
+  if (options.isDense !== true || !column.every(isSingle)) return [EACH, column];
+  return [
+    SINGLES,
+    writtenColumn(
+      name,
+      column.map((each) => each[0]),
+      options,
+    ),
+  ];
+}
+
+function isSingle(value: unknown): value is readonly [unknown] {
+  return Array.isArray(value) && value.length === 1;
 }
 
 function areTexts(list: unknown): list is readonly string[] {
@@ -178,14 +233,7 @@ function rowsOf(columns: readonly unknown[], budget: { cells: number }): Row[] {
       how !== SAME || !isMessage || isShort(value),
       'a value shared by the rows of a message is too long',
     );
-    if (how !== SAME) {
-      assert(how === EACH || how === IDS || (how === RUN && !isMessage), 'unknown column encoding');
-      assert(Array.isArray(value), 'a column must be a list');
-      const column: readonly unknown[] =
-        how === EACH ? value : how === IDS ? idsIn(value as IdRuns, count) : rowsOf(value, budget);
-      assert(column.length === count, 'a column must have one value per row');
-      varying.push({ place: names.length, column });
-    }
+    if (how !== SAME) varying.push({ place: names.length, column: readColumn(how, value, count, budget) });
     names.push(name);
     values.push(words.get(value) ?? value);
   }
@@ -196,4 +244,20 @@ function rowsOf(columns: readonly unknown[], budget: { cells: number }): Row[] {
     rows.push(build(values));
   }
   return rows;
+}
+
+function readColumn(
+  how: unknown,
+  value: unknown,
+  count: number,
+  budget: { cells: number },
+): readonly unknown[] {
+  const isNested = (how === RUN || how === SINGLES) && budget.cells === Infinity;
+  assert(how === EACH || how === IDS || isNested, 'unknown column encoding');
+  assert(Array.isArray(value), 'a column must be a list');
+  if (how === SINGLES) return readColumn(value[0], value[1], count, budget).map((item) => [item]);
+  const column: readonly unknown[] =
+    how === EACH ? value : how === IDS ? idsIn(value as IdRuns, count) : rowsOf(value, budget);
+  assert(column.length === count, 'a column must have one value per row');
+  return column;
 }
