@@ -11,9 +11,9 @@ import { isRecord } from '../../domain/base/fields.ts';
 import type { Headers } from '../../ports.ts';
 import { parseJson } from './json.ts';
 import { fromColumns, toColumns, withIdRuns, withIds } from './columns.ts';
-import { decodeTrusted, encodeMsgpack, decodeLossless } from './msgpack.ts';
+import { decodeChecked, decodeTrusted, encodeMsgpack, decodeLossless } from './msgpack.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
-import { hasOnlyUtf8, hasPossibleLengths, retagBinaryAsStrings } from './msgpack-scan.ts';
+import { hasOnlyUtf8, hasPossibleLengths, isPlainMsgpack, retagBinaryAsStrings } from './msgpack-scan.ts';
 import { LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
 import { receivedValue } from './json-text.ts';
 
@@ -37,6 +37,7 @@ const lists = [
   'tasks',
   'reports',
   'assign',
+  'resume',
   'outcomes',
   'events',
   'messages',
@@ -115,12 +116,9 @@ export function formatOf(data: Uint8Array, headers: Headers): Format {
 function decodePlain(data: Uint8Array, headers: Headers, depthMax: number): unknown {
   if (data.length === 0) return {};
   const format = formatOf(data, headers);
-  const value = parse(data, format);
-  // MessagePack extensions can refer to one value many times, so the copy needs a limit of its own.
-  const bytesMax = 4 * data.length + EXPANSION_BYTES_MAX;
-  if (format !== 'columns') return plain(value, { depthMax, bytesMax, isDecoded: true });
+  if (format !== 'columns') return plainIn(data, format, depthMax);
   // A value is nested one level deeper in a column than in a row.
-  const written = plain(value, { depthMax: depthMax + 1, bytesMax, isDecoded: true });
+  const written = plainIn(data, format, depthMax + 1);
   try {
     return withLists(withIds(written, IDS_MAX), (list) =>
       fromColumns(list, Math.max(data.length, CELLS_MAX)),
@@ -128,6 +126,13 @@ function decodePlain(data: Uint8Array, headers: Headers, depthMax: number): unkn
   } catch (cause) {
     throw new ConclaveError('INVALID', 'the message has a list that is neither rows nor columns', { cause });
   }
+}
+
+function plainIn(data: Uint8Array, format: Format, depthMax: number): unknown {
+  if (format !== 'json' && isPlainMsgpack(data, depthMax)) return decodeChecked(data);
+  // MessagePack extensions can refer to one value many times, so the copy needs a limit of its own.
+  const bytesMax = 4 * data.length + EXPANSION_BYTES_MAX;
+  return plain(parse(data, format), { depthMax, bytesMax, isDecoded: true });
 }
 
 const forMessage = (list: readonly unknown[]): unknown[] => toColumns(list, { isMessage: true });

@@ -14,7 +14,7 @@ import {
   type StoredValue,
   type Stub,
 } from '../../domain/base/stored-value.ts';
-import { plain, VALUE_DEPTH_MAX } from './plain.ts';
+import { hasLoneSurrogate, plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
@@ -42,10 +42,24 @@ export function jsonTextToSend(value: unknown, writer?: JsonWriter): string | Ui
 export function fromJsonText(stored: JsonText): unknown {
   if (stored === 'null') return null;
   try {
-    return plain(JSON.parse(stored), { depthMax: DEPTH_MAX, bytesMax: Infinity });
+    const value: unknown = JSON.parse(stored);
+    // Only an escape can put a lone surrogate into a string of well-formed text.
+    const isPlain = !hasLoneSurrogate(stored) && !stored.includes('\\u') && isOrdinary(value, DEPTH_MAX);
+    return isPlain ? value : plain(value, { depthMax: DEPTH_MAX, bytesMax: Infinity });
   } catch {
     return stored;
   }
+}
+
+/** Whether parsed JSON has at most so many levels, and only numbers that `plain` leaves as they are. */
+function isOrdinary(value: unknown, levels: number): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value !== 'object' || value === null) return true;
+  if (levels === 0) return false;
+  if (Array.isArray(value)) return value.every((each) => isOrdinary(each, levels - 1));
+  for (const key in value)
+    if (!isOrdinary((value as Readonly<Record<string, unknown>>)[key], levels - 1)) return false;
+  return true;
 }
 
 /** The value in a field of a message in `columns`, which is JSON text unless its sender had to leave it plain (`safelyEncodedFor`). */

@@ -107,3 +107,64 @@ export function hasPossibleLengths(data: Uint8Array): boolean {
   }
   return at === data.length && items <= data.length;
 }
+
+const [FLOAT_64, NIL, FALSE, TRUE] = [0xcb, 0xc0, 0xc2, 0xc3];
+/** First bytes of the integers of up to 32 bits, which are safe whatever their value. */
+const narrowIntegers = [0xcc, 0xcd, 0xce, 0xd0, 0xd1, 0xd2];
+const isPlainScalar = new Uint8Array(256).fill(1, 0, 0x80).fill(1, 0xe0);
+for (const first of [NIL, FALSE, TRUE, ...narrowIntegers]) isPlainScalar[first] = 1;
+const protoName = Buffer.from('__proto__');
+
+/**
+ * Whether the bytes are one well-formed value that decodes to plain data as it is: at most `depthMax` levels of lists and maps with string
+ * keys, valid UTF-8, and finite numbers. Nearly every message is, and then needs no checked copy. `data` may be malformed. False means
+ * only that the slower path must decide.
+ */
+export function isPlainMsgpack(data: Uint8Array, depthMax: number): boolean {
+  // For each open container, the number of values that it still lacks. That of a map is negative, and even before a key.
+  const outer: number[] = [];
+  let lacking = 1;
+  let at = 0;
+  while (at < data.length) {
+    const first = data[at] ?? 0;
+    const isKey = lacking < 0 && (lacking & 1) === 0;
+    lacking -= Math.sign(lacking);
+    at += 1;
+    const isText = (first >= 0xa0 && first < 0xc0) || (first >= STR_8 && first <= STR_8 + 2);
+    const isContainer = (first >= 0x80 && first < 0xa0) || (first >= 0xdc && first <= 0xdf);
+    if (isKey && !isText) return false;
+    if (isText || isContainer) {
+      let length = first < 0xc0 ? first & (isText ? 0x1f : 0x0f) : 0;
+      for (let left = (isText ? lengthBytes : otherBytes)[first] ?? 0; left > 0; left -= 1, at += 1)
+        length = length * 256 + (data[at] ?? 0);
+      if (at + length > data.length) return false;
+      if (isText) {
+        if (!isUtf8Between(data, at, at + length) || (isKey && isProtoName(data, at, length))) return false;
+        at += length;
+      } else {
+        if (outer.push(lacking) > depthMax) return false;
+        lacking = first < 0x90 || first >= 0xde ? 0 - 2 * length : length;
+      }
+    } else if (first === FLOAT_64 ? isOrdinaryFloat(data, at) : isPlainScalar[first] === 1)
+      at += otherBytes[first] ?? 0;
+    else return false;
+    while (lacking === 0 && outer.length > 0) lacking = outer.pop() ?? 0;
+    if (lacking === 0) return at === data.length;
+  }
+  return false;
+}
+
+/** msgpackr renames this key. */
+function isProtoName(data: Uint8Array, at: number, length: number): boolean {
+  return (
+    length === protoName.length &&
+    data[at] === protoName[0] &&
+    protoName.equals(data.subarray(at, at + length))
+  );
+}
+
+/** The first byte rules out an infinity, NaN and −0, together with a few numbers of extreme size. */
+function isOrdinaryFloat(data: Uint8Array, at: number): boolean {
+  const first = data[at] ?? 0;
+  return first !== 0x80 && (first & 0x7f) !== 0x7f;
+}

@@ -98,6 +98,11 @@ export function decodeLossless(data: Uint8Array): unknown {
   return lossless.unpack(data);
 }
 
+/** For bytes that `isPlainMsgpack` has accepted. */
+export function decodeChecked(data: Uint8Array): unknown {
+  return packr.unpack(data);
+}
+
 /** Decodes without validation. Use it only for data that Conclave wrote and already checked, or that is only displayed. */
 export function decodeTrusted(data: Uint8Array): unknown {
   // msgpackr renames the key `__proto__` in objects, but not in maps.
