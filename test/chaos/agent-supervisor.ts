@@ -29,6 +29,7 @@ export interface SupervisorOptions {
 }
 
 const SLOTS = 50;
+const handles = ['echo', 'flaky', 'slow', 'workflow', 'tally'];
 const RESTART_MS = 500;
 const proxyProgram = fileURLToPath(new URL('../../dist/test/chaos/proxy-process.js', import.meta.url));
 
@@ -166,7 +167,7 @@ export class AgentSupervisor {
     const { fleet, settings, onStart } = this.#options;
     const { urls: servers, priority, wallSkewMs, output, place } = member;
     const about = { servers, fleet, id, priority, slots: SLOTS, replicas: 3, settings, wallSkewMs } as const;
-    const agent = launchAgent(about, { within: place.within, output, onStart });
+    const agent = launchAgent({ ...about, handles }, { within: place.within, output, onStart });
     member.process = agent;
     // A failure to join shows up in the fleet's state.
     let hasJoined = false;

@@ -24,6 +24,13 @@ export type PublicEvent =
       /** What a completed task returned. */
       readonly result: unknown;
     }
+  /** An instance has answered the request with this number, and has taken these. */
+  | {
+      readonly kind: 'answered';
+      readonly id: string;
+      readonly number: number;
+      readonly numbers: readonly number[];
+    }
   | { readonly kind: 'opened'; readonly id: string }
   | { readonly kind: 'decided'; readonly id: string; readonly outcome: string };
 
@@ -56,6 +63,8 @@ export interface AuditFigures {
   /** Those of them with large values, and how often a task moved to the value stream. */
   readonly archives: number;
   readonly movedOut: number;
+  /** Requests that instances have answered. */
+  readonly answered: number;
 }
 
 export class Audit {
@@ -75,6 +84,8 @@ export class Audit {
   readonly #unclosed = new Finding('proposals that have not closed');
   readonly #oldTerms = new Finding('entries of an old term after a newer term-start');
   readonly #doubleTerms = new Finding('terms that started twice');
+  readonly #miscounted = new Finding('answers of instances that have lost, repeated or reordered an event');
+  #answered = 0;
   readonly #counts = { submitted: 0, ended: 0, opened: 0, decided: 0, terms: 0, entries: 0 };
   #term = 0;
 
@@ -92,6 +103,7 @@ export class Audit {
       workflows: this.#workflows.completed,
       archives: this.#workflows.archives,
       movedOut: this.#workflows.movedOut,
+      answered: this.#answered,
     };
   }
 
@@ -108,6 +120,11 @@ export class Audit {
       case 'ended':
         this.#task(told.id).toldEnd = endOf(told.status, told.result);
         return this.#settle(told.id);
+      case 'answered':
+        this.#answered += 1;
+        if (told.numbers.length !== told.number + 1 || told.numbers.some((each, i) => each !== i))
+          this.#miscounted.note(`instance ${told.id} has ${told.numbers.join()} after ${told.number}`);
+        return;
       case 'opened':
         this.#proposal(told.id).isAcknowledged = true;
         return;
@@ -162,6 +179,7 @@ export class Audit {
       this.#unclosed,
       this.#oldTerms,
       this.#doubleTerms,
+      this.#miscounted,
     ];
     return [
       ...findings.map((finding) => finding.check()),

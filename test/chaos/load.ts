@@ -1,12 +1,13 @@
 /**
  * The clients of a chaos run. They submit proposals and tasks at a steady rate (an open loop with a bound on outstanding tasks),
- * including tasks that need approval, workflows, and workflows with large values. Every reply goes to the audit.
+ * including tasks that need approval, workflows, workflows with large values, and busy instances of a machine. Every reply goes to the audit.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../src/index.ts';
+import { tally as tallyMachine } from '../support/tally-machine.ts';
 import type { PublicEvent } from './audit.ts';
 import { persistently } from './persistently.ts';
 import { NOTES } from './workflows.ts';
@@ -75,6 +76,9 @@ const TENANTS = 5;
 const ARCHIVE_EVERY_MS = 3_000;
 const ARCHIVE_SLEEP_MS = 6_000;
 const FILE_BYTES = 280_000;
+/** With each of those starts an instance, which gets this many requests, and so is resident nearly all the time. */
+const REQUESTS = 30;
+const REQUEST_PAUSE_MS = 200;
 
 /** Sets a schedule, and limits at four times the usual demand, so that they hold the backlog after each fault. */
 export async function setLimitsAndSchedule(fleet: Fleet, tasksPerSecond: number): Promise<void> {
@@ -153,10 +157,12 @@ export function startLoad({
     tell({ kind: 'decided', id, outcome: status });
   };
   /** Submits one task, retrying until it is acknowledged. */
-  const askOne = async (type = 'echo', payload = {}): Promise<TaskHandle> => {
+  const askOne = async (type = 'echo', payload = {}, options = {}): Promise<TaskHandle> => {
     const given = mark++;
     const input = { type, payload: { mark: given, ...payload }, idempotencyKey: `after-${given}` };
-    const handle = await retried(() => counted(calls.tasks, 1, fleet.submit({ ...input, maxRetries: 20 })));
+    const handle = await retried(() =>
+      counted(calls.tasks, 1, fleet.submit({ ...input, ...options, maxRetries: 20 })),
+    );
     tell({ kind: 'accepted', mark: given, id: handle.id });
     track(follow(handle));
     return handle;
@@ -188,6 +194,18 @@ export function startLoad({
     const handle = await askOne('workflow', { sleepMs: ARCHIVE_SLEEP_MS, file });
     await retried(() => handle.send({ file }, { idempotencyKey: 'file' }));
   };
+  const runInstance = async (): Promise<void> => {
+    const name = `tally-${mark}`;
+    const { id } = await askOne('tally', {}, { name });
+    const instance = fleet.named(tallyMachine, name);
+    for (let number = 0; number < REQUESTS && stoppedAt === null; number += 1) {
+      const options = { idempotencyKey: `add-${number}` };
+      const { context } = await retried(() => instance.request({ type: 'add', number }, options));
+      tell({ kind: 'answered', id, number, numbers: context.numbers });
+      await delay(REQUEST_PAUSE_MS);
+    }
+    await retried(() => instance.send({ type: 'close' }, { idempotencyKey: 'close' }));
+  };
   let archivedAt = -Infinity;
   const turn = (sinceMs: number): void => {
     due = {
@@ -205,6 +223,7 @@ export function startLoad({
     if (room > 0 && performance.now() - archivedAt >= ARCHIVE_EVERY_MS) {
       archivedAt = performance.now();
       track(runArchive());
+      track(runInstance());
     }
     if (room > 0 || outstanding < OUTSTANDING_MAX) for (let i = 0; i < proposals; i++) track(propose());
   };

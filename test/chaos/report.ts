@@ -69,6 +69,7 @@ ${table(
     ['tasks ended', audit.ended],
     ['outcomes told', outcomes.answered],
     ['attempts that handlers began', audit.started],
+    ['requests that instances answered', audit.answered],
     ['workflows completed', audit.workflows],
     ['workflows with large values completed', audit.archives],
     ['tasks that moved to the value stream', audit.movedOut],
