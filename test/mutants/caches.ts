@@ -33,6 +33,20 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     replace: '',
     tests: cached('a value is sent whole if its edit does not apply'),
   },
+  {
+    breaks: 'the assignment of an evicted instance counts as acknowledged',
+    file: 'src/runtime/leader/dispatch/work-items.ts',
+    find: ' && box.evicted?.has(id) !== true',
+    replace: '',
+    tests: of('machines/residents', 'an agent whose cache is %s is sent the whole assignment'),
+  },
+  {
+    breaks: 'a resident is not told of its cleanup',
+    file: 'src/domain/workflows/cached-values.ts',
+    find: 'durable.cleanup ?? ',
+    replace: '',
+    tests: of('machines/residents', 'it cleans up when it is cancelled'),
+  },
 ];
 
 export const caches: readonly Mutant[] = rows.map((row) => ({ rule: 'caches', ...row }));

@@ -23,6 +23,7 @@ const descriptions = {
   output: 'requests for output that a reader has missed',
   largeValues: 'values that are fetched in parts',
   cache: 'assignments without the saved values that it has kept',
+  residents: 'only the new messages of an instance that it has just run',
   snapshotStarts: 'instances that start from a persisted snapshot',
 } as const;
 

@@ -3,7 +3,7 @@
  * and ties rotate. Agents with the same handlers and capabilities form a class with one heap, and tasks with the same requirement
  * form a queue (`queues.ts`), so a choice scans classes and queues, never all agents, groups or tasks. `limiter.ts` applies limits.
  *
- * A woken task with large saved values goes back to the agent that has them (`cached-values.ts`), unless that is much busier.
+ * A resident instance, or a woken task with large saved values, goes back to the agent that has its state (`cached-values.ts`), unless that is much busier.
  *
  * A group's turn ends in every queue that could have used the slot. So a group gains nothing from having many types, and does not
  * lose its place for one kind of agent by being served on another.
@@ -17,7 +17,7 @@
  */
 import { abilityOf, canTake, classKeyOf, presentAbilities, type PresentAbility } from './ability.ts';
 import { codesToAvoid } from './other-code.ts';
-import { codeIn } from '../versions/versions.ts';
+import { codeIn, versionIn } from '../versions/versions.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
 import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
 import { RECEIVABLE_BYTES } from './message-size.ts';
@@ -35,7 +35,7 @@ import {
 } from '../base/state.ts';
 import { Limiter } from './limiter.ts';
 import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
-import { isCachedAfter } from '../workflows/cached-values.ts';
+import { isCachedAfter, isResidentAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
 import { changesRequirement, endsWait } from './queue-changes.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
@@ -59,6 +59,8 @@ type Wanted = Pick<Queue, 'signature' | 'requirement'>;
 
 /** How much busier than the least loaded agent the one that has a task's saved values may be. Above this, work moves to new agents. */
 const EXTRA_LOAD_MAX = 0.5;
+/** After this many attempts a small resident is placed like any task. Otherwise busy instances would never reach an agent that has joined. */
+const RESIDENT_ATTEMPTS = 64;
 
 export class Placement {
   readonly #state: FleetState;
@@ -251,7 +253,7 @@ export class Placement {
     return hasRoom && this.#couldRunOn(agent, queue) ? agent : undefined;
   }
 
-  /** The agent that has kept the task's saved values, if it can take the task and is not much busier than the best one. */
+  /** The agent that has kept the task's saved values, if it can take the task, and the best one is neither much less busy nor of a newer version. */
   #cachingAgent(queue: Queue, task: Task, best: Room): AgentId | undefined {
     const last = task.durable === undefined ? undefined : currentAttempt(task);
     if (last?.end !== 'suspended' || queue.isAlone || queue.requirement.agent !== undefined) return undefined;
@@ -259,11 +261,19 @@ export class Placement {
     const room = agentClass?.rooms.get(last.agent);
     if (agentClass === undefined || room === undefined || room.load > best.load + EXTRA_LOAD_MAX)
       return undefined;
-    const isCached =
-      agentClass.ability.features?.includes('cache') === true &&
+    const { features = [], versions } = agentClass.ability;
+    const isResident =
+      task.attempt % RESIDENT_ATTEMPTS !== 0 &&
+      features.includes('residents') &&
+      isResidentAfter(task, last, this.#state.at);
+    const isKept =
       this.#state.members.get(last.agent)?.incarnation === last.incarnation &&
-      isCachedAfter(task, last);
-    return isCached && this.#matchingClasses(queue).includes(agentClass) ? last.agent : undefined;
+      (isResident || (features.includes('cache') && isCachedAfter(task, last)));
+    if (!isKept || !this.#matchingClasses(queue).includes(agentClass)) return undefined;
+    const { type } = task.spec;
+    const hasNewer =
+      versionIn(this.#classOf.get(best.key)?.ability.versions, type) > versionIn(versions, type);
+    return hasNewer ? undefined : last.agent;
   }
 
   #headOf(bucket: Bucket): Head {

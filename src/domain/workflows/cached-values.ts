@@ -5,6 +5,7 @@
 import type { Attempt, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { fullBytes } from '../base/stored-bytes.ts';
+import { recordKinds } from './step-kinds.ts';
 import { taskBytesOf } from './workflow-state.ts';
 
 /** Sending less costs less than the extra round trip after an eviction. */
@@ -27,4 +28,28 @@ export function isCachedAfter({ durable, cold }: Task, { end }: Attempt): boolea
   for (const message of durable.mailbox.values())
     if (message.kind === 'child') bytes -= fullBytes(message.result) + valueBytes(message.error);
   return isWorthCaching(count, bytes);
+}
+
+/** An instance of a statechart that wakes within this time after its suspension is still resident on its agent, whatever its size. */
+export const RESIDENT_MS = 5_000;
+
+/** Whether these are the saved values of an instance. A workflow never stays resident, since its replay costs more than its assignment. */
+export function isInstanceState(saved: ReadonlyMap<string, { readonly kind?: string | undefined }>): boolean {
+  return saved.size === 1 && saved.get(recordKinds.machine)?.kind === recordKinds.machine;
+}
+
+/**
+ * Whether the agent of this ended attempt is likely to have both the task's state and its assignment at the ledger time `at`. A cleanup,
+ * a repair, added tags and a lowered version change the assignment, so such a task is always sent whole.
+ */
+export function isResidentAfter(
+  { durable, generation, versions, addedTags }: Task,
+  last: Attempt,
+  at: number,
+): boolean {
+  if (durable === undefined || last.end !== 'suspended' || at - (last.endedAt ?? 0) >= RESIDENT_MS)
+    return false;
+  const isRoutine =
+    (durable.cleanup ?? durable.late ?? generation ?? addedTags ?? versions?.loweredTo ?? null) === null;
+  return isRoutine && isInstanceState(durable.saved);
 }

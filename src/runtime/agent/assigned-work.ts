@@ -11,6 +11,7 @@ import type { Settings } from '../../domain/settings/settings.ts';
 import { attemptKey } from '../../domain/base/state.ts';
 import type { Random } from '../../ports.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
+import { withoutResumptions } from '../../wire/messages/residents.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { Attempts } from './attempts/attempts.ts';
 import type { AttemptHandler } from './attempts/handler-context.ts';
@@ -57,6 +58,7 @@ export class AssignedWork {
   readonly #output: AgentOutput;
   /** The highest ledger format that the leader could reach when it last assigned work. */
   #reachableFormat: number = FORMAT_BASE;
+  readonly #cache: SavedCache;
   readonly #held: HeldResults;
   /** When the leader acknowledged the drain. */
   #drainedAt = Infinity;
@@ -79,10 +81,11 @@ export class AssignedWork {
       onForgotten: onChanged,
       onHolding: options.onHolding,
     });
+    this.#cache = new SavedCache(settings.cacheBytesMax, options.clock);
     this.attempts = new Attempts({
       ...options,
       held: this.#held,
-      cache: new SavedCache(settings.cacheBytesMax),
+      cache: this.#cache,
       shortage,
       subject: subjects.agent('report', id),
       // A third of an entry, which leaves room for a large result and for the leader's own fields.
@@ -133,9 +136,13 @@ export class AssignedWork {
     return this.#reportOutbox.pending + this.#tooLate.length;
   }
 
-  take(message: WorkMessage): void {
-    const { isUnknown, at, assign, abort, cleanup, vote } = message;
+  /** Returns the instances that the leader has taken for resident, but that are not. Their assignments remain unacknowledged. */
+  take(message: WorkMessage): string[] | undefined {
+    const { isUnknown, at, abort, cleanup, vote } = message;
     const { format = FORMAT_UNKNOWN, reachableFormat = format } = message;
+    const { assign, evicted } = withoutResumptions(message, (each) =>
+      this.#cache.assignmentBefore(each, format),
+    );
     if (isUnknown) this.#options.onUnknown();
     if (assign.length > 0) this.#reachableFormat = message.reachableFormat ?? message.format ?? FORMAT_BASE;
     if (this.#options.isDraining()) for (const assignment of assign) this.#turnAway(assignment);
@@ -144,8 +151,9 @@ export class AssignedWork {
     for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });
     for (const { id, attempt } of message.mail ?? []) this.attempts.mailed(id, attempt);
-    this.#takeForHeld(message);
+    this.#takeForHeld(assign, message);
     for (const request of vote) this.#options.ballots.ask(request);
+    return evicted.length === 0 ? undefined : evicted;
   }
 
   /** Resends pending requests after a leader change: the previous leader will not answer them. */
@@ -171,6 +179,7 @@ export class AssignedWork {
     this.attempts.stop();
     this.#reportOutbox.stop();
     this.#held.stop();
+    this.#cache.stop();
   }
 
   /** Like `stop`, and also stops serving output. */
@@ -190,7 +199,7 @@ export class AssignedWork {
     });
   }
 
-  #takeForHeld({ assign, abort, offer = [] }: WorkMessage): void {
+  #takeForHeld(assign: readonly Assignment[], { abort, offer = [] }: WorkMessage): void {
     for (const { id, attempt } of assign) this.#held.forget(id, attempt - 1);
     for (const { id, attempt } of abort) this.#held.forget(id, attempt);
     for (const { id, attempt } of offer) this.#held.offer(id as TaskId, attempt);

@@ -5,6 +5,7 @@
  * The inbox subscribes during the join request so that the first assignment finds a subscriber. It answers nothing until the join
  * is accepted, because the leader may be probing another process that holds the same id.
  */
+import { given } from '../../domain/base/fields.ts';
 import type { Incoming, Subscription } from '../../ports.ts';
 import { DEPTH_FORWARDED_MAX } from '../../wire/encoding/codec.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
@@ -83,7 +84,7 @@ export class Inbox {
   }
 
   /** Returns what to add to the reply, or null if the work is for another incarnation, which must be the one to answer. */
-  #accept(work: WorkMessage): Pick<InboxReply, 'hasPayloads'> | null {
+  #accept(work: WorkMessage): Pick<InboxReply, 'hasPayloads' | 'evicted'> | null {
     const { incarnation, term, onTerm, assignedWork, standing, log } = this.#options;
     if (work.term < term()) return {};
     // Check this before `onTerm`: do not adopt a term from a sender that does not know this incarnation.
@@ -93,7 +94,7 @@ export class Inbox {
     }
     onTerm(work.term);
     const { work: complete, hasPayloads } = withPayloads(work, standing().replica);
-    if (complete !== null) assignedWork.take(complete);
-    return hasPayloads === undefined ? {} : { hasPayloads };
+    const evicted = complete === null ? undefined : assignedWork.take(complete);
+    return given({ hasPayloads, evicted });
   }
 }

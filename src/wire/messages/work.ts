@@ -4,6 +4,7 @@ import { Closed, TickSchema, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName, Version } from './fields.ts';
 import {
   InstanceInputSchema,
+  MessageSchema,
   BlameSchema,
   CancellationSchema,
   ChangesSchema,
@@ -100,6 +101,25 @@ export type ReportMessage = Shown<typeof ReportSchema>;
 /** The reason of an abort that neither a cancellation nor a time limit has caused. */
 export const NOT_ASSIGNED = 'not assigned to this agent any more';
 
+/** The next attempt of a resident instance: what differs from its previous assignment. See `residents.ts`. */
+const ResumptionSchema = Type.Object({
+  ...ofAttempt,
+  fencingToken: Count,
+  attemptToken: Count,
+  /** The `attemptToken` of the previous attempt, whose suspension is recorded. */
+  previousToken: Count,
+  at: Type.Number(),
+  shown: Count,
+  /** How many of the work message's `messages` are its own. They follow those of the instance before it. */
+  messages: Count,
+  /** The digests, separated by spaces. */
+  charts: Type.String(),
+  isStarted: Type.Boolean(),
+  open: Type.Optional(Type.Array(Type.String())),
+  instance: Type.Optional(InstanceInputSchema),
+});
+export type Resumption = Static<typeof ResumptionSchema>;
+
 /** The leader's messages to an agent. Work is resent until acknowledged, and duplicates are harmless. */
 export const InboxSchema = Type.Union([
   Type.Object({ kind: Type.Literal('probe'), term: Count }),
@@ -159,6 +179,9 @@ export const InboxSchema = Type.Union([
         charts: Type.Optional(Type.Array(Type.String())),
       }),
     ),
+    /** Further assignments, and their unread messages. Only to an agent with the feature `residents`. */
+    resume: Type.Optional(Type.Array(ResumptionSchema)),
+    messages: Type.Optional(Type.Array(MessageSchema)),
     /** Handlers to stop: cancelled, timed out, or no longer assigned to this agent. */
     abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
     /** Attempts whose task has begun to clean up. Their handlers go on. Only for tasks that have stored `cleanupMs`. */
@@ -197,6 +220,8 @@ export const InboxReplySchema = Type.Object({
   sequence: Count,
   /** Whether its replica had the long payloads of this work. If not, and one was omitted, it has taken none of the work. */
   hasPayloads: Type.Optional(Type.Boolean()),
+  /** The instances in `resume` that are not resident here. The leader sends their assignments again, whole. */
+  evicted: Type.Optional(Type.Array(Id)),
 });
 export type InboxReply = Static<typeof InboxReplySchema>;
 

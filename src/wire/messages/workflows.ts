@@ -228,7 +228,7 @@ const AskBallotSchema = Type.Object({
 /** One voter's answer to `ask`. */
 export type AskBallot = Shown<typeof AskBallotSchema>;
 
-const MessageSchema = Type.Union([
+export const MessageSchema = Type.Union([
   // `type` is the message's own field of that name, if that is a string.
   Type.Object({
     kind: Type.Literal('sent'),

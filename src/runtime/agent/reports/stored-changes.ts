@@ -6,9 +6,10 @@ import {
   SAVED_VALUE_BYTES_MAX,
   SMALL_VALUE_BYTES_MAX,
 } from '../../../domain/base/workflow-bounds.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { journalBytes } from '../../../domain/workflows/workflow-state.ts';
 import { ConclaveError, errorOf, invalidField } from '../../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import { LARGE_VALUE_HINT, valueBytes } from '../../../domain/base/value-bytes.ts';
 import { encode } from '../../../wire/encoding/codec.ts';
 import { roundTaskDurations, roundVoteTimeout } from '../../../wire/messages/durations.ts';
 import {
@@ -73,7 +74,10 @@ function limited<Text extends string | Uint8Array>(stored: Text, field: string, 
 }
 
 /** Returns a copy. `bytesMax` limits each saved value. Throws `INVALID` or `TOO_LARGE`. */
-export function storedChanges({ values, ...others }: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
+export function storedChanges(given: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
+  if (isOnlyTransitions(given))
+    return { ...given, values: given.values.map((each) => storedItem(each, bytesMax)) };
+  const { values, ...others } = given;
   // Nearly every commit is one step's value, which needs neither the copy nor the schema.
   const changes = Object.keys(others).length === 0 ? {} : storedOthers(others);
   if (values === undefined || values.length === 0) return changes;
@@ -81,9 +85,9 @@ export function storedChanges({ values, ...others }: Changes, bytesMax = SAVED_V
 }
 
 /** Estimates the size in a report of changes in their stored form. */
-export function changesBytesOf({ values = [], ...others }: Changes = {}): number {
-  let bytes = Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
-  for (const { name, value, journal, edit } of values)
+export function changesBytesOf(changes: Changes = {}): number {
+  let bytes = otherBytesOf(changes);
+  for (const { name, value, journal, edit } of changes.values ?? [])
     bytes +=
       bytesInMessage.number * (edit?.copies.length ?? 0) +
       bytesInMessage.savedValue +
@@ -93,7 +97,33 @@ export function changesBytesOf({ values = [], ...others }: Changes = {}): number
   return bytes;
 }
 
+function otherBytesOf(changes: Changes): number {
+  if (isOnlyTransitions(changes))
+    return valueBytes([transitionFields, changes.states, changes.note, changes.read, changes.moves]);
+  const { values: _, ...others } = changes;
+  return Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
+}
+
+const transitionFields: readonly string[] = [
+  'values',
+  'states',
+  'note',
+  'read',
+  'moves',
+] satisfies (keyof Changes)[];
+
+/**
+ * Whether an instance has only taken events. Apart from its state, such changes have nothing that the user's code has made at run time,
+ * so the leader's check of them is enough.
+ */
+function isOnlyTransitions(changes: Changes): changes is Changes & Required<Pick<Changes, 'values'>> {
+  if (changes.states === undefined || changes.values === undefined) return false;
+  for (const field in changes) if (!transitionFields.includes(field)) return false;
+  return changes.moves?.every(({ kind, error }) => (kind ?? error) === undefined) ?? true;
+}
+
 export function checkedWake(wake: Wake): Wake {
+  if (Object.keys(wake).length === 0) return wake;
   return admitted(wakeValidator.check(plain(wake, { field: 'wake' })));
 }
 
@@ -109,11 +139,11 @@ function storedItem(
   const copy = plain(value ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
   const stored = limited(toJsonText(copy), field, bytesMax);
   const result = { ...each, value: stored };
-  if (stored.length >= COPY_KEPT_LENGTH_MIN) copies.set(result, copy);
+  if (stored.length >= COPY_KEPT_LENGTH_MIN || each.kind === recordKinds.machine) copies.set(result, copy);
   return result;
 }
 
-/** The private copy from which `storedChanges` made this value's text, if that is long. It saves parsing the text again. */
+/** The private copy from which `storedChanges` made this value's text, if that is long or the state of an instance. It saves parsing the text again. */
 export function copyBehind(item: object): unknown {
   return copies.get(item);
 }

@@ -7,6 +7,8 @@ import {
   type WorkflowInput,
   type WorkflowPage,
 } from '../../../wire/messages/workflows.ts';
+import { isInstanceState } from '../../../domain/workflows/cached-values.ts';
+import { keptOf } from '../../../wire/messages/residents.ts';
 import { withEdits } from '../reports/edited-changes.ts';
 import { copyBehind, parsedMessage } from '../reports/stored-changes.ts';
 import { fetchPages, takePage, type PageFetcherOptions, type PageRequest } from './page-fetcher.ts';
@@ -74,7 +76,9 @@ export class AttemptInput {
     if (!goesOn || records === null || attemptToken === undefined || format === FORMAT_UNKNOWN) return report;
     const sent = format >= formatFor.valueEdits ? withEdits(report, records) : report;
     if (isSuspended) this.stored(report.changes ?? {});
-    this.#host.cache.keep(id, { attempt, attemptToken, isSuspended, records });
+    const stays = isSuspended && isInstanceState(records.byName);
+    const resident = stays ? { assignment: keptOf(assignment), format, isIdle: false } : undefined;
+    this.#host.cache.keep(id, { attempt, attemptToken, isSuspended, records, resident });
     // The journal may live on with a handler that never settles, and the next attempt changes the records.
     this.#records = null;
     return sent;

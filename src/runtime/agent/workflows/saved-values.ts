@@ -1,18 +1,26 @@
 /**
  * A task's saved values on an agent, and the cache that keeps them between attempts. The ledger stays the only truth: an entry is used
  * only by the attempt that directly follows the one that left it, and only if the leader describes that attempt as the entry does.
+ *
+ * The entry of a resident instance also has its assignment, for a few seconds. A small state is kept only that long.
  */
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
-import { isWorthCaching } from '../../../domain/workflows/cached-values.ts';
+import { isWorthCaching, RESIDENT_MS } from '../../../domain/workflows/cached-values.ts';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
 import { copyOfPlain } from '../../../wire/encoding/plain.ts';
 import { receivedValue } from '../../../wire/encoding/json-text.ts';
 import type { CachedValues, WorkflowPage } from '../../../wire/messages/workflows.ts';
+import type { Clock } from '../../../ports.ts';
+import type { KeptAssignment } from '../../../wire/messages/residents.ts';
+import type { Resumption } from '../../../wire/messages/work.ts';
+import { Timeout } from '../../messaging/timeout.ts';
 import type { SavedValue } from './workflow-attempt.ts';
 
 /** Memory of a record without its value. */
 const RECORD_BYTES = 300;
+/** Memory of a resident's entry and assignment, without its records and payload. */
+const RESIDENT_BYTES = 1_000;
 
 /** One saved value. Users' code never gets its objects, only copies. */
 export class SavedRecord {
@@ -85,18 +93,37 @@ export class SavedRecords {
   }
 }
 
+interface Resident {
+  readonly assignment: KeptAssignment;
+  /** The ledger format under which it was assigned. A later one may add fields to assignments. */
+  readonly format: number;
+  /** A sweep has passed since it suspended, so the next one evicts it. */
+  isIdle: boolean;
+}
+
 interface Entry extends Omit<CachedValues, 'count'> {
   readonly records: SavedRecords;
+  resident?: Resident | undefined;
 }
 
 export class SavedCache {
   readonly bytesMax: number;
   /** By task id, least recently used first. */
   readonly #entries = new Map<string, Entry>();
+  readonly #nextSweep: Timeout;
   #bytes = 0;
+  #isStopped = false;
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, clock: Clock) {
     this.bytesMax = bytesMax;
+    this.#nextSweep = new Timeout(clock);
+  }
+
+  /** The assignment of the attempt that this one follows, if the instance has been resident since. */
+  assignmentBefore({ id, attempt, previousToken }: Resumption, format: number): KeptAssignment | undefined {
+    const entry = this.#entries.get(id);
+    const isPrevious = entry?.attempt === attempt - 1 && entry.attemptToken === previousToken;
+    return isPrevious && entry.resident?.format === format ? entry.resident.assignment : undefined;
   }
 
   /** Removes the task's entry. Returns its records if they are what the leader has left out. */
@@ -114,11 +141,12 @@ export class SavedCache {
   }
 
   keep(id: string, entry: Entry): void {
-    const { byName, bytes, memoryBytes } = entry.records;
     this.#remove(id);
-    if (!isWorthCaching(byName.size, bytes) || memoryBytes > this.bytesMax) return;
+    const bytes = memoryBytesOf(entry);
+    if (!isWorthKeeping(entry) || bytes > this.bytesMax) return;
     this.#entries.set(id, entry);
-    this.#bytes += memoryBytes;
+    this.#bytes += bytes;
+    if (entry.resident !== undefined) this.#sweepLater();
     if (this.#bytes <= this.bytesMax) return;
     for (const oldest of this.#entries.keys()) {
       this.#remove(oldest);
@@ -126,11 +154,50 @@ export class SavedCache {
     }
   }
 
+  stop(): void {
+    this.#isStopped = true;
+    this.#nextSweep.clear();
+  }
+
+  #sweepLater(): void {
+    if (!this.#nextSweep.isSet && !this.#isStopped) this.#nextSweep.set(RESIDENT_MS, () => this.#sweep());
+  }
+
+  /** An instance stays for one to two times `RESIDENT_MS`, so it is nearly always here while the leader expects that. */
+  #sweep(): void {
+    for (const [id, entry] of this.#entries) {
+      if (entry.resident === undefined) continue;
+      if (entry.resident.isIdle) this.#evict(id, entry);
+      else {
+        entry.resident.isIdle = true;
+        this.#sweepLater();
+      }
+    }
+  }
+
+  /** A large state stays cached without its assignment. */
+  #evict(id: string, entry: Entry): void {
+    this.#bytes -= memoryBytesOf(entry) - entry.records.memoryBytes;
+    entry.resident = undefined;
+    if (!isWorthKeeping(entry)) this.#remove(id);
+  }
+
   #remove(id: string): Entry | undefined {
     const entry = this.#entries.get(id);
     if (entry === undefined) return undefined;
     this.#entries.delete(id);
-    this.#bytes -= entry.records.memoryBytes;
+    this.#bytes -= memoryBytesOf(entry);
     return entry;
   }
+}
+
+function isWorthKeeping({ records, resident }: Entry): boolean {
+  return resident !== undefined || isWorthCaching(records.byName.size, records.bytes);
+}
+
+function memoryBytesOf({ records, resident }: Entry): number {
+  return (
+    records.memoryBytes +
+    (resident === undefined ? 0 : RESIDENT_BYTES + valueBytes(resident.assignment.payload))
+  );
 }

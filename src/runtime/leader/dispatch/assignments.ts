@@ -12,7 +12,7 @@ import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
 import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
 import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
-import { isCachedAfter } from '../../../domain/workflows/cached-values.ts';
+import { isCachedAfter, isResidentAfter } from '../../../domain/workflows/cached-values.ts';
 import type { CachedValues, Cancellation } from '../../../wire/messages/workflows.ts';
 import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { instanceInputOf } from './instance-input.ts';
@@ -31,6 +31,10 @@ export interface Draft {
   readonly omitsPayloads: boolean;
   /** The agent has the feature `cache`. */
   readonly hasCache: boolean;
+  /** Whether the agent keeps residents, and has not said that it lacks this one. */
+  readonly mayBeResident: (id: string) => boolean;
+  /** The assignments that can be sent in their short form. */
+  readonly residents: Set<Assignment>;
   /** What the agent has announced, which tells the types that are machines. Null before its first heartbeat. */
   readonly versions: AnnouncedVersions | null;
 }
@@ -81,11 +85,22 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (instance !== undefined) Object.assign(assignment, { instance });
   if (durable === undefined) return assignment;
   const payloadBytes = storedBytes(payload);
-  const cached = draft.hasCache ? cachedFor(task, attempt) : undefined;
+  const previous = draft.hasCache ? previousOnSameAgent(task, attempt) : undefined;
+  const isResident =
+    previous !== undefined && draft.mayBeResident(id) && isResidentAfter(task, previous, now);
+  const isCached = previous !== undefined && (isResident || isCachedAfter(task, previous));
+  const cached = isCached ? cachedAfter(durable, previous) : undefined;
   const skipsSaved = cached !== undefined;
   const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes, skipsSaved });
   draft.bytes += payloadBytes + bytes;
   const { shown, late } = durable;
+  if (isResident && page.next === undefined) {
+    draft.residents.add(assignment);
+    const { saved, messages, open } = page;
+    return Object.assign(assignment, {
+      durable: { at: attempt.assignedAt, now, shown, saved, messages, open, cached },
+    });
+  }
   const cancellation = cancellationOf(durable);
   const input = {
     at: attempt.assignedAt,
@@ -103,12 +118,14 @@ function failedAt({ failures, attempts }: Task): { step?: string } | undefined {
   return given({ step: last?.blame?.step });
 }
 
-/** What the agent has kept from the previous attempt, if it ran that too. */
-function cachedFor(task: Task, { incarnation }: Attempt): CachedValues | undefined {
-  const previous = task.attempts.at(-2);
-  if (previous?.incarnation !== incarnation || !isCachedAfter(task, previous)) return undefined;
-  const { attempt, attemptToken, end } = previous;
-  return { attempt, attemptToken, isSuspended: end === 'suspended', count: task.durable?.saved.size ?? 0 };
+function previousOnSameAgent({ attempts }: Task, { incarnation }: Attempt): Attempt | undefined {
+  const previous = attempts.at(-2);
+  return previous?.incarnation === incarnation ? previous : undefined;
+}
+
+/** What the agent has kept from this attempt. */
+function cachedAfter({ saved }: WorkflowState, { attempt, attemptToken, end }: Attempt): CachedValues {
+  return { attempt, attemptToken, isSuspended: end === 'suspended', count: saved.size };
 }
 
 /** What an agent is told of a task that is cleaning up. */

@@ -321,6 +321,7 @@ export class Dispatch {
     const { reply } = outcome;
     if (reply.term > this.#options.term) this.#options.onHigherTerm();
     if (reply.incarnation !== message.to) return false;
+    box.evicted = reply.evicted && new Set(reply.evicted);
     if (reply.hasPayloads !== undefined) box.payloadHolder = reply.hasPayloads ? message.to : null;
     if (reply.hasPayloads !== false || !message.assign.some((each) => each.isPayloadOmitted))
       acknowledge(box, message);

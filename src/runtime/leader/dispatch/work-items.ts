@@ -23,6 +23,8 @@ export interface Outbox {
   isBusy: boolean;
   /** The incarnation that last replied `hasPayloads: true`. */
   payloadHolder?: string | null;
+  /** The instances that the latest reply has named as not resident. It did not acknowledge their assignments. */
+  evicted?: ReadonlySet<string> | undefined;
 }
 
 /** Maximum items per message. */
@@ -70,7 +72,8 @@ export function acknowledge(
   for (const { id, attempt } of cleanup)
     if (box.cleanup.get(id as TaskId) === attempt) box.cleanup.delete(id as TaskId);
   for (const { id, attempt } of assign)
-    if (box.assign.get(id as TaskId) === attempt) box.assign.delete(id as TaskId);
+    if (box.assign.get(id as TaskId) === attempt && box.evicted?.has(id) !== true)
+      box.assign.delete(id as TaskId);
   for (const { id, attempt } of abort) box.abort.delete(attemptKey(id, attempt));
   for (const { id } of vote) box.vote.delete(id as ProposalId);
 }

@@ -16,6 +16,7 @@ import type { Settings } from '../../../domain/settings/settings.ts';
 import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
 import { encode, encodeWithin, type Encoded } from '../../../wire/encoding/codec.ts';
 import type { Assignment, WorkMessage } from '../../../wire/messages/work.ts';
+import { withResumptions } from '../../../wire/messages/residents.ts';
 import type { InboxCaller } from '../../messaging/inbox-call.ts';
 import { assignmentOf, type Draft } from './assignments.ts';
 import {
@@ -52,6 +53,7 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
 }
 
 interface Composed extends Encoded {
+  /** It lists residents like any other assignment. `data` has their short form. */
   readonly message: WorkMessage;
 }
 
@@ -71,15 +73,30 @@ export function composeWork(
   const now = options.ledgerNow?.() ?? state.at;
   const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
   const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;
-  const hasCache = options.featuresOf?.(member)?.includes('cache') === true;
+  const features = options.featuresOf?.(member) ?? [];
+  const hasCache = features.includes('cache');
+  const hasResidents = format === 'columns' && features.includes('residents');
+  const mayBeResident = (id: string): boolean => hasResidents && box.evicted?.has(id) !== true;
   const versions = options.versionsOf?.(member) ?? null;
   const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
   for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
-    const draft = { format, state, now, omitsPayloads, hasCache, versions, bytesMax: bytesMax / 4, bytes: 0 };
+    const draft: Draft = {
+      format,
+      state,
+      now,
+      omitsPayloads,
+      hasCache,
+      mayBeResident,
+      residents: new Set(),
+      versions,
+      bytesMax: bytesMax / 4,
+      bytes: 0,
+    };
     const message = compose(options, member, box, { itemsMax, draft, order });
     if (message === null) return null;
-    if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };
-    const data = encode(message, format);
+    const sent = withResumptions(message, draft.residents);
+    if (itemsMax === 1) return { message, ...encodeWithin(sent, format, bytesMax) };
+    const data = encode(sent, format);
     if (data.length <= bytesGoal) return { message, data, format };
   }
 }
