@@ -5,7 +5,7 @@ import { defineMachine } from '../../src/machines/index.ts';
 export const tally = defineMachine(
   'tally',
   createMachine({
-    context: ({ input }: any) => ({ mark: input.mark as number, numbers: [] as number[] }),
+    context: ({ input }) => ({ mark: (input as { mark: number }).mark, numbers: [] as number[] }),
     initial: 'open',
     states: {
       open: {
