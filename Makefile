@@ -168,10 +168,11 @@ bench-million: build ## check that memory stays flat over five million tasks (mi
 bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, SCALE, STORE, KEPT_MIB, LIMIT_MIB)
 	node dist/bench/memory.js $(subst $(comma), ,$(ROWS))
 
-bench-console: build ## measure the console with 10,000 agents, and the time to show a new leader and a past state (a minute)
+bench-console: build ## measure the console with 10,000 agents and with 200,000 runs, and the time to show a new leader and a past state (minutes)
 	node dist/bench/console.js
 	node dist/bench/console-fail-over.js
 	node dist/bench/time-travel.js
+	node dist/bench/many-runs.js
 
 ##@ Pictures and releases
 

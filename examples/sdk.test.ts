@@ -179,6 +179,18 @@ test('fleet.types', async () => {
   expect(types[0]?.runMs?.p95).toBeLessThan(1_000);
 });
 
+test('fleet.type', async () => {
+  await (await fleet.submit(scan, { path: '/etc' })).result();
+  const { versions } = await fleet.type('scan');
+  expect(versions[0]?.completed).toBeGreaterThan(0);
+});
+
+test('fleet.storage', async () => {
+  await fleet.submit(scan, { path: '/etc' });
+  const { types } = await fleet.storage();
+  expect(types.find(({ type }) => type === 'scan')?.memoryBytes).toBeGreaterThan(0);
+});
+
 test('fleet.cancel', async () => {
   const { id } = await fleet.submit(scan, { path: '/etc' }, { delayMs: 60_000 });
   expect(await fleet.cancel(id)).toBe('cancelled');

@@ -34,6 +34,8 @@ import { addSubmit } from './commands/submit.ts';
 import { addTask, addTasks } from './commands/tasks.ts';
 import { addToken } from './commands/token.ts';
 import { addTryAgent } from './commands/try-agent.ts';
+import { addStorage } from './commands/storage.ts';
+import { addType } from './commands/type.ts';
 import { addTypes } from './commands/types.ts';
 import { addUp } from './commands/up.ts';
 import { addVerify } from './commands/verify.ts';
@@ -60,6 +62,8 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   storedOutput: ['Tasks:', addOutput],
   failures: ['Tasks:', addFailures],
   types: ['Tasks:', addTypes],
+  type: ['Tasks:', addType],
+  storage: ['Tasks:', addStorage],
   explain: ['Tasks:', addExplain],
   cancel: ['Tasks:', addCancel],
   cancelMany: { omitted: '`cancel` takes a filter' },

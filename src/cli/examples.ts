@@ -32,6 +32,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   tasks: ['conclave tasks --status failed --type scan --newest', 'conclave tasks --search 4711'],
   failures: ['conclave failures --since 1h', 'conclave failures --type charge --code ECONNREFUSED'],
   types: ['conclave types', 'conclave types --window 1h'],
+  type: ['conclave type order', 'conclave type order --on-version 2'],
+  storage: ['conclave storage'],
   task: ['conclave task 01M8343JPDZWZFWX0000000000'],
   output: ['conclave output 01M8343JPDZWZFWX0000000000 --follow'],
   send: [

@@ -62,6 +62,12 @@ export function lacksWaitSessions({ code, fields }: ConclaveError): boolean {
   return code === 'INVALID' && fields.some(({ field }) => field === 'session');
 }
 
+/** A leader before 0.5.0 takes `type` and `storage` for a list of tasks with an unknown field. */
+export function explainOlderSummary(error: unknown): unknown {
+  if (rejects(error, 'summary')) return needsUpgrade('the summary of a type', error);
+  return rejects(error, 'storage') ? needsUpgrade('the summary of the storage', error) : error;
+}
+
 function rejects(error: unknown, name: string): boolean {
   const fields = error instanceof ConclaveError ? error.fields : [];
   return fields.some(({ field, message }) => field === name && message.startsWith('is unknown'));

@@ -21,6 +21,8 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   task: () => readValue,
   failures: { omitted: 'find_tasks finds failed tasks by error, code and time' },
   types: { omitted: 'fleet_status names a type that fails' },
+  type: { omitted: 'find_tasks finds the tasks at a step or on a version' },
+  storage: forOperators,
   explain: () => explainTask,
   outcomes: () => waitForTask,
   proposals: () => listProposals,

@@ -12,9 +12,9 @@ import {
   RunningStepsSchema,
   ProposalViewSchema,
   StatusViewSchema,
-  TasksPageSchema,
   TaskViewSchema,
 } from '../wire/views/views.ts';
+import { TasksPageSchema } from '../wire/views/list-pages.ts';
 import { pick } from './tool.ts';
 import { isUntrusted } from './untrusted.ts';
 import { mapTaskOptions, optionNamesFor } from '../domain/tasks/option-fields.ts';

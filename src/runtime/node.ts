@@ -237,6 +237,7 @@ export class FleetNode {
       deaf: (max) => this.elector?.leader?.liveness.deaf(max) ?? [],
       problems: () => this.elector?.leader?.workHealth.check() ?? [],
       capacity: () => this.elector?.leader?.room.capacity ?? null,
+      streamRoom: () => this.elector?.leader?.values.keeper.room ?? null,
       snapshotError: () => this.elector?.snapshotter.error ?? null,
       term: () => this.#term,
       joinTimeoutMs: joinTimeoutMs ?? null,

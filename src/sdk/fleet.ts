@@ -9,7 +9,7 @@ import type { Ports, Subscription } from '../ports.ts';
 import { eventPatternOf, type EventKind } from '../wire/views/event-kinds.ts';
 import type { ExplanationView } from '../wire/views/explanation.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
-import type { OperationName } from '../wire/operations.ts';
+import type { OperationWithMethod } from './fleet/operation-methods.ts';
 import type { AgentView, ProposalView, StatusView, TaskView } from '../wire/views/views.ts';
 import type { BulkOptions, BulkResult, TaskSelection } from './fleet/bulk.ts';
 import type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './options/calls.ts';
@@ -54,6 +54,9 @@ import type {
 import type { LimitSpec } from '../domain/limits/decide-limits.ts';
 import type { LimitView } from '../wire/messages/limits.ts';
 import type { FailuresView } from '../wire/views/failures.ts';
+import type { StorageView } from '../wire/views/storage.ts';
+import type { TypeSummary } from '../wire/views/type-summary.ts';
+import { summariseStorage, summariseType, type TypeSummaryOptions } from './fleet/summaries.ts';
 import type { TypesView } from '../wire/views/task-types.ts';
 import { listFailures, listTypes, type FailureFilter, type TypeFilter } from './fleet/failures.ts';
 import { setLimit } from './fleet/limits.ts';
@@ -78,30 +81,11 @@ import {
 import type { StatechartView } from '../wire/views/statecharts.ts';
 import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
 
-/** Operations that have no `Fleet` method of their own name. */
-type WithoutMethod =
-  /** The handles of tasks and instances use them. */
-  | 'outcomes'
-  | 'outcomeWaits'
-  | 'instanceWaits'
-  | 'instancePoll'
-  | 'instanceHistory'
-  | 'storedOutput'
-  /** Only replicas need it. */
-  | 'barrier'
-  /** Offered as `elect`. */
-  | 'trigger'
-  /** Offered as `limit` and `schedule` with null. */
-  | 'removeLimit'
-  | 'unschedule'
-  /** It cannot be undone, so only the command offers it. */
-  | 'acceptLoss';
-
 /**
- * Fails to compile if any other operation lacks a method.
+ * Fails to compile if an operation lacks its method, and is not listed in `fleet/operation-methods.ts`.
  * @public
  */
-export type OperationMethods = Pick<Fleet, Exclude<OperationName, WithoutMethod>>;
+export type OperationMethods = Pick<Fleet, OperationWithMethod>;
 
 /**
  * A client of a fleet. Calls go to the leader. Without a leader or a reply, a call retries until `timeoutMs` has passed and then
@@ -242,6 +226,19 @@ export class Fleet {
   /** Returns each task type's recent rates of success and failure, and the p50 and p95 of its waiting and run times. */
   types(filter: TypeFilter = {}): Promise<TypesView> {
     return listTypes(this.#session, filter);
+  }
+
+  /**
+   * Returns the steps and versions of a task type: how many tasks are at each, and the durations and failures of its latest tasks. To
+   * list the tasks of a row, pass `step` or `onVersion` to `tasks`. Throws `NOT_FOUND` for a type without tasks or agents.
+   */
+  type(type: string, options: TypeSummaryOptions = {}): Promise<TypeSummary> {
+    return summariseType(this.#session, type, options);
+  }
+
+  /** Returns the use of memory and of the value stream by type and kind of data, the largest tasks, and the room that is left. */
+  storage(): Promise<StorageView> {
+    return summariseStorage(this.#session);
   }
 
   /**

@@ -38,16 +38,14 @@ import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from '
 import { SubmitManySchema, SubmittedTaskSchema } from './messages/submit.ts';
 import { Type, type Static, type TSchema } from './validation/schema.ts';
 import {
-  AgentsPageSchema,
   AgentViewSchema,
   OutcomeViewSchema,
-  ProposalsPageSchema,
   ProposalViewSchema,
   StatusViewSchema,
-  TasksPageSchema,
   TaskViewSchema,
   type Shown,
 } from './views/views.ts';
+import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from './views/list-pages.ts';
 import { StatechartsSchema, StatechartsViewSchema } from './views/statecharts.ts';
 import { LimitSchema, LimitsViewSchema } from './messages/limits.ts';
 import {
@@ -68,6 +66,8 @@ import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
 import { instanceSession, outcomeSession } from './messages/waits.ts';
+import { StorageQuerySchema, StorageViewSchema } from './views/storage.ts';
+import { TypeSummaryQuerySchema, TypeSummarySchema } from './views/type-summary.ts';
 
 interface Messages {
   readonly asks: TSchema;
@@ -251,6 +251,16 @@ const withSharedSubject = {
     via: { subject: 'workflow', field: 'outputAfter', is: 'present' },
     asks: StoredOutputQuerySchema,
     answers: StoredOutputPageSchema,
+  },
+  type: {
+    via: { subject: 'tasks', field: 'summary', is: 'present' },
+    asks: TypeSummaryQuerySchema,
+    answers: TypeSummarySchema,
+  },
+  storage: {
+    via: { subject: 'tasks', field: 'storage', is: 'present' },
+    asks: StorageQuerySchema,
+    answers: StorageViewSchema,
   },
   removeLimit: {
     via: { subject: 'limit', field: 'remove', is: true },

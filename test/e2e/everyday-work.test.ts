@@ -35,6 +35,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
       'Elections',
       'Events',
       'Statecharts',
+      'Storage',
       'Overview',
     ]) {
       await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: view }).click();

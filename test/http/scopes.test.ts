@@ -184,6 +184,7 @@ test.each(['cancel', 'retry'])(
     }
     expect(await count(['operate'], { search: MARKER })).toBe('FORBIDDEN');
     expect(await count(['operate'], { tag: MARKER })).toBe('FORBIDDEN');
+    expect(await count(['operate'], { step: MARKER })).toBe('FORBIDDEN');
     expect(await count(['read', 'operate'], { search: MARKER })).toBeGreaterThan(0);
   },
 );

@@ -242,6 +242,22 @@ export const waiting: readonly Mutant[] = [
   },
   {
     rule: 'waiting, names',
+    breaks: 'a bulk change by one step of a loop selects all of them',
+    file: 'src/runtime/reads/indexes/step-index.ts',
+    find: 'group.step === step ||',
+    replace: 'group.step === folded ||',
+    tests: of('simulation/many-runs', 'a bulk change selects a loop by its folded name'),
+  },
+  {
+    rule: 'waiting, names',
+    breaks: 'a bulk change by step selects a task that has finished that step',
+    file: 'src/runtime/heartbeats/progress.ts',
+    find: 'names: unfinishedSteps(task, steps)',
+    replace: 'names: steps.names',
+    tests: of('simulation/many-runs', 'a running step is found'),
+  },
+  {
+    rule: 'waiting, names',
     breaks: 'a replacement does not wait for the holder',
     file: 'src/domain/tasks/decide-follow-ups.ts',
     find: ' || lacksItsName(context.state, task)',

@@ -7,7 +7,12 @@ test.each(taskFilterNames)('the filter %s with an unknown value lists and cancel
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'a' });
   const { id } = await fleet.submit({ type: 'scan', target: 'host', requiredCapabilities: ['gpu'] });
   const value =
-    ({ since: '2999-01-01', until: '1h', enteredBefore: '1h' } as Record<string, string>)[name] ?? 'unknown';
+    (
+      { since: '2999-01-01', until: '1h', enteredBefore: '1h', onVersion: 7, startVersion: 7 } as Record<
+        string,
+        string | number
+      >
+    )[name] ?? 'unknown';
   expect((await fleet.tasks({ [name]: value })).tasks).toEqual([]);
   expect((await fleet.cancelMany({ [name]: value })).count).toBe(0);
   expect((await fleet.task(id)).status).toBe('pending');

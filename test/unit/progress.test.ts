@@ -4,7 +4,7 @@ import type { TaskId } from '../../src/domain/base/ids.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { HeartbeatSchema, NOTE_LENGTH_MAX } from '../../src/wire/messages/heartbeats.ts';
-import { TasksPageSchema } from '../../src/wire/views/views.ts';
+import { TasksPageSchema } from '../../src/wire/views/list-pages.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../../src/runtime/heartbeats/progress.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
 import { type Harness, life } from './harness.ts';

@@ -5,14 +5,12 @@ import { decideDeath, decideDrain, decideLeave } from '../../src/domain/members/
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { validatorFor } from '../../src/wire/validation/validator.ts';
 import {
-  AgentsPageSchema,
   OutcomeViewSchema,
   PAGE_ITEMS,
   PAGE_ITEMS_MAX,
-  ProposalsPageSchema,
   StatusViewSchema,
-  TasksPageSchema,
 } from '../../src/wire/views/views.ts';
+import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from '../../src/wire/views/list-pages.ts';
 import { outcomeView } from '../../src/runtime/reads/views/views.ts';
 import { agent } from './harness.ts';
 import { QueriesStage } from './queries-fixture.ts';

@@ -5,7 +5,7 @@ import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { duration } from '../../lib/duration.ts';
 import { lacksOffset, localTimeText, parseZone, systemZone, zoneText } from '../../lib/parse/local-time.ts';
 import { sumOf } from '../../lib/sum.ts';
-import { eventPatternOf, type EventPattern } from '../../wire/views/event-kinds.ts';
+import { historyPatternOf, type EventPattern } from '../../wire/views/event-kinds.ts';
 import type { DowntimeView, EventHistoryView } from '../../wire/views/history.ts';
 import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
@@ -36,7 +36,7 @@ export function addHistory(program: Command): void {
     .argument(
       '[kinds...]',
       'patterns such as leader.*, agent.died or broker.* (default: all)',
-      list(eventPatternOf),
+      list(historyPatternOf),
     )
     .option('--around <time>', 'the five minutes around a time such as 18:36')
     .option('--since <time>', 'from this time, such as 18:30, 2026-03-01 18:30+01:00 or 1h')

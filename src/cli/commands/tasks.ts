@@ -1,5 +1,5 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
-import { taskVersionText } from '../../domain/versions/version-text.ts';
+import { taskVersionText, versionCell } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
 import { mapTaskFilters, SORT_HELP, TASK_CURSOR_MAX, taskSorts } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/base/fields.ts';
@@ -40,6 +40,20 @@ const PAGE_SIZE = 50;
 /** Descendants whose own children are looked up, nearest first. Each costs a request. */
 const LOOKUPS_MAX = 50;
 const listed = ['open', ...taskStatuses] as const;
+
+/** Each is shown if a task of the page has something for it. */
+const optionalColumns = [
+  {
+    title: 'step',
+    isFor: ({ atSteps }: TaskView): boolean => atSteps !== undefined,
+    cell: ({ atSteps = [] }: TaskView): Cell => clipped(atSteps.join(', '), 40),
+  },
+  {
+    title: 'version',
+    isFor: ({ version }: TaskView): boolean => version !== undefined,
+    cell: ({ attempt, version, startVersion }: TaskView): Cell => versionCell(attempt, version, startVersion),
+  },
+];
 
 export function addTasks(program: Command): void {
   withTaskFilters(program.command('tasks'))
@@ -84,10 +98,12 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: Options
   const page = await searched(fleet, filter);
   if (page.total === 0) await warnOfUnknown(filter);
   const hasRuns = page.tasks.some(({ enteredAt }) => enteredAt !== undefined);
+  const optional = optionalColumns.filter(({ isFor }) => page.tasks.some(isFor));
   const titles = [
     'id',
     'type',
     ...(hasRuns ? ['name', 'state', 'for'] : []),
+    ...optional.map(({ title }) => title),
     'status',
     'target',
     'priority',
@@ -103,7 +119,9 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: Options
     const summary = `${shown}; all tasks: ${countsOf(page.byStatus)}`;
     return pageOf(
       titles,
-      page.tasks.map((task) => rowOf(task, hasRuns)),
+      page.tasks.map((task) =>
+        rowOf(task, [...(hasRuns ? runCells(task) : []), ...optional.map(({ cell }) => cell(task))]),
+      ),
       { summary, next: page.next },
     );
   });
@@ -136,12 +154,11 @@ function runCells({ name, waiting, enteredAt, endedAt }: TaskView): Cell[] {
   return [clipped(name ?? '', 40), clipped(waiting?.states.join(', ') ?? '', 40), stay];
 }
 
-function rowOf(task: TaskView, hasRuns: boolean): Cell[] {
+function rowOf(task: TaskView, run: readonly Cell[]): Cell[] {
   const { id, type, status, target, priority, agent, attempt, submittedAt, error, result } = task;
   const value = task.resultPreview === undefined ? brief(result) : previewText(task.resultPreview, 48);
   const outcome = error === undefined ? value : clipped(errorText(error), 48);
   const times = [ago(submittedAt), durationCell(task.waitingMs), durationCell(task.runMs)];
-  const run = hasRuns ? runCells(task) : [];
   return [id, type, ...run, status, clipped(target ?? '', 32), priority, agent, attempt, ...times, outcome];
 }
 

@@ -4,8 +4,8 @@ import { FILTER_TEXT_MAX, mapTaskFilters, type TaskFilterRow } from '../../domai
 import { snakeCase } from '../../lib/snake-case.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
-import { name, text, withDate, type Parser } from './values.ts';
 import { invalidField } from '../../domain/base/errors.ts';
+import { integer, name, text, withDate, type Parser } from './values.ts';
 
 /** Adds a flag for each filter, and returns the command. */
 export function withTaskFilters(command: Command): Command {
@@ -21,12 +21,13 @@ export function withTaskFilters(command: Command): Command {
 }
 
 /** `submit` takes `--tag` several times. If the last one won here, a bulk change would select more than was meant. */
-function oneTag(given: string, earlier: string | undefined): string {
+function oneTag(given: string, earlier: unknown): string | number {
   if (earlier !== undefined) throw invalidField('tag', 'can be given only once in a filter');
   return parserOf('tag', 'text')(given);
 }
 
-function parserOf(filter: string, kind: TaskFilterRow['value']): Parser<string> {
+function parserOf(filter: string, kind: TaskFilterRow['value']): Parser<string | number> {
+  if (kind === 'version') return integer(filter, { min: 1 });
   if (kind === 'text') return text(filter, { min: 1, max: FILTER_TEXT_MAX });
   if (kind !== 'time') return name(filter, kind);
   // Only checked here: the leader subtracts a duration from its own time.

@@ -21,6 +21,8 @@ import type { StatechartView } from '../../wire/views/statecharts.ts';
 import type { InstanceHistory as HistoryPage } from '../../wire/messages/instance-history.ts';
 import type { WorkflowView } from '../../wire/messages/send.ts';
 import type { AgentView, AsOf, ProposalView, StatusView, TaskView } from '../../wire/views/views.ts';
+import type { StorageView } from '../../wire/views/storage.ts';
+import type { TypeSummary as TypeSummaryView } from '../../wire/views/type-summary.ts';
 
 type Snake<Name extends string> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? First : `_${Lowercase<First>}`}${Snake<Rest>}`
@@ -64,6 +66,14 @@ export type FailureGroup = Renamed<
 export type Failures = Omit<Json<FailuresView>, 'groups'> & { readonly groups: readonly FailureGroup[] };
 export type TaskType = Renamed<Json<TypeView>, { type: 'task_type' }>;
 export type TaskTypes = Omit<Json<TypesView>, 'types'> & { readonly types: readonly TaskType[] };
+export type TypeSummary = Renamed<Json<TypeSummaryView>, { type: 'task_type' }>;
+export type StorageUse = Omit<Json<StorageView>, 'types' | 'largest'> & {
+  readonly types: readonly Renamed<Json<StorageView>['types'][number], { type: 'task_type' }>[];
+  readonly largest: readonly Renamed<
+    Json<StorageView>['largest'][number],
+    { id: 'task_id'; type: 'task_type' }
+  >[];
+};
 export type Statechart = Renamed<StatechartView, { type: 'task_type' }>;
 export type Workflow = Renamed<Json<WorkflowView>, { id: 'task_id'; type: 'task_type'; next: 'next_cursor' }>;
 export type InstanceHistory = Renamed<Json<HistoryPage>, { id: 'task_id'; next: 'next_cursor' }>;

@@ -31,6 +31,7 @@ const glyphs: Readonly<Record<string, Glyph>> = {
   'task.descendantsCancelled': 'cancelled',
   'task.cancelled': 'cancelled',
   'schedule.skipped': 'skipped',
+  'version.deployed': 'deployed',
   'work.paused': 'pause',
   'work.resumed': 'running',
 };

@@ -20,7 +20,8 @@ interface Field {
   readonly values: readonly string[];
 }
 
-export function SelectFilter({ name, of, values }: Field) {
+/** `isNamed` puts the label before each value, for values such as numbers that do not explain themselves. */
+export function SelectFilter({ name, of, values, isNamed = false }: Field & { readonly isNamed?: boolean }) {
   const chosen = route.value.filter[of] ?? '';
   const all = chosen === '' || values.includes(chosen) ? values : [chosen, ...values];
   return (
@@ -33,7 +34,7 @@ export function SelectFilter({ name, of, values }: Field) {
       <option value="">Any {name.toLowerCase()}</option>
       {all.map((value) => (
         <option key={value} value={value}>
-          {value}
+          {isNamed ? `${name} ${value}` : value}
         </option>
       ))}
     </select>
@@ -80,7 +81,7 @@ export function LinkedFilters({ names }: { readonly names: Readonly<Record<strin
   return (
     <>
       {set.map(([of, name]) => (
-        <SelectFilter key={of} name={name} of={of} values={[]} />
+        <SelectFilter key={of} name={name} of={of} values={[]} isNamed={of.endsWith('Version')} />
       ))}
     </>
   );

@@ -38,6 +38,7 @@ const glyphs = {
   dead: <path d="M4 4l8 8M12 4l-8 8" />,
   left: <path d="M9 3H4v10h5M7 8h6M11 5.5 13.5 8 11 10.5" />,
   joined: <path d="M8 3v10M3 8h10" />,
+  deployed: <path d="M8 10.5V3M4.5 6.5 8 3l3.5 3.5M3 13h10" />,
   // tasks
   pending: <circle cx="8" cy="8" r="5" />,
   scheduled: (

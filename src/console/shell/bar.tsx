@@ -10,7 +10,8 @@ import { changeTheme } from './theme.ts';
 import { useActing } from '../parts/acting.ts';
 import { logOut, session } from '../state/session.ts';
 
-const names: Readonly<Record<View, string>> = {
+/** The page of a type has no tab. */
+const names: Readonly<Record<Exclude<View, 'types'>, string>> = {
   overview: 'Overview',
   tasks: 'Tasks',
   failures: 'Failures',
@@ -21,6 +22,7 @@ const names: Readonly<Record<View, string>> = {
   elections: 'Elections',
   events: 'Events',
   machines: 'Statecharts',
+  storage: 'Storage',
 };
 
 const health: Readonly<

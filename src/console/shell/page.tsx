@@ -35,6 +35,8 @@ const pages: Readonly<Record<View, FunctionComponent>> = {
   elections: Elections,
   events: Events,
   machines: lazyView(async () => (await import('../views/machines/machines.tsx')).Machines),
+  storage: lazyView(async () => (await import('../views/storage/storage.tsx')).Storage),
+  types: lazyView(async () => (await import('../views/types/type-page.tsx')).TypePage),
 };
 
 export function Page() {

@@ -18,12 +18,16 @@ export interface Fetched<Answer> {
 
 interface Fetching<Answer> {
   readonly isConstant?: boolean;
+  /** The least time between two requests. Default: a second. */
+  readonly pauseMs?: number;
   /** Replaces the single request, for an answer that has several pages. */
   readonly reader?: (path: string, query: Query, abort: AbortSignal) => Promise<Answer>;
 }
 
 const nothing = { data: null, problem: null };
 const PAUSE_MS = 1_000;
+/** For an answer that takes the server long to compute. */
+export const SLOW_PAUSE_MS = 5_000;
 
 /**
  * A null `path` fetches nothing. Historical state is fetched only once. `isConstant`: the caller reads only fields that never
@@ -32,7 +36,7 @@ const PAUSE_MS = 1_000;
 export function useFetched<Answer>(
   path: string | null,
   query: Query = {},
-  { isConstant = false, reader = read }: Fetching<Answer> = {},
+  { isConstant = false, reader = read, pauseMs = PAUSE_MS }: Fetching<Answer> = {},
 ): Fetched<Answer> {
   const entry = at.value;
   const question = JSON.stringify([path, query, entry]);
@@ -56,7 +60,7 @@ export function useFetched<Answer>(
       }
       return true;
     };
-    void repeat(ask, { isOnce: isConstant || entry !== null, ended: ended.signal });
+    void repeat(ask, { isOnce: isConstant || entry !== null, ended: ended.signal, pauseMs });
     return () => ended.abort();
   }, [question]);
   return known();
@@ -71,20 +75,24 @@ export function failureOf(error: unknown): { readonly problem: string; readonly 
 /** Calls `ask` again each time the fleet changes. With `isOnce`, stops as soon as `ask` returns true. */
 export async function repeat(
   ask: () => Promise<boolean>,
-  { isOnce, ended }: { readonly isOnce: boolean; readonly ended: AbortSignal },
+  {
+    isOnce,
+    ended,
+    pauseMs,
+  }: { readonly isOnce: boolean; readonly pauseMs?: number; readonly ended: AbortSignal },
 ): Promise<void> {
   for (;;) {
     const seen = live.peek();
     const isAnswered = await ask();
     if (isOnce && isAnswered) return;
-    await whenMoved(seen, ended);
+    await whenMoved(seen, ended, pauseMs);
     if (ended.aborted) return;
   }
 }
 
-/** Resolves once the live overview differs from `seen`, after at least a second. */
-export async function whenMoved(seen: unknown, ended: AbortSignal): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+/** Resolves once the live overview differs from `seen`, after at least `pauseMs`. */
+export async function whenMoved(seen: unknown, ended: AbortSignal, pauseMs = PAUSE_MS): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, pauseMs));
   if (ended.aborted || live.value !== seen) return;
   await new Promise<void>((resolve) => {
     const stop = live.subscribe((value) => {

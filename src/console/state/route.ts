@@ -15,6 +15,8 @@ export const views = [
   'elections',
   'events',
   'machines',
+  'storage',
+  'types',
 ] as const;
 export type View = (typeof views)[number];
 
@@ -84,8 +86,10 @@ function readAddress(): Route {
   const entry = Number(new URLSearchParams(location.search).get('at') ?? NaN);
   // Releases before 0.4.0 had that form among the schedules.
   const view = name === 'schedules' && id === NEW_PAUSE ? 'limits' : name;
+  // The overview lists the types.
+  const isKnown = (each: View): boolean => each === view && (each !== 'types' || id !== '');
   return {
-    view: views.find((each) => each === view) ?? 'overview',
+    view: views.find(isKnown) ?? 'overview',
     id: id === '' ? null : decoded(id),
     filter: Object.fromEntries(new URLSearchParams(query)),
     at: Number.isSafeInteger(entry) && entry > 0 ? entry : null,

@@ -10,6 +10,9 @@ import { enteredAtOf, isInState } from '../workflows/runs.ts';
 import { causeIdOf, codesOf } from './root-cause.ts';
 import { errorContains, errorLength, nameContains, taskContains, taskLength } from './text-search.ts';
 import { normalTag, tagsOf } from '../tags/tags.ts';
+import { listedVersionsOf } from '../versions/task-versions.ts';
+import { recordedStepsOf } from '../workflows/current-steps.ts';
+import { selectsStep } from '../workflows/step-names.ts';
 
 /** Selects the tasks that match every given field. */
 export interface TaskChoice {
@@ -45,6 +48,12 @@ export interface TaskChoice {
   readonly parent?: string | undefined;
   /** A state that the task's statechart is in, as a dotted path. It also matches the states inside it. */
   readonly state?: string | undefined;
+  /** A step that the workflow waits at, is running, or has failed at. `item-#` matches `item-17` and every other number or id. */
+  readonly step?: string | undefined;
+  /** The task's `version`: the highest that has run it, or that it asks for. */
+  readonly onVersion?: number | undefined;
+  /** The version that first ran the task. */
+  readonly startVersion?: number | undefined;
   /** The task has been in its current states or, without a statechart, its status since this time or longer. Given like `since`. */
   readonly enteredBefore?: string | number | undefined;
 }
@@ -67,7 +76,7 @@ export type ResolvedChoice = Resolved<TaskChoice>;
 
 export interface TaskFilterRow {
   /** `id` and `type`: a name of that kind. `text`: 1 to `FILTER_TEXT_MAX` characters. `time`: see `parseTimeBound`. */
-  readonly value: 'id' | 'type' | 'text' | 'time';
+  readonly value: 'id' | 'type' | 'text' | 'time' | 'version';
   /** The value's name in the command's help. */
   readonly placeholder: string;
   /** Completes "tasks …". */
@@ -191,6 +200,26 @@ const taskFilters: Rows = {
     placeholder: 'path',
     help: 'whose statechart is in this state, or in one inside it',
     matches: ({ durable }, path) => isInState(durable?.states ?? [], path),
+  },
+  step: {
+    value: 'text',
+    placeholder: 'name',
+    help: 'that wait at, run or failed at this step; item-# matches item-17',
+    isSearch: true,
+    // Running steps are not in the ledger, so the catalog adds them.
+    matches: (task, step) => recordedStepsOf(task).some((name) => selectsStep(step, name)),
+  },
+  onVersion: {
+    value: 'version',
+    placeholder: 'n',
+    help: 'that are on this version of their type',
+    matches: (task, version) => listedVersionsOf(task).onVersion === version,
+  },
+  startVersion: {
+    value: 'version',
+    placeholder: 'n',
+    help: 'that started on this version',
+    matches: (task, version) => listedVersionsOf(task).startVersion === version,
   },
   enteredBefore: {
     value: 'time',

@@ -61,6 +61,25 @@ export function roomOf(
   return { live: share - liveBytes, fill: Math.max(share, fillMax) - bytes };
 }
 
+/** What only the leader knows of the stream's room. */
+export interface StreamRoom {
+  readonly garbageBytes: number;
+  readonly maxBytes: number;
+  /** For payloads, which are refused first. */
+  readonly freeBytes: number;
+}
+
+export function streamRoomOf(load: StreamLoad): StreamRoom {
+  const { live, fill } = roomOf('payload', load);
+  // A heartbeat with any other number would be invalid.
+  const count = (bytes: number): number => Math.floor(Math.min(Math.max(0, bytes), Number.MAX_SAFE_INTEGER));
+  return {
+    garbageBytes: count(load.bytes - load.liveBytes),
+    maxBytes: count(load.bytesMax),
+    freeBytes: count(Math.min(live, fill)),
+  };
+}
+
 /** Why the writer cannot add this many bytes, as a phrase that follows "the value stream", or null. */
 export function lackOfRoom(writer: StreamWriter, load: StreamLoad, bytes: number): string | null {
   const { live, fill } = roomOf(writer, load);

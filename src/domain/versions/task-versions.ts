@@ -27,6 +27,22 @@ export function ranVersion({ versions }: Pick<Versioned, 'versions'>): number {
   return versions?.ran ?? FIRST_VERSION;
 }
 
+/** The versions by which lists select a task. */
+export interface ListedVersions {
+  /** Absent if the task has not run yet, and any version may take it. */
+  readonly onVersion?: number;
+  /** Absent if its next attempt begins it. */
+  readonly startVersion?: number;
+}
+
+export function listedVersionsOf(task: Task): ListedVersions {
+  const onVersion = neededVersion(task);
+  if (task.attempt === 0) return onVersion === FIRST_VERSION ? {} : { onVersion };
+  const { start = FIRST_VERSION } = task.versions ?? {};
+  // After a rollback, the stored start falls only with the next assignment.
+  return start === null ? { onVersion } : { onVersion, startVersion: Math.min(start, onVersion) };
+}
+
 /** The task's spec, asking for the version that wrote its successor's payload instead of the one that submitted it. */
 export function successorSpec({ spec, versions }: Pick<Task, 'spec' | 'versions'>): TaskSpec {
   if (versions === undefined) return spec;

@@ -27,3 +27,9 @@ export function versionLackText(needed: number, highest: number | null, has = 'h
 export function versionRemedy(type: string, needed: number, highest: number | null): string {
   return `deploy version ${needed} or, after a rollback, run \`conclave lower-version ${type} ${highest ?? 1}\``;
 }
+
+/** For a list: `2`, or `1 → 2` if an earlier version started the task. Empty while any version may begin it. */
+export function versionCell(attempt: number, version: number | undefined, startVersion = version): string {
+  if (version === undefined) return attempt === 0 ? '' : '1';
+  return (startVersion ?? version) < version ? `${String(startVersion)} → ${version}` : String(version);
+}

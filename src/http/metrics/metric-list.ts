@@ -168,6 +168,25 @@ export const metricList = {
     'type',
   ),
   conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest of those tasks, or 0'),
+  conclave_step_seconds: histogram(
+    'fleet',
+    'Time until a step had its result, with its own retries; numbers in names are folded, and beyond 40 steps of a type or 200 in all, the rest count as other',
+    runs,
+    'type',
+    'step',
+  ),
+  conclave_step_retries_total: counter(
+    'fleet',
+    'Failed tries after which the step itself tried again',
+    'type',
+    'step',
+  ),
+  conclave_step_failures_total: counter(
+    'fleet',
+    'Steps and waits that threw to their handler',
+    'type',
+    'step',
+  ),
   conclave_state_runs: gauge(
     'fleet',
     'Open workflows and instances, by type and state, such as order/paying; a workflow has its status as state; beyond 100 states, the rest count as other',

@@ -16,6 +16,7 @@ import {
   type Meter,
 } from './metric-values.ts';
 import { metricList, type MetricDefinition, type MetricName, type MetricNamesOf } from './metric-list.ts';
+import { StepMetrics } from './step-metrics.ts';
 
 export interface MetricsOptions extends FigureSources {
   readonly readReplica: FigureSources['readReplica'] & Pick<ReadReplica, 'onEntry' | 'roster'>;
@@ -42,12 +43,14 @@ export function createMetrics(options: MetricsOptions): Metrics {
   const fleet = new Instruments('fleet', () => appendsOf(options));
   const server = new Instruments('server', () => []);
   const recoveries = new Recoveries(() => readReplica.state);
+  const steps = new StepMetrics(fleet, () => readReplica.state);
   const lag = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
   lag.enable();
   const subscription = readReplica.onEntry((entry) => {
     fleet.observe('conclave_ledger_entry_events', {}, entry.events.length);
     for (const event of entry.events) {
       countEvent(fleet, options, event, entry);
+      steps.count(event);
       const recovery = recoveries.observe(event, entry.at);
       if (recovery === null) continue;
       fleet.add('conclave_recoveries_total');

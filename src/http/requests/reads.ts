@@ -21,6 +21,7 @@ import type { PastThread } from '../past/thread.ts';
 import { HttpError } from './problem.ts';
 import type { Exchange, Writes } from './writes.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../../wire/validation/unmatched-names.ts';
+import type { StorageView } from '../../wire/views/storage.ts';
 
 export interface Reads {
   /** The replica's current position. */
@@ -34,6 +35,8 @@ export interface Reads {
    * no longer retained, `NOT_FOUND` if it does not exist yet, and whatever `bodyOf` throws.
    */
   show<L extends QueryName>(exchange: Exchange, wanted: Wanted<L>): Promise<object>;
+  /** Measures the current state, and lets other requests run meanwhile. */
+  storage(): Promise<StorageView>;
   /** The `warnings` field for names that the fleet does not know. */
   warningsFor(choice: NamedChoice): Promise<object>;
   /** Reduces a response body to what the caller may see, adds `as_of`, and sets the sequence header to match. */
@@ -82,6 +85,7 @@ export function readsOf(parts: {
       if (sight.kind !== 'seen') throw unseen(when, sight);
       return answer(reply, await wanted.bodyOf(sight.answer), sight.asOf);
     },
+    storage: () => readReplica.storage(),
     warningsFor: async (choice) => warningsField(await unmatchedNames(choice, readReplica.queries)),
     answer,
   };

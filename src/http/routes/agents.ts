@@ -1,7 +1,7 @@
 /** Routes to list and get agents. Admin commands for agents are in `admin.ts`. */
 import type { FastifyInstance } from 'fastify';
 import { noAgent } from '../../domain/members/decide-members.ts';
-import type { AgentsPage } from '../../wire/views/views.ts';
+import type { AgentsPage } from '../../wire/views/list-pages.ts';
 import type { Backend } from '../backend.ts';
 import { answers, ref } from '../schemas/openapi.ts';
 import { pages, queries } from '../schemas/pages.ts';

@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { castOwnBallot } from '../../compat/ballots.ts';
 import { noProposal } from '../../domain/votes/decide-proposals.ts';
 import type { BallotMessage, ProposeMessage } from '../../wire/messages/votes.ts';
-import type { ProposalsPage } from '../../wire/views/views.ts';
+import type { ProposalsPage } from '../../wire/views/list-pages.ts';
 import { actorOf, isOwnWord } from '../access/auth.ts';
 import type { Backend } from '../backend.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';

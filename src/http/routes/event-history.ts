@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { LOCAL_TIME_SYNTAX, parseZone } from '../../lib/parse/local-time.ts';
-import { eventPatternOf } from '../../wire/views/event-kinds.ts';
+import { historyPatternOf } from '../../wire/views/event-kinds.ts';
 import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import type { Backend } from '../backend.ts';
@@ -83,7 +83,7 @@ export function addEventHistory(app: FastifyInstance, { reads, past }: Backend):
     async (request, reply) => {
       const { attention, search, at, cursor, limit, timezone = 'UTC' } = request.query;
       const zone = parsedOrThrow('timezone', parseZone(timezone));
-      const kinds = request.query.kinds?.split(',').map((each) => eventPatternOf(each.trim(), 'kinds'));
+      const kinds = request.query.kinds?.split(',').map((each) => historyPatternOf(each.trim(), 'kinds'));
       const range = rangeOf(request.query, { now: reads.ledgerNow(), zone });
       const { asOf: asked } = reads;
       const view = await past.events({ ...range, kinds, attention, search, at, cursor, limit });

@@ -16,6 +16,7 @@ import { addLowerVersion } from './versions.ts';
 import { addRequests, addSend, addWorkflow } from './workflows.ts';
 import { addScheduleRun, addSchedules, addSetSchedule, addUnschedule } from './schedules.ts';
 import { addInstanceHistory } from './instance-history.ts';
+import { addStorage, addType } from './summaries.ts';
 
 type AddRoutes = (app: FastifyInstance, backend: Backend) => void;
 
@@ -25,6 +26,8 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   task: [addTask],
   failures: [addFailures],
   types: [addTypes],
+  type: [addType],
+  storage: [addStorage],
   explain: [addExplanation],
   cancel: [addCancel],
   cancelMany: [addBulkCancel],

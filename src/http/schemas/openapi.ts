@@ -64,6 +64,8 @@ const components = {
   Status: dated(shapes.status.schema),
   Failures: warned(dated(shapes.failures.schema)),
   Types: warned(dated(shapes.types.schema)),
+  TypeSummary: dated(shapes.typeSummary.schema),
+  Storage: dated(shapes.storage.schema),
   Limits: dated(shapes.limits.schema),
   Overview: dated(shapes.overview.schema),
   History: dated(shapes.history.schema),

@@ -5,7 +5,8 @@ import { TypesSchema } from '../../wire/views/task-types.ts';
 import { AgentsSchema } from '../../wire/messages/members.ts';
 import { ProposalsSchema } from '../../wire/messages/votes.ts';
 import { TasksSchema } from '../../wire/messages/tasks.ts';
-import { AgentsPageSchema, Closed, ProposalsPageSchema, TasksPageSchema } from '../../wire/views/views.ts';
+import { Closed } from '../../wire/views/views.ts';
+import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from '../../wire/views/list-pages.ts';
 import { atParameter, timeParameter } from './moment-query.ts';
 import { shapeOf, type Difference, type JsonSchema } from '../../wire/validation/naming.ts';
 import { ref } from './openapi.ts';
@@ -15,6 +16,7 @@ import { WorkflowSchema } from '../../wire/messages/send.ts';
 import { SchedulesPageSchema, SchedulesSchema } from '../../wire/messages/schedules.ts';
 import { Type } from '../../wire/validation/schema.ts';
 import { HISTORY_PAGE_DEFAULT, InstanceHistoryQuerySchema } from '../../wire/messages/instance-history.ts';
+import { TypeSummaryQuerySchema } from '../../wire/views/type-summary.ts';
 
 const consistent: JsonSchema = {
   type: 'boolean',
@@ -61,6 +63,9 @@ export const queries = {
     type: says('only this task type'),
     windowMs: says('how far to look back, in milliseconds; default 5 minutes'),
     limit: says('maximum number of types; default 50'),
+  }),
+  type: queryOf(Closed({ onVersion: TypeSummaryQuerySchema.properties.onVersion }), {
+    onVersion: says('only the steps of the tasks that have this version'),
   }),
   proposals: queryOf(ProposalsSchema, { status: says('proposals with this status'), ...paging }),
   schedules: queryOf(SchedulesSchema, {

@@ -41,6 +41,8 @@ import {
 import { LimitSchema, LimitsViewSchema } from '../../wire/messages/limits.ts';
 import { ScheduleSchema, ScheduleViewSchema } from '../../wire/messages/schedules.ts';
 import { HistoryEntrySchema, InstanceHistorySchema } from '../../wire/messages/instance-history.ts';
+import { StorageViewSchema, TaskStorageSchema, TypeStorageSchema } from '../../wire/views/storage.ts';
+import { TypeSummarySchema } from '../../wire/views/type-summary.ts';
 
 export const says = (description: string): Difference => ({ description });
 
@@ -150,6 +152,9 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     { type: { name: 'task_type' }, example: says('the latest of them, with only its last attempt') },
   ],
   [TypeViewSchema, { type: { name: 'task_type' } }],
+  [TypeSummarySchema, { type: { name: 'task_type' } }],
+  [TypeStorageSchema, { type: { name: 'task_type' } }],
+  [TaskStorageSchema, { id: { name: 'task_id' }, type: { name: 'task_type' } }],
   [StatechartViewSchema, { type: { name: 'task_type' } }],
   [
     WorkflowViewSchema,
@@ -220,6 +225,8 @@ export const shapes = {
   recent: shape(RecentViewSchema),
   failures: shape(FailuresViewSchema),
   types: shape(TypesViewSchema),
+  typeSummary: shape(TypeSummarySchema),
+  storage: shape(StorageViewSchema),
   limits: shape(LimitsViewSchema),
   limitInput: shape(LimitSchema),
   schedule: shape(ScheduleViewSchema),

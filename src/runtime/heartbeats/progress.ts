@@ -9,7 +9,7 @@ import { NOTE_LENGTH_MAX, type Heartbeat } from '../../wire/messages/heartbeats.
 import type { ProgressView, TaskView } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
-import { isStepKind } from '../../domain/workflows/step-kinds.ts';
+import { failureName, isStepKind } from '../../domain/workflows/step-kinds.ts';
 
 export interface Progress {
   /** 0–1. */
@@ -87,6 +87,38 @@ export function runningStepsOf(
   return steps === undefined
     ? null
     : { names: steps.names, ...(steps.since && { since: steps.since }), total: steps.total };
+}
+
+/** A task with the names of the steps that it is running. */
+export interface TaskInSteps {
+  readonly task: Task;
+  readonly names: readonly string[];
+}
+
+/** A heartbeat is older than the ledger, so this leaves out the steps whose result or failure has been saved since. */
+export function unfinishedSteps(
+  { durable }: Task,
+  { names, since }: Pick<NonNullable<TaskView['runningSteps']>, 'names' | 'since'>,
+): string[] {
+  return names.filter((name, index) => {
+    // After a caught failure, the handler may begin a step of the same name again.
+    let failedStart = -Infinity;
+    for (let use = 1; durable?.saved.has(failureName(name, use)) === true; use += 1)
+      failedStart = durable.saved.get(failureName(name, use))?.journal?.startedAt ?? Infinity;
+    return durable?.saved.get(name)?.kind !== 'step' && failedStart < (since?.[index] ?? 0);
+  });
+}
+
+/** The tasks for which the latest heartbeats name running steps. */
+export function* tasksInSteps(
+  { members, tasks }: FleetState,
+  roster: Pick<Roster, 'get'>,
+): Iterable<TaskInSteps> {
+  for (const { id, held } of members.values())
+    for (const steps of roster.get(id)?.steps ?? []) {
+      const task = held.has(steps.id as TaskId) ? tasks.get(steps.id as TaskId) : undefined;
+      if (task?.attempt === steps.attempt) yield { task, names: unfinishedSteps(task, steps) };
+    }
 }
 
 /** Whether a workflow's agent has reported its attempt without a step. Before its first step, only other tasks of its type show that it has steps. */

@@ -7,6 +7,7 @@ import type { LeaderOptions } from './options.ts';
 import type { WorkHealth } from './work-health/work-health.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
+import type { StreamRoom } from '../../domain/values/stream-room.ts';
 
 interface QueriedLeader {
   readonly options: LeaderOptions;
@@ -16,7 +17,7 @@ interface QueriedLeader {
   readonly liveness: Liveness;
   readonly workHealth: WorkHealth;
   readonly values: {
-    readonly keeper: { readonly segments: SegmentReader };
+    readonly keeper: { readonly segments: SegmentReader; readonly room: StreamRoom | null };
     obstacleTo(task: Task): string | null;
   };
 }
@@ -38,6 +39,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     fault: () => ledgerFaultText(leader.fault),
     problems: () => leader.workHealth.check(),
     capacity: () => leader.room.capacity,
+    streamRoom: () => leader.values.keeper.room,
     broker: () => ledger.broker,
   });
 }

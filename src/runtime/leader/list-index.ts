@@ -13,18 +13,26 @@ import type { RequestQueue } from './requests/request-queue.ts';
 interface ListingLeader {
   readonly options: Pick<LeaderOptions, 'clock'>;
   readonly state: FleetState;
-  readonly queries: Pick<Queries, 'prepareSome'>;
-  readonly requestQueue: Pick<RequestQueue, 'refuse'>;
+  readonly queries: Pick<Queries, 'prepareSome' | 'prepareSomeDetails' | 'storage'>;
+  readonly requestQueue: Pick<RequestQueue, 'refuse' | 'read'>;
 }
 
 /** Requests that may wait for the index. */
 const WAITING_MAX = 1_000;
 const indexing = problem('LIMIT_REACHED', 'the leader is indexing its tasks; retry later');
 
+/** The requests that wait for one part of the index. */
+interface Stage {
+  /** Builds a slice, and returns whether the part is complete. */
+  readonly buildSome: () => boolean;
+  readonly waiting: (() => void)[];
+  timer?: Timeout;
+}
+
 export class ListIndex {
   readonly #leader: ListingLeader;
-  readonly #waiting: (() => void)[] = [];
-  #timer: Timeout | null = null;
+  readonly #lists: Stage = { buildSome: () => this.#leader.queries.prepareSome(), waiting: [] };
+  readonly #details: Stage = { buildSome: () => this.#leader.queries.prepareSomeDetails(), waiting: [] };
 
   constructor(leader: ListingLeader) {
     this.#leader = leader;
@@ -32,19 +40,34 @@ export class ListIndex {
 
   /** Handles a request that may use the index. With few compressed tasks, the query builds the index itself if it needs one. */
   whenBuilt(message: Incoming, handle: () => void): void {
-    const { state, requestQueue } = this.#leader;
-    if (this.#waiting.length === 0 && state.tasks.compressedSize < INDEXED_AT_ONCE) handle();
-    else if (this.#waiting.length >= WAITING_MAX) requestQueue.refuse(message, indexing);
-    else if (this.#waiting.push(handle) === 1) this.#build();
+    if (this.#lists.waiting.length === 0 && this.#leader.state.tasks.compressedSize < INDEXED_AT_ONCE)
+      handle();
+    else this.#wait(this.#lists, message, handle);
+  }
+
+  /** Like `whenBuilt`, for a request about steps or versions. */
+  whenDetailed(message: Incoming, handle: () => void): void {
+    this.#wait(this.#details, message, handle);
+  }
+
+  /** Answers once every task has been measured, which also happens in slices. */
+  answerStorage(message: Incoming): void {
+    const { options, queries, requestQueue } = this.#leader;
+    if (queries.storage.waiting >= WAITING_MAX) requestQueue.refuse(message, indexing);
+    else queries.storage.request(options.clock, (view) => requestQueue.read(message, () => view, false));
   }
 
   close(): void {
-    this.#timer?.clear();
+    for (const { timer } of [this.#lists, this.#details]) timer?.clear();
   }
 
-  #build(): void {
-    const { options, queries } = this.#leader;
-    if (queries.prepareSome()) for (const handle of this.#waiting.splice(0)) handle();
-    else (this.#timer ??= new Timeout(options.clock)).set(1, () => this.#build());
+  #wait(stage: Stage, message: Incoming, handle: () => void): void {
+    if (stage.waiting.length >= WAITING_MAX) this.#leader.requestQueue.refuse(message, indexing);
+    else if (stage.waiting.push(handle) === 1) this.#build(stage);
+  }
+
+  #build(stage: Stage): void {
+    if (stage.buildSome()) for (const handle of stage.waiting.splice(0)) handle();
+    else (stage.timer ??= new Timeout(this.#leader.options.clock)).set(1, () => this.#build(stage));
   }
 }

@@ -9,6 +9,7 @@ import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { OverviewSources } from './overview/overview.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
+import type { StreamRoom } from '../../domain/values/stream-room.ts';
 
 export interface QueriesSource {
   readonly fleet: string;
@@ -32,6 +33,8 @@ export interface QueriesSource {
   readonly problems?: () => readonly WorkProblem[];
   /** How full the fleet is, according to the leader. Default: not known. */
   readonly capacity?: () => Capacity | undefined;
+  /** The room in the value stream, according to the leader. Default: not known. */
+  readonly streamRoom?: () => StreamRoom | null;
   /** Recent news for the overview, from a process that follows the ledger continuously. */
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
   /** The retention in force, which only the leader knows. */

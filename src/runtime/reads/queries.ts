@@ -18,15 +18,8 @@ import type { ProposalsQuery } from '../../wire/messages/votes.ts';
 import type { TasksQuery } from '../../wire/messages/tasks.ts';
 import type { OverviewView } from '../../wire/views/overview.ts';
 import { memberStates } from '../../domain/base/statuses.ts';
-import type {
-  AgentsPage,
-  AgentView,
-  ProposalsPage,
-  ProposalView,
-  StatusView,
-  TasksPage,
-  TaskView,
-} from '../../wire/views/views.ts';
+import type { AgentView, ProposalView, StatusView, TaskView } from '../../wire/views/views.ts';
+import type { AgentsPage, ProposalsPage, TasksPage } from '../../wire/views/list-pages.ts';
 import { agentsPage } from './views/agent-list.ts';
 import { Catalog } from './indexes/catalog.ts';
 import { itself, shownPage, sliceOf, type Cut } from './paging/cursor.ts';
@@ -64,6 +57,11 @@ import { ColdReader } from '../values/cold-reader.ts';
 import { withMoved, type StoredInstanceRecord } from './instances/instance-records.ts';
 import { keyOfProposal } from './indexes/proposal-list.ts';
 import { shownTask, tasksPage } from './views/task-pages.ts';
+import type { TypeSummary, TypeSummaryQuery } from '../../wire/views/type-summary.ts';
+import { tasksInSteps } from '../heartbeats/progress.ts';
+import { stepSummaries } from './statistics/step-summaries.ts';
+import { versionSummaries } from './statistics/version-summaries.ts';
+import { StorageSurvey } from './storage/storage-survey.ts';
 
 /** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
@@ -71,6 +69,7 @@ export const INDEXED_AT_ONCE = 10_000;
 export class Queries {
   /** Run a query about tasks through `cold.complete`. */
   readonly cold: ColdReader;
+  readonly storage: StorageSurvey;
   readonly #source: QueriesSource;
   #catalog: Catalog | null = null;
   #statistics: Statistics | null = null;
@@ -82,6 +81,7 @@ export class Queries {
   constructor(source: QueriesSource) {
     this.#source = source;
     this.cold = new ColdReader(source.state, source.segments);
+    this.storage = new StorageSurvey(source);
   }
 
   /** Call after an entry is applied. */
@@ -106,8 +106,12 @@ export class Queries {
 
   /** Indexes some more compressed tasks, so that the first list need not index them all. Returns whether it is done. */
   prepareSome(): boolean {
-    const state = this.#stateNow();
-    return (this.#catalog ??= new Catalog(state)).build(INDEXED_AT_ONCE);
+    return this.#catalogSoFar().build(INDEXED_AT_ONCE);
+  }
+
+  /** Like `prepareSome`, and then goes on with the index of steps and versions. */
+  prepareSomeDetails(): boolean {
+    return this.prepareSome() && this.#catalogSoFar().buildDetails();
   }
 
   /** Starts counting by type now, so that the counts include tasks that are dropped before the first query. */
@@ -189,6 +193,19 @@ export class Queries {
 
   types(query: TypesQuery = {}): TypesView {
     return this.countTypes().view(query, this.#catalogNow().types, this.#source.ledgerNow());
+  }
+
+  /** Null if the type has neither a retained task nor an agent. */
+  type(query: TypeSummaryQuery): TypeSummary | null {
+    const { type } = query;
+    const source = { catalog: this.#catalogNow(), cold: this.cold };
+    const summary = {
+      type,
+      total: source.catalog.count({ type }),
+      ...stepSummaries(source, query),
+      ...versionSummaries(source, type, this.#everybody()),
+    };
+    return summary.total + summary.versionsTotal === 0 ? null : summary;
   }
 
   selected(selection: Selection, change: BulkChange): SelectedTasks {
@@ -332,10 +349,14 @@ export class Queries {
   }
 
   #catalogNow(): Catalog {
+    const catalog = this.#catalogSoFar();
+    catalog.build();
+    return catalog;
+  }
+
+  #catalogSoFar(): Catalog {
     const state = this.#stateNow();
-    this.#catalog ??= new Catalog(state);
-    this.#catalog.build();
-    return this.#catalog;
+    return (this.#catalog ??= new Catalog(state, () => tasksInSteps(state, this.#source.roster)));
   }
 
   #statisticsNow(): Statistics {

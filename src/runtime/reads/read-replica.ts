@@ -27,6 +27,7 @@ import { Roster } from '../heartbeats/roster.ts';
 import { LedgerSource } from './past/ledger-source.ts';
 import { unreadableNow } from '../values/segment-reader.ts';
 import { segmentsFrom } from './past/source.ts';
+import type { StorageView } from '../../wire/views/storage.ts';
 
 export interface ReadReplicaOptions {
   readonly clock: Clock;
@@ -68,6 +69,7 @@ export class ReadReplica {
   readonly #measuring: Timeout;
   readonly #heeding: Timeout;
   readonly #indexing: Timeout;
+  readonly #indexingDetails: Timeout;
   #online: Subscription | null = null;
   #isPrepared = false;
   #isClosed = false;
@@ -78,6 +80,7 @@ export class ReadReplica {
     this.#measuring = new Timeout(clock);
     this.#heeding = new Timeout(clock);
     this.#indexing = new Timeout(clock);
+    this.#indexingDetails = new Timeout(clock);
     this.#values = new LedgerSource(ledger, log);
     this.#time = new LedgerTime(clock);
     this.#waiters = new SequenceWaiters(clock);
@@ -117,6 +120,7 @@ export class ReadReplica {
       fault: () => this.cutOffBy ?? ledgerFaultText(this.#hearsay()),
       problems: () => this.#leaderHeartbeat()?.problems ?? [],
       capacity: () => this.#leaderHeartbeat()?.capacity,
+      streamRoom: () => this.#leaderHeartbeat()?.streamRoom ?? null,
       told: () => ({ news: this.#news.stories(), heard: this.#heard }),
     });
   }
@@ -211,6 +215,11 @@ export class ReadReplica {
     return heartbeat?.incarnation === leader.incarnation ? heartbeat : undefined;
   }
 
+  /** What uses the storage. Other reads are answered while it is measured. */
+  storage(): Promise<StorageView> {
+    return new Promise((resolve) => this.queries.storage.request(this.#options.clock, resolve));
+  }
+
   /** Resolves to true once this sequence has been applied, or to false on timeout. */
   reach(sequence: number, timeoutMs: number): Promise<boolean> {
     if (this.state.sequence >= sequence) return Promise.resolve(true);
@@ -243,6 +252,7 @@ export class ReadReplica {
     this.#measuring.clear();
     this.#heeding.clear();
     this.#indexing.clear();
+    this.#indexingDetails.clear();
     this.#waiters.close();
   }
 
@@ -280,6 +290,7 @@ export class ReadReplica {
     this.#time.hear(this.state.at, false);
     this.#isPrepared = false;
     this.#indexing.clear();
+    this.#indexingDetails.clear();
     this.#news.clear();
     this.queries.countTypes();
     this.#prepare();
@@ -295,8 +306,17 @@ export class ReadReplica {
   }
 
   #index(): void {
-    if (this.queries.prepareSome()) this.queries.prepare();
-    else this.#indexing.set(1, () => this.#index());
+    if (!this.queries.prepareSome()) {
+      this.#indexing.set(1, () => this.#index());
+      return;
+    }
+    this.queries.prepare();
+    this.#indexDetails();
+  }
+
+  /** Few reads need steps and versions, so the replica counts as caught up meanwhile. */
+  #indexDetails(): void {
+    if (!this.queries.prepareSomeDetails()) this.#indexingDetails.set(1, () => this.#indexDetails());
   }
 
   /** An agent not heard yet counts as alive until we have listened for as long as a heartbeat may be late. */

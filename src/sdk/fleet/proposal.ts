@@ -1,6 +1,7 @@
 /** Client-side proposal types. */
 import type { Decision, Weighting } from '../../domain/base/events.ts';
-import type { ProposalsPage, ProposalView } from '../../wire/views/views.ts';
+import type { ProposalView } from '../../wire/views/views.ts';
+import type { ProposalsPage } from '../../wire/views/list-pages.ts';
 import type { PageFilter } from '../options/page.ts';
 
 /** Approval by named people. Each casts their own ballot, and agents cannot outvote them. */

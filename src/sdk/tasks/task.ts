@@ -2,7 +2,8 @@
 import type { TaskChoice } from '../../domain/tasks/filters.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { ConclaveError, renamed } from '../../domain/base/errors.ts';
-import type { OutcomeView, TasksPage, TaskView } from '../../wire/views/views.ts';
+import type { OutcomeView, TaskView } from '../../wire/views/views.ts';
+import type { TasksPage } from '../../wire/views/list-pages.ts';
 import type { PageFilter } from '../options/page.ts';
 import type { PeopleInput } from '../fleet/proposal.ts';
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';

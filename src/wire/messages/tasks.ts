@@ -4,17 +4,33 @@ import { FILTER_TEXT_MAX, mapTaskFilters, TASK_CURSOR_MAX, taskSorts } from '../
 import { Type, type Static } from '../validation/schema.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { Closed } from '../views/views.ts';
-import { ChangeSchema, Count, Id, key, Ms, Name, order, page, preview, Text, TypeName } from './fields.ts';
+import {
+  ChangeSchema,
+  Count,
+  Id,
+  key,
+  Ms,
+  Name,
+  order,
+  page,
+  preview,
+  Text,
+  TypeName,
+  Version,
+} from './fields.ts';
 
 const FilterText = Type.String({ minLength: 1, maxLength: FILTER_TEXT_MAX });
-const filterValues = { id: Name, type: TypeName, text: FilterText, time: FilterText };
 const TimeBound = Type.Optional(Type.Union([FilterText, Type.Number({ minimum: 0 })]));
 /** The fields of `TaskChoice`. */
 export const taskChoice = {
-  ...mapTaskFilters(({ value }) => Type.Optional(filterValues[value])),
+  ...mapTaskFilters(({ value }) =>
+    Type.Optional(value === 'id' ? Name : value === 'type' ? TypeName : FilterText),
+  ),
   since: TimeBound,
   until: TimeBound,
   enteredBefore: TimeBound,
+  onVersion: Type.Optional(Version),
+  startVersion: Type.Optional(Version),
 };
 /** Fields that select tasks. */
 const taskFilter = {

@@ -4,7 +4,8 @@
  */
 import { codesOf } from '../../domain/tasks/root-cause.ts';
 import { nearName } from './unknown-name.ts';
-import type { AgentsPage, AgentView, TasksPage } from '../views/views.ts';
+import type { AgentView } from '../views/views.ts';
+import type { AgentsPage, TasksPage } from '../views/list-pages.ts';
 
 export interface NamedChoice {
   readonly type?: string | undefined;

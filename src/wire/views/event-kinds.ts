@@ -2,6 +2,7 @@
 import { invalidField } from '../../domain/base/errors.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
 import { unknownText } from '../validation/unknown-name.ts';
+import { DEPLOYED } from './landmarks.ts';
 
 type PublishedKind = NonNullable<(typeof eventTable)[keyof typeof eventTable]['kind']>;
 export type EventKind = PublishedKind | 'recovery.completed';
@@ -21,11 +22,20 @@ export type EventPattern =
 
 /** Throws `INVALID`, with a suggestion, for a pattern that matches no kind. */
 export function eventPatternOf(text: string, field = 'kind'): EventPattern {
+  return patternAmong(eventKinds, text, field) as EventPattern;
+}
+
+/** Like `eventPatternOf`, for the history, which also has deployments. */
+export function historyPatternOf(text: string, field = 'kind'): string {
+  return patternAmong([...eventKinds, DEPLOYED], text, field);
+}
+
+function patternAmong(kinds: readonly string[], text: string, field: string): string {
   if (typeof text !== 'string' || !/^(>|([A-Za-z]+|\*)(\.([A-Za-z]+|\*))*(\.>)?)$/.test(text))
     throw invalidField(field, 'must be like task.completed, task.> or >');
-  const problem = unknownKind(text, eventKinds);
+  const problem = unknownKind(text, kinds);
   if (problem !== null) throw invalidField(field, problem);
-  return text as EventPattern;
+  return text;
 }
 
 /** The error text for a pattern that matches none of these kinds, or null if it matches one. */

@@ -1,9 +1,13 @@
 /** The events that keep their place in any summary. A separate file, so the console need not load schemas. */
 
+/** The kind of a deployment. It is found in the history, and is not published as an event. */
+export const DEPLOYED = 'version.deployed';
+
 /** The most important first. */
 const landmarkKinds: readonly string[] = [
   'broker.recovered',
   'agent.died',
+  DEPLOYED,
   'work.paused',
   'leader.elected',
   'work.resumed',

@@ -87,6 +87,12 @@ const RunsSchema = Closed({
     }),
     described('where most of the open runs are, at most 4'),
   ),
+  steps: Type.Optional(
+    Type.Array(
+      Closed({ step: Text('its name, with # for each number or id'), runs: Count('suspended runs') }),
+      described('where most of the suspended workflows wait, at most 4; absent if none is known'),
+    ),
+  ),
 });
 
 const LeaderSchema = Closed({

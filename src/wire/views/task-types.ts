@@ -11,7 +11,7 @@ export const TypesSchema = Closed({
 });
 export type TypesQuery = Static<typeof TypesSchema>;
 
-const Quantiles = (description: string) =>
+export const Quantiles = (description: string) =>
   Nullable(Closed({ p50: Count('median'), p95: Count('95th percentile') }), description);
 
 export const TypeViewSchema = Closed({

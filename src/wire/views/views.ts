@@ -41,14 +41,14 @@ export const Nullable = <T extends TSchema>(schema: T, description: string) =>
   Type.Union([schema, Type.Null()], { description });
 export const words = <const T extends string[]>(values: readonly [...T], description: string) =>
   Type.Enum([...values], { description });
-const Counts = (description: string) =>
+export const Counts = (description: string) =>
   Type.Record(Type.String(), Type.Integer({ minimum: 0 }), { description });
 
 const suspicions = ['beats', 'inbox'] as const;
 export type Suspicion = (typeof suspicions)[number];
 export const healthWords = ['healthy', 'degraded', 'unhealthy'] as const;
 
-function CountsOf<const T extends string>(names: readonly T[], description: string) {
+export function CountsOf<const T extends string>(names: readonly T[], description: string) {
   const counts = Object.fromEntries(names.map((name) => [name, Count(name.replace('_', ' '))]));
   return Described(description, counts as Record<T, TInteger>);
 }
@@ -206,6 +206,9 @@ const taskFields = {
     'progress of the running attempt, from heartbeats; null if none was reported or no attempt is running',
   ),
   runningSteps: Type.Optional(RunningStepsSchema),
+  atSteps: Type.Optional(
+    Type.Array(Type.String(), described('the steps that a workflow waits at, is running, or has failed at')),
+  ),
   attempts: Type.Array(AttemptViewSchema, described('its latest attempts, oldest first')),
   output: Type.Optional(
     Type.Array(OutputRecordSchema, described('the latest 32 attempts that are known to have written output')),
@@ -465,35 +468,3 @@ export const StatusViewSchema = Described('fleet status', {
   ),
 });
 export type StatusView = Shown<typeof StatusViewSchema>;
-
-const next = Nullable(
-  Type.String(),
-  'pass as `cursor`, with the same filter, for the next page; null on the last page',
-);
-
-export const TasksPageSchema = Described('a page of tasks', {
-  tasks: Type.Array(TaskViewSchema, described('tasks on this page, in the requested order')),
-  total: Nullable(
-    Type.Integer({ minimum: 0 }),
-    'number of matching tasks; null if a text search had too many tasks to count',
-  ),
-  next,
-  byStatus: CountsOf(taskStatuses, 'all retained tasks by status, ignoring the filter'),
-  byType: Counts('all retained tasks by type, ignoring the filter'),
-});
-export type TasksPage = Shown<typeof TasksPageSchema>;
-
-export const ProposalsPageSchema = Described('a page of proposals', {
-  proposals: Type.Array(ProposalViewSchema, described('proposals on this page, in the requested order')),
-  total: Count('number of matching proposals'),
-  next,
-  byStatus: CountsOf(proposalStatuses, 'all retained proposals by status, ignoring the filter'),
-});
-export type ProposalsPage = Shown<typeof ProposalsPageSchema>;
-
-export const AgentsPageSchema = Described('a page of agents', {
-  agents: Type.Array(AgentViewSchema, described('agents on this page, ordered by id')),
-  total: Count('number of matching agents'),
-  next,
-});
-export type AgentsPage = Shown<typeof AgentsPageSchema>;

@@ -14,6 +14,7 @@ import { nameOf } from '../tasks/failure.tsx';
 import { isNarrow, type Filter } from '../tasks/filter.ts';
 import { GroupPanel, RetryGroup } from './group-panel.tsx';
 import { RetryButton } from './retry-button.tsx';
+import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 
 const GROUPS_MAX = 100;
 const SHARED_CODES_MAX = 3;
@@ -28,11 +29,20 @@ const linked = {
   name: 'Name',
   parent: 'Parent',
   state: 'State',
+  step: 'Step',
+  onVersion: 'Version',
+  startVersion: 'Start version',
 };
 
 export function Failures() {
   const { id, filter } = route.value;
-  const query = { ...mapTaskFilters((_, name) => filter[name]), limit: GROUPS_MAX };
+  const query = {
+    ...renameKeys(
+      mapTaskFilters((_, name) => filter[name]),
+      snakeCase,
+    ),
+    limit: GROUPS_MAX,
+  };
   const { data: found, problem } = useFetched<Found>('failures', query);
   const groups = found?.groups ?? [];
   const open = groups.find(({ cause }) => cause === id);

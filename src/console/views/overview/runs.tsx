@@ -1,5 +1,6 @@
 /** The workflows and machines: how many runs of each are open, in which states, and for how long. */
 import { useState } from 'preact/hooks';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { count, duration } from '../../parts/wording.ts';
@@ -51,14 +52,38 @@ export function RunTable({ fleet: { runs } }: { readonly fleet: Overview }) {
   );
 }
 
+interface Place {
+  readonly label: string;
+  readonly filter: Readonly<Record<string, string>>;
+  readonly runs: number;
+}
+
+/** The steps take the place of the status `suspended`. It stays behind them if they leave some runs out. */
+function placesOf({ states, steps = [] }: Runs): Place[] {
+  return states.flatMap(({ label, state, runs }): Place[] => {
+    if (state !== null) return [{ label, filter: { state }, runs }];
+    const filter = { status: label };
+    if (label !== 'suspended' || steps.length === 0)
+      return [{ label: label.replace('_', ' '), filter, runs }];
+    const atSteps = steps.map((each) => ({
+      label: `at ${each.step}`,
+      filter: { ...filter, step: each.step },
+      runs: each.runs,
+    }));
+    return sumOf(steps, (each) => each.runs) < runs
+      ? [...atSteps, { label: 'suspended in all', filter, runs }]
+      : atSteps;
+  });
+}
+
 function Row({ row }: { readonly row: Runs }) {
-  const { type, open, failed, completed, states, oldest_at: oldestAt } = row;
+  const { type, open, failed, completed, oldest_at: oldestAt } = row;
   const listOf = (filter: Readonly<Record<string, string>>): string =>
     hrefOf({ view: 'tasks', filter: { type, ...filter } });
   return (
     <tr>
       <td class="type">
-        <a href={listOf({ status: 'all' })} title={type}>
+        <a class="accent" href={hrefOf({ view: 'types', id: type })} title={type}>
           {type}
         </a>
         {row.is_machine && (
@@ -73,13 +98,9 @@ function Row({ row }: { readonly row: Runs }) {
       </td>
       <td class="num">{open === 0 ? <span class="dim">0</span> : <a href={listOf({})}>{count(open)}</a>}</td>
       <td class="wide where">
-        {states.map(({ label, state, runs }) => (
-          <a
-            key={label}
-            title={label}
-            href={listOf({ sort: 'entered', ...(state === null ? { status: label } : { state }) })}
-          >
-            <b>{count(runs)}</b> {state === null ? label.replace('_', ' ') : label}
+        {placesOf(row).map(({ label, filter, runs }) => (
+          <a key={label} title={label} href={listOf({ sort: 'entered', ...filter })}>
+            <b>{count(runs)}</b> {label}
           </a>
         ))}
       </td>

@@ -113,7 +113,7 @@ function Row({ row, isPaused }: { readonly row: TaskType; readonly isPaused: boo
   return (
     <tr>
       <td class="name">
-        <a href={hrefOf({ view: 'tasks', filter: { type, status: 'all' } })} title={type}>
+        <a href={hrefOf({ view: 'types', id: type })} title={type}>
           {type}
         </a>
         {isPaused && (

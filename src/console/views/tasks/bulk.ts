@@ -25,7 +25,7 @@ interface Point {
 }
 
 /** Either task ids or a filter. */
-export type Selection = Readonly<Record<string, string | true | readonly string[]>>;
+export type Selection = Readonly<Record<string, string | number | true | readonly string[]>>;
 
 /** The answer to a dry run. */
 export interface Found {
@@ -136,7 +136,9 @@ export function commandOf(change: Change, selection: Selection, before: number):
   const { ids, ...filter } = selection;
   if (Array.isArray(ids)) return ids.length === 1 ? `conclave ${change} ${String(ids[0])}` : null;
   const words = Object.entries(filter).map(([name, value]) =>
-    value === true ? `--${name}` : `--${flags[name] ?? name} ${shellQuoted(String(value))}`,
+    value === true
+      ? `--${name}`
+      : `--${flags[name] ?? name.replaceAll('_', '-')} ${shellQuoted(String(value))}`,
   );
   return ['conclave', change, ...words, '--before', before].join(' ');
 }

@@ -9,6 +9,7 @@ import { go, route } from '../../state/route.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
 import { orderOf } from './filter.ts';
 import { isStuck, markOf, reasonOf } from './standing.ts';
+import { versionCell } from '../../../domain/versions/version-text.ts';
 
 interface Props {
   readonly task: Task;
@@ -25,6 +26,9 @@ function useText(textOf: () => string, about: unknown): ReadonlySignal<string> {
 /** Which of the optional columns a list has. */
 interface Shape {
   readonly hasRuns: boolean;
+  readonly hasStates: boolean;
+  readonly hasSteps: boolean;
+  readonly hasVersions: boolean;
   readonly hasGroups: boolean;
   readonly hasPriorities: boolean;
   /** No panel is beside it. */
@@ -33,17 +37,28 @@ interface Shape {
 
 /** A column appears with the first row that has something to show in it, and stays. */
 export function useColumns(rows: readonly Task[], key: string, isWide: boolean): readonly Column<Task>[] {
-  const seen = useMemo(() => ({ hasRuns: false, hasGroups: false, hasPriorities: false }), [key]);
+  const seen = useMemo(
+    () => ({
+      hasRuns: false,
+      hasStates: false,
+      hasSteps: false,
+      hasVersions: false,
+      hasGroups: false,
+      hasPriorities: false,
+    }),
+    [key],
+  );
   seen.hasRuns ||= rows.some(({ entered_at: at }) => at !== undefined);
+  seen.hasStates ||= rows.some(({ waiting }) => (waiting?.states.length ?? 0) > 0);
+  seen.hasSteps ||= rows.some(({ at_steps: steps }) => steps !== undefined);
+  seen.hasVersions ||= rows.some(({ version }) => version !== undefined);
   seen.hasGroups ||= rows.some(({ group }) => group !== undefined);
   seen.hasPriorities ||= rows.some(({ priority }) => priority !== rows[0]?.priority);
-  return useMemo(
-    () => columnsOf({ ...seen, isWide }),
-    [seen.hasRuns, seen.hasGroups, seen.hasPriorities, isWide],
-  );
+  return useMemo(() => columnsOf({ ...seen, isWide }), [...Object.values(seen), isWide]);
 }
 
-function columnsOf({ hasRuns, hasGroups, hasPriorities, isWide }: Shape): readonly Column<Task>[] {
+function columnsOf(shape: Shape): readonly Column<Task>[] {
+  const { hasRuns, hasStates, hasSteps, hasVersions, hasGroups, hasPriorities, isWide } = shape;
   const all: readonly (Column<Task> | false)[] = [
     { area: 'status', head: 'Status', width: 152, cell: (task) => <Standing task={task} /> },
     { area: 'type', head: 'Type', width: 120, cell: ({ task_type: type }) => <Titled text={type} /> },
@@ -53,11 +68,11 @@ function columnsOf({ hasRuns, hasGroups, hasPriorities, isWide }: Shape): readon
       width: 152,
       cell: ({ name, target }) => <Titled text={name ?? target} />,
     },
-    hasRuns && {
+    (hasStates || hasSteps) && {
       area: 'state',
-      head: <SortHead name="State" sort="state" />,
-      width: isWide ? 280 : 120,
-      cell: ({ waiting }) => <Titled text={waiting?.states.join(', ')} />,
+      head: hasStates ? <SortHead name={hasSteps ? 'State or step' : 'State'} sort="state" /> : 'Step',
+      width: !isWide ? 120 : !hasStates ? 144 : hasVersions ? 200 : 280,
+      cell: (task) => <StateOrStep task={task} />,
     },
     hasRuns && {
       area: 'stay',
@@ -67,6 +82,14 @@ function columnsOf({ hasRuns, hasGroups, hasPriorities, isWide }: Shape): readon
       cell: ({ entered_at: at, ended_at: endedAt }) =>
         at !== undefined && endedAt === null && <Age at={at} />,
     },
+    hasVersions &&
+      isWide && {
+        head: 'Version',
+        width: 80,
+        cell: ({ attempt, version, start_version: start }) => (
+          <Titled text={versionCell(attempt, version, start)} />
+        ),
+      },
     hasGroups &&
       (isWide || !hasRuns) && { head: 'Group', width: 128, cell: ({ group }) => <Titled text={group} /> },
     hasPriorities &&
@@ -87,6 +110,16 @@ function columnsOf({ hasRuns, hasGroups, hasPriorities, isWide }: Shape): readon
 
 function Titled({ text }: { readonly text: string | null | undefined }) {
   return <span title={text ?? undefined}>{text}</span>;
+}
+
+function StateOrStep({ task: { status, waiting, at_steps: steps } }: Props) {
+  const text = (steps ?? waiting?.states)?.join(', ');
+  const hasFailed = steps !== undefined && (status === 'failed' || status === 'scheduled');
+  return (
+    <span class={hasFailed ? 'failed-step' : undefined} title={text}>
+      {text}
+    </span>
+  );
 }
 
 function durationText(ms: number | undefined): string {

@@ -43,8 +43,10 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
 }
 
 /** The filter for a bulk request, in place of ids. */
-export function selectionOf(filter: Filter): Readonly<Record<string, string | true>> {
-  const { type, ...others } = mapTaskFilters((_, name) => filter[name]);
+export function selectionOf(filter: Filter): Readonly<Record<string, string | number | true>> {
+  const { type, ...others } = mapTaskFilters(({ value }, name) =>
+    value === 'version' && /^\d+$/.test(filter[name] ?? '') ? Number(filter[name]) : filter[name],
+  );
   const status = statusOf(filter);
   const all = {
     task_type: type,
@@ -52,7 +54,9 @@ export function selectionOf(filter: Filter): Readonly<Record<string, string | tr
     status: status === 'open' || status === 'all' ? undefined : status,
     ...renameKeys(others, snakeCase),
   };
-  const chosen = Object.entries(all).filter((each): each is [string, string] => (each[1] ?? '') !== '');
+  const chosen = Object.entries<string | number | undefined>(all).filter(
+    (each): each is [string, string | number] => (each[1] ?? '') !== '',
+  );
   return chosen.length === 0 ? { all: true } : Object.fromEntries(chosen);
 }
 

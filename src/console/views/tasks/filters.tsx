@@ -1,7 +1,7 @@
 /** The task list's filters. They are stored in the URL, so that a list can be shared. */
 import { useEffect, useState } from 'preact/hooks';
 import { read } from '../../api/request.ts';
-import type { Agent, Page, Statechart } from '../../api/shapes.ts';
+import type { Agent, Page, Statechart, TypeSummary } from '../../api/shapes.ts';
 import {
   CodeFilter,
   LinkedFilters,
@@ -46,6 +46,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
         {(states.length > 0 || filter['state'] !== undefined) && (
           <SelectFilter name="State" of="state" values={states} />
         )}
+        <StepAndVersion crew={crew} byType={byType} />
         {((overview.value?.runs.length ?? 0) > 0 || filter['enteredBefore'] !== undefined) && <StayFilter />}
         <SelectFilter name="Agent" of="agent" values={crew.map(({ agent_id: id }) => id)} />
         <SelectFilter
@@ -68,6 +69,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
             schedule: 'Schedule',
             parent: 'Parent',
             name: 'Name',
+            startVersion: 'Start version',
             cause: 'Cause',
             error: 'Error text',
             text: 'Target text',
@@ -80,6 +82,33 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
         )}
       </div>
       <Chips name="Status" field="status" choices={chipsOf(filter, { byStatus, total })} />
+    </>
+  );
+}
+
+/** Offers the steps and versions of the chosen type. Without a type, it offers the most common steps, and the agents' versions. */
+function StepAndVersion({ crew, byType }: Pick<Props, 'byType'> & { readonly crew: readonly Agent[] }) {
+  const { type, step, onVersion } = route.value.filter;
+  const { data } = useFetched<TypeSummary>(
+    type === undefined || (byType[type] ?? 0) === 0 ? null : `types/${encodeURIComponent(type)}`,
+    {},
+    { isConstant: true },
+  );
+  const runs = overview.value?.runs.filter((each) => (type ?? each.type) === each.type) ?? [];
+  const steps = new Set(
+    [...(data?.steps ?? []), ...runs.flatMap((each) => each.steps ?? [])].flatMap((each) => each.step ?? []),
+  );
+  const known =
+    type === undefined
+      ? [{ version: 1 }, ...crew.flatMap((agent) => agent.versions ?? [])]
+      : (data?.versions ?? []);
+  const versions = [...new Set(known.map(({ version }) => version))].sort((a, b) => b - a).map(String);
+  return (
+    <>
+      {(steps.size > 0 || step !== undefined) && <SelectFilter name="Step" of="step" values={[...steps]} />}
+      {(versions.length > 1 || onVersion !== undefined) && (
+        <SelectFilter name="Version" of="onVersion" values={versions} isNamed />
+      )}
     </>
   );
 }

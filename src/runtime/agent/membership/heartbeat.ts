@@ -13,6 +13,7 @@ import { agentFeatures } from '../../../domain/formats/agent-features.ts';
 import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
 import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
+import type { StreamRoom } from '../../../domain/values/stream-room.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -48,6 +49,7 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly problems: () => readonly WorkProblem[];
   /** How full the fleet is, or null if this process is not the leader. */
   readonly capacity: () => Capacity | null;
+  readonly streamRoom?: () => StreamRoom | null;
   /** Why a due snapshot could not be saved, or null. */
   readonly snapshotError: () => string | null;
   readonly term: () => number;
@@ -74,6 +76,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
   const problems = source.problems();
   const capacity = source.capacity();
+  const streamRoom = source.streamRoom?.() ?? null;
   const snapshotError = source.snapshotError();
   return {
     incarnation,
@@ -101,6 +104,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),
     ...(problems.length === 0 ? {} : { problems: [...problems] }),
+    ...(streamRoom === null ? {} : { streamRoom }),
     ...(capacity === null ? {} : { capacity: { ...capacity, limits: [...capacity.limits] } }),
     ...(deaf.length === 0 ? {} : { deaf: [...deaf] }),
     ...(appends === null ? {} : { appends: { ...appends, buckets: [...appends.buckets] } }),

@@ -53,6 +53,8 @@ import { send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { unlessUnreadable } from '../values/places.ts';
 import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
+import { needsDetails } from '../../reads/indexes/run-details.ts';
+import { foundSummary } from '../../../wire/views/type-summary.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -78,6 +80,8 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   }),
   failures: list(({ queries }, query, limit) => queries.failures(query, fitting(limit))),
   types: list(({ queries }, query) => queries.types(query)),
+  type: list(({ queries }, query) => foundSummary(queries.type(query), query.type)),
+  storage: (leader, _, message) => leader.listIndex.answerStorage(message),
   explain: one(({ queries }, id) => queries.explain(id), noTask),
   outcomes,
   cancel,
@@ -153,6 +157,7 @@ const listings = new Set<OperationName>([
   'tasks',
   'failures',
   'types',
+  'type',
   'explain',
   'proposals',
   'limits',
@@ -213,8 +218,9 @@ function serve(leader: Leader, operation: OperationName, body: unknown, message:
     return;
   }
   const handle = (): void => handlers[operation](leader, body as never, message);
-  if (listings.has(operation)) leader.listIndex.whenBuilt(message, handle);
-  else handle();
+  if (!listings.has(operation)) handle();
+  else if (operation === 'type' || needsDetails(body ?? {})) leader.listIndex.whenDetailed(message, handle);
+  else leader.listIndex.whenBuilt(message, handle);
 }
 
 function isAdminCommand(operation: OperationName): operation is AdminCommandName {

@@ -16,6 +16,8 @@ import type { Placement } from '../../../domain/placement/placement.ts';
 import {
   lackOfRoom,
   mismatchOf,
+  streamRoomOf,
+  type StreamRoom,
   type StreamFacts,
   type StreamLoad,
 } from '../../../domain/values/stream-room.ts';
@@ -115,6 +117,12 @@ export class StreamKeeper {
   get load(): StreamLoad | null {
     const { recordBytes } = this;
     return this.#facts && { ...this.#facts, liveBytes: this.#leader.state.liveValueBytes, recordBytes };
+  }
+
+  /** Null like `facts`. */
+  get room(): StreamRoom | null {
+    const { load } = this;
+    return load && streamRoomOf(load);
   }
 
   /** The size of a record that this broker can store and return. */

@@ -43,13 +43,16 @@ import { itself } from '../paging/cursor.ts';
 import { ProposalList } from './proposal-list.ts';
 import { isSureMatch, mayMatch, scanFor } from './task-scan.ts';
 import { TagIndex } from './tag-index.ts';
+import { detailFilters, EXAMINED_AT_ONCE, RunDetails, versionFilters } from './run-details.ts';
+import { selectsStep } from '../../../domain/workflows/step-names.ts';
+import type { TaskInSteps } from '../../heartbeats/progress.ts';
 
 export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
 
 /** Filters with an index. Any other filter is applied by scanning. */
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
 const scanned = taskFilterNames.filter(
-  (name) => name !== 'name' && name !== 'tag' && !indexed.some((each) => each === name),
+  (name) => !['name', 'tag', ...indexed, ...detailFilters].some((each) => each === name),
 );
 
 /** A task's key in a cursor. `ordinalIn` parses it. */
@@ -80,6 +83,8 @@ const SHAPES_MAX = 10_000;
 export class Catalog {
   readonly state: FleetState;
   readonly runs = new RunIndex();
+  /** From heartbeats, so no index has them. */
+  readonly runningSteps: () => Iterable<TaskInSteps>;
   readonly #tasks = new Bitmap();
   /** Tasks that have not ended. */
   readonly #open = new Bitmap();
@@ -97,9 +102,11 @@ export class Catalog {
   /** The compressed tasks that `build` has yet to add, latest first. */
   readonly #unindexed: StoredTask[];
   #failures: FailureIndex | null = null;
+  #details: RunDetails | null = null;
   #proposals: ProposalList;
 
-  constructor(state: FleetState) {
+  constructor(state: FleetState, runningSteps: () => Iterable<TaskInSteps> = () => []) {
+    this.runningSteps = runningSteps;
     this.state = state;
     for (const task of state.tasks.uncompressed()) this.#add(task);
     this.#unindexed = state.tasks.heads((each) => each instanceof CompressedTask).reverse();
@@ -113,6 +120,18 @@ export class Catalog {
       if (stored !== undefined) this.#add(stored);
     }
     return this.#unindexed.length === 0;
+  }
+
+  /** Indexes the steps and versions of some more tasks, and returns whether all are indexed. */
+  buildDetails(): boolean {
+    return (this.#details ??= new RunDetails(this.state)).build(EXAMINED_AT_ONCE);
+  }
+
+  /** Does at once what `buildDetails` has left. */
+  get details(): RunDetails {
+    this.#details ??= new RunDetails(this.state);
+    this.#details.build(Infinity);
+    return this.#details;
   }
 
   /** Call after the event has been applied. */
@@ -134,6 +153,8 @@ export class Catalog {
       if (task !== undefined) this.#add(task);
     } else if (task === undefined) this.#drop(row);
     else this.#update(row, task);
+    const ordinal = (task ?? row)?.ordinal;
+    if (ordinal !== undefined) this.#details?.touch(ordinal, task);
   }
 
   /** The proposal may be new, decided, or dropped from the state. */
@@ -205,6 +226,17 @@ export class Catalog {
     const sets = this.#setsFor({ type, status });
     const [ordinal] = sets === null ? [] : select(sets, { skip: 0, take: 1, order: 'ascending' });
     return ordinal === undefined ? undefined : this.taskAt(ordinal);
+  }
+
+  /** The number of matches of a filter whose fields all have an index. */
+  count(filter: CatalogFilter): number {
+    const sets = this.#setsFor(filter);
+    return sets === null ? 0 : countOf(sets);
+  }
+
+  /** The matches that were submitted last, latest first. */
+  latest(filter: CatalogFilter, take: number): readonly Task[] {
+    return this.tasks(filter, { skip: 0, take, order: 'newest' }).items;
   }
 
   /** All matching tasks, oldest first. The state must not change during iteration. It leaves out a compressed one that `takesCompressed`. */
@@ -326,9 +358,23 @@ export class Catalog {
       if (filter[name] !== undefined) sets.push(this.#facet(name).get(filter[name]));
     if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
     if (filter.tag !== undefined) sets.push(this.#tags.tagged(filter.tag));
+    if (filter.step !== undefined) sets.push(this.#atStep(filter.step, filter));
+    for (const name of versionFilters)
+      if (filter[name] !== undefined) sets.push(this.details.by[name].get(filter[name]));
     if (sets.length === 0) sets.push(this.#tasks);
     if (filter.since !== undefined || filter.until !== undefined) sets.push(this.#times.candidates(filter));
     return sets.every((set) => set !== undefined) ? sets : null;
+  }
+
+  #atStep(step: string, { type, status = 'open' }: CatalogFilter): Bitmap {
+    // The type and the status only save work here, since their own sets are applied too.
+    const found = this.details.steps.at(
+      step,
+      (group) => (type ?? group.type) === group.type && (status === 'open' || status === group.status),
+    );
+    for (const { task, names } of this.runningSteps())
+      if (names.some((name) => selectsStep(step, name))) found.set(task.ordinal);
+    return found;
   }
 
   #facet(name: (typeof indexed)[number]): Facet {

@@ -37,7 +37,7 @@ export interface Lane {
   readonly runs: SortedList<Stay, Run>;
 }
 
-type Stay = Pick<RunKey, 'since' | 'ordinal'>;
+export type Stay = Pick<RunKey, 'since' | 'ordinal'>;
 type Named = Pick<RunKey, 'text' | 'ordinal'>;
 
 /** Replaced when the task moves. */
@@ -63,7 +63,7 @@ interface Ordering {
   readonly admits: (lane: Lane) => boolean;
 }
 
-const byTime = (a: Stay, b: Stay): number => a.since - b.since || a.ordinal - b.ordinal;
+export const byTime = (a: Stay, b: Stay): number => a.since - b.since || a.ordinal - b.ordinal;
 const byText = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 const byName = (a: Named, b: Named): number => byText(a.text, b.text) || a.ordinal - b.ordinal;
 const byKey = (a: RunKey, b: RunKey): number => byText(a.text, b.text) || byTime(a, b);

@@ -168,6 +168,8 @@ const STATES_SHOWN = 4;
 
 /** The types with the most open runs, by name. */
 export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>): RunRow[] {
+  // The overview does not wait for the index of steps.
+  const hasSteps = catalog.buildDetails();
   const rows = Array.from(catalog.runs.types, (type) => {
     const lanes = [...catalog.runs.lanesOf(type)];
     const count = (group: Lane['group']): number =>
@@ -181,6 +183,7 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
     .sort((a, b) => (a.type < b.type ? -1 : 1))
     .map(({ lanes, ...row }) => ({
       ...row,
+      ...(hasSteps && busiestSteps(catalog, row.type)),
       isMachine: state.statecharts.has(row.type),
       oldestAt: lanes.reduce<number | null>(
         (at, lane) => Math.min(at ?? Infinity, oldestIn(lane).since),
@@ -192,4 +195,14 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
         runs: runs.size,
       })),
     }));
+}
+
+function busiestSteps({ details }: Catalog, type: string): Pick<RunRow, 'steps'> {
+  const steps = details.steps
+    .groupsOf(type)
+    .flatMap(({ step, status, runs }) =>
+      step === null || status !== 'suspended' ? [] : { step, runs: runs.size },
+    )
+    .sort((a, b) => b.runs - a.runs || (a.step < b.step ? -1 : 1));
+  return steps.length === 0 ? {} : { steps: steps.slice(0, STATES_SHOWN) };
 }

@@ -9,6 +9,7 @@ import type { LineView } from '../../../wire/views/history.ts';
 import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import { bulkLines } from '../events/bulk-lines.ts';
 import { lineOf, namesIn, type Names } from '../events/event-lines.ts';
+import { Deployments } from './deployments.ts';
 
 export interface Moment {
   line: LineView;
@@ -41,11 +42,13 @@ export class Moments {
   #folds = { minute: -1, rows: new Map<string, Moment>() };
   /** Pauses that handlers asked for. They have a separate budget from those of operators. */
   readonly #timedPauses = new Set<string>();
+  readonly #deployments = new Deployments();
 
   /** `state`: after the entry. */
   add(entry: Entry, state: FleetState): void {
     const names = namesIn(() => state);
     entry.events.forEach((event, index) => {
+      if (event.type === 'task.assigned') this.#deployments.add(event, index, state);
       const isOfTask = event.type.startsWith('task') || event.type.startsWith('attempt');
       if (isOfTask && !isFailure(event)) return;
       const describe = (): Moment => ({
@@ -61,7 +64,8 @@ export class Moments {
 
   /** In no order. */
   all(): Moment[] {
-    return [...this.#rows.values()].flat();
+    const deployments = Array.from(this.#deployments.all(), (each) => ({ ...each, count: 1 }));
+    return [...this.#rows.values(), deployments].flat();
   }
 
   #addFailure(event: FailureEvent, at: number, names: Names, describe: () => Moment): void {

@@ -10,6 +10,7 @@ import type { Queries } from '../queries.ts';
 import type { SchedulesQuery } from '../../../wire/messages/schedules.ts';
 import type { MachineView } from '../../../wire/views/protocol-charts.ts';
 import type { InstanceHistoryQuery } from '../../../wire/messages/instance-history.ts';
+import type { TypeSummaryQuery } from '../../../wire/views/type-summary.ts';
 
 /** Arguments and results are plain data. A lookup by id returns null if the item did not exist at that moment. */
 const questions = {
@@ -23,6 +24,8 @@ const questions = {
   tasks: (queries: Queries, query: TasksQuery) => queries.tasks(query),
   failures: (queries: Queries, query: FailuresQuery) => queries.failures(query),
   types: (queries: Queries, query: TypesQuery) => queries.types(query),
+  type: (queries: Queries, query: TypeSummaryQuery) => queries.type(query),
+  storage: (queries: Queries, _: null) => queries.storage.atOnce(),
   agent: (queries: Queries, id: string) => queries.agent(id),
   agents: (queries: Queries, query: AgentsQuery) => queries.agents(query),
   schedules: (queries: Queries, query: SchedulesQuery) => queries.schedules(query),

@@ -165,7 +165,7 @@ function outcomesIn(buckets: readonly Bucket[]): TypeOutcomes {
   };
 }
 
-function quantilesOf(histograms: readonly DurationHistogram[]): TypeView['runMs'] {
+export function quantilesOf(histograms: readonly DurationHistogram[]): TypeView['runMs'] {
   const all = new DurationHistogram();
   for (const each of histograms) all.merge(each);
   const [p50, p95] = [all.quantile(0.5), all.quantile(0.95)];

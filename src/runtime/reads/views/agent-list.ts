@@ -3,7 +3,8 @@ import { usedSlots } from '../../../domain/base/state.ts';
 import type { AgentsQuery } from '../../../wire/messages/members.ts';
 import { scoreNow } from '../overview/rows.ts';
 import type { Seen } from './views.ts';
-import type { AgentsPage, AgentView } from '../../../wire/views/views.ts';
+import type { AgentView } from '../../../wire/views/views.ts';
+import type { AgentsPage } from '../../../wire/views/list-pages.ts';
 import { itself, shownPage, sliceOf, type Cut } from '../paging/cursor.ts';
 
 /** An agent that is dead or has left never counts as full. */

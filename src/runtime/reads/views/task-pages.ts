@@ -7,8 +7,9 @@ import { withTimes } from '../../../domain/tasks/filters.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
-import type { TasksPage, TaskView } from '../../../wire/views/views.ts';
-import { progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
+import type { TaskView } from '../../../wire/views/views.ts';
+import type { TasksPage } from '../../../wire/views/list-pages.ts';
+import { progressOf, runningStepsOf, unfinishedSteps } from '../../heartbeats/progress.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
 import { keyOfTask, ordinalIn, type Catalog } from '../indexes/catalog.ts';
 import { shownPage, sliceOf, type Cut } from '../paging/cursor.ts';
@@ -16,6 +17,7 @@ import type { Found, Slice } from '../paging/page.ts';
 import type { QueriesSource } from '../queries-source.ts';
 import { keyOfRun, runKeyIn } from '../paging/sorted-page.ts';
 import { taskPreview, taskView } from './views.ts';
+import { recordedStepsOf } from '../../../domain/workflows/current-steps.ts';
 
 export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader, preview?: number): TaskView {
   const { task, problem } = cold.shown(stored);
@@ -24,6 +26,8 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
   if (task.cold !== undefined || needsRead(task.spec.payload))
     Object.assign(view, { incomplete: problem?.message ?? 'the value stream was not read' });
   const runningSteps = runningStepsOf(task, source.roster);
+  const steps = runningSteps === null ? recordedStepsOf(task) : unfinishedSteps(task, runningSteps);
+  if (steps.length > 0) Object.assign(view, { atSteps: steps });
   return runningSteps === null ? view : { ...view, runningSteps };
 }
 

@@ -5,7 +5,7 @@
 import { waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../errors/cancelled.ts';
-import { patternOf } from './names.ts';
+import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { OpenWait, Operation } from './operation.ts';
 
 /** The wait of an operation that began after the cancellation. It does nothing but throw in its turn. */

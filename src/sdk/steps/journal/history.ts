@@ -4,7 +4,7 @@
  */
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { patternOf } from './names.ts';
+import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { StepRecords } from './records.ts';
 
 export interface Interval {

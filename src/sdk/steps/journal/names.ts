@@ -33,13 +33,6 @@ export function checkName(name: string, kind: StepKind): void {
     throw invalidField('name', `of ${kind} must be a string of 1 to ${STEP_NAME_LENGTH_MAX} characters`);
 }
 
-/** `pay-17` and `pay-a3f9` are both `pay-#`. */
-export function patternOf(name: string): string {
-  return name.replaceAll(/[a-z\d]+/gi, (word, at: number) =>
-    at > 0 && /\d/.test(word) ? '#' : word.replaceAll(/\d+/g, '#'),
-  );
-}
-
 /** Whether two names have the same digits, as `charge-17` and `ship-17` do. */
 export function isSameItem(one: string, other: string): boolean {
   return one.replaceAll(/\D/g, '') === other.replaceAll(/\D/g, '');

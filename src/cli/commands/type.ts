@@ -1,0 +1,94 @@
+/** `conclave type` shows the steps and the versions of one task type. */
+import type { Command } from 'commander';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import type { StepSummary, TypeSummary, VersionSummary } from '../../index.ts';
+import { counted } from '../../lib/counted.ts';
+import { duration } from '../../lib/duration.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
+import { integer, name } from '../input/values.ts';
+import { percent, tableOf, type Cell } from '../output/output.ts';
+import { colors, type Printable } from '../output/styled.ts';
+
+export function addType(program: Command): void {
+  program
+    .command('type')
+    .description("show a type's steps and versions: where tasks wait, what is slow, and what fails")
+    .argument('<type>', 'the task type', name('type', 'type'))
+    .option(
+      '--on-version <n>',
+      'only the steps of the tasks that have this version',
+      integer('onVersion', { min: FIRST_VERSION }),
+    )
+    .action(onFleet(show));
+}
+
+async function show(
+  { fleet, print }: Connected,
+  type: string,
+  { onVersion }: { readonly onVersion?: number },
+): Promise<void> {
+  const summary = await fleet.type(type, { onVersion });
+  print(summary, () => [...stepsText(summary), ...versionsText(summary)]);
+}
+
+function stepsText({ steps, sampled, unreadable }: TypeSummary): Printable[] {
+  const lacking =
+    unreadable === 0 ? [] : [`${counted(unreadable, 'task')} could not be read from the value stream`];
+  if (steps.length === 0) return ['no steps', ...lacking];
+  const titles = [
+    'step',
+    'kind',
+    'waiting',
+    'longest',
+    'running',
+    'failed',
+    'tries',
+    'failed tries',
+    'p50',
+    'p95',
+  ];
+  return [
+    tableOf(titles, steps.map(stepRow)),
+    `tries and durations are of the latest ${counted(sampled, 'task')}`,
+    ...lacking,
+  ];
+}
+
+function stepRow(row: StepSummary): Cell[] {
+  const { step, kind, waiting, oldestAt, running, failed, tries, failedTries, durationMs } = row;
+  const longest = oldestAt === null ? null : duration(Math.max(0, Date.now() - oldestAt));
+  const now = [waiting, longest, running, failures(failed)];
+  return [step ?? '(other steps)', kind, ...now, tries, failures(failedTries), ...times(durationMs)];
+}
+
+function versionsText({ versions, versionsTotal }: TypeSummary): Printable[] {
+  if (versions.length === 0) return [];
+  const titles = [
+    'version',
+    'agents',
+    'open',
+    'started on it',
+    'completed',
+    'failed',
+    'failed lately',
+    'run p50',
+    'run p95',
+  ];
+  const more =
+    versions.length < versionsTotal ? [`${versions.length} of ${versionsTotal} versions shown`] : [];
+  return ['', tableOf(titles, versions.map(versionRow)), ...more];
+}
+
+function versionRow(row: VersionSummary): Cell[] {
+  const { version, agents, open, openStarted, completed, failed, failedShare, runMs } = row;
+  const share = failedShare === null ? null : percent(failedShare + Number.EPSILON);
+  return [version, agents, open, openStarted, completed, failures(failed), share, ...times(runMs)];
+}
+
+function failures(count: number): Cell {
+  return count === 0 ? 0 : colors.red(String(count));
+}
+
+function times(quantiles: StepSummary['durationMs']): Cell[] {
+  return quantiles === null ? [null, null] : [duration(quantiles.p50), duration(quantiles.p95)];
+}

@@ -1,0 +1,229 @@
+/** The page of one task type: where its tasks are, which step is slow or fails, and how its versions compare. */
+import type { ComponentChildren } from 'preact';
+import { isWait } from '../../../domain/workflows/step-kinds.ts';
+import type { TypeSummary } from '../../api/shapes.ts';
+import { SelectFilter } from '../../parts/filter-fields.tsx';
+import { Icon } from '../../parts/icon.tsx';
+import { Nothing } from '../../parts/nothing.tsx';
+import { ReportTable, type ReportColumn } from '../../parts/report-table.tsx';
+import { count, duration, plural } from '../../parts/wording.ts';
+import { SLOW_PAUSE_MS, useFetched } from '../../state/fetched.ts';
+import { hrefOf, route } from '../../state/route.ts';
+import { overview, shownAt } from '../../state/shown.ts';
+import { routeIdOf } from '../machines/route-id.ts';
+import type { Filter } from '../tasks/filter.ts';
+
+type Step = TypeSummary['steps'][number];
+type Version = TypeSummary['versions'][number];
+
+export function TypePage() {
+  const type = route.value.id ?? '';
+  const { onVersion } = route.value.filter;
+  const { data, problem } = useFetched<TypeSummary>(
+    `types/${encodeURIComponent(type)}`,
+    { on_version: onVersion },
+    { pauseMs: SLOW_PAUSE_MS },
+  );
+  const isMachine = overview.value?.runs.some((each) => each.type === type && each.is_machine) === true;
+  return (
+    <div class="report">
+      <header>
+        <h1>{type}</h1>
+        {data !== null && <ListLink filter={{ type, status: 'all' }}>{plural(data.total, 'task')}</ListLink>}
+        {isMachine && (
+          <a class="accent" href={hrefOf({ view: 'machines', id: routeIdOf(type) })}>
+            Statechart
+          </a>
+        )}
+      </header>
+      {(data === null || problem !== null) && <Nothing class="region" isKnown={false} problem={problem} />}
+      {data !== null && !isMachine && <Steps summary={data} onVersion={onVersion ?? ''} />}
+      {data !== null && <Versions summary={data} />}
+    </div>
+  );
+}
+
+function Steps({ summary, onVersion }: { readonly summary: TypeSummary; readonly onVersion: string }) {
+  const { task_type: type, steps, sampled, unreadable, versions } = summary;
+  const lacking =
+    unreadable === 0 ? '' : ` ${plural(unreadable, 'task')} could not be read from the value stream.`;
+  return (
+    <>
+      <Findings steps={steps} />
+      <ReportTable
+        title="Steps"
+        note={`Tries and durations are of the latest ${plural(sampled, 'task')}.${lacking}`}
+        empty={`No steps were found.${lacking}`}
+        control={
+          (versions.length > 1 || onVersion !== '') && (
+            <SelectFilter
+              name="Version"
+              of="onVersion"
+              values={versions.map(({ version }) => String(version))}
+              isNamed
+            />
+          )
+        }
+        columns={stepColumns({ type, onVersion })}
+        rows={steps}
+        keyOf={({ step }) => step ?? ''}
+      />
+    </>
+  );
+}
+
+/** A wait is meant to take long, so it is never named as the slowest step. */
+function Findings({ steps }: { readonly steps: readonly Step[] }) {
+  const highest = (figureOf: (row: Step) => number): Step | undefined =>
+    steps
+      .filter((row) => row.step !== null && figureOf(row) > 0)
+      .sort((a, b) => figureOf(b) - figureOf(a))[0];
+  const fatal = highest(({ failed }) => failed);
+  const fullest = highest(({ waiting }) => waiting);
+  const slowest = highest(({ kind, duration_ms: ms }) => (isWait(kind) ? 0 : (ms?.p95 ?? 0)));
+  const failing = highest(({ failed_tries: tries }) => tries);
+  return (
+    <p class="findings">
+      {fatal && (
+        <>
+          {plural(fatal.failed, 'task')} failed at <b>{fatal.step}</b>.{' '}
+        </>
+      )}
+      {fullest && (
+        <>
+          The most tasks wait at <b>{fullest.step}</b>.{' '}
+        </>
+      )}
+      {slowest && (
+        <>
+          The slowest step is <b>{slowest.step}</b>.{' '}
+        </>
+      )}
+      {failing && failing !== fatal && (
+        <>
+          The most tries fail at <b>{failing.step}</b>.
+        </>
+      )}
+    </p>
+  );
+}
+
+function stepColumns(scope: Filter): ReportColumn<Step>[] {
+  const linked = ({ step }: Step, filter: Filter, text: string, what: string): ComponentChildren =>
+    step === null ? (
+      text
+    ) : (
+      <ListLink filter={{ ...scope, step, ...filter }} about={`${what} ${step}`}>
+        {text}
+      </ListLink>
+    );
+  const tasks = (row: Step, field: 'waiting' | 'running' | 'failed', filter: Filter): ComponentChildren =>
+    row[field] === 0 ? null : linked(row, filter, count(row[field]), `${field} at`);
+  // A task that waits to try its first step again has saved nothing, and a sorted list would leave it out.
+  const waiters = ({ kind }: Step): Filter => (isWait(kind) ? { sort: 'entered' } : {});
+  return [
+    {
+      head: 'Step',
+      isText: true,
+      cell: ({ step, kind }) => (
+        <>
+          {step ?? <i>Other steps</i>} {kind !== 'step' && <small class="dim">{kind}</small>}
+        </>
+      ),
+    },
+    { head: 'Waiting', cell: (row) => tasks(row, 'waiting', waiters(row)) },
+    {
+      head: 'Longest wait',
+      cell: (row) =>
+        row.oldest_at === null
+          ? null
+          : linked(row, waiters(row), duration(shownAt.value - row.oldest_at, true), 'longest at'),
+    },
+    { head: 'Running', cell: (row) => tasks(row, 'running', {}) },
+    { head: 'Failed tasks', cell: (row) => tasks(row, 'failed', { status: 'failed' }) },
+    { head: 'Tries', cell: ({ tries }) => (tries === 0 ? null : count(tries)) },
+    {
+      head: 'Failed tries',
+      cell: ({ tries, failed_tries: failed }) =>
+        failed === 0 ? null : `${count(failed)} (${percent(failed / tries)})`,
+    },
+    ...timeColumns('Took', ({ duration_ms: ms }: Step) => ms),
+  ];
+}
+
+function Versions({ summary }: { readonly summary: TypeSummary }) {
+  const { task_type: type, versions, versions_total: total } = summary;
+  const tasks = (
+    head: string,
+    field: 'open' | 'open_started' | 'completed' | 'failed',
+  ): ReportColumn<Version> => ({
+    head,
+    cell: (row) => {
+      const version = String(row.version);
+      const filter =
+        field === 'open_started' ? { startVersion: version } : { onVersion: version, status: field };
+      const about = `${field === 'open_started' ? 'started' : field} on version ${version}`;
+      return row[field] === 0 ? null : (
+        <ListLink filter={{ type, ...filter }} about={about}>
+          {count(row[field])}
+        </ListLink>
+      );
+    },
+  });
+  const more = versions.length < total ? ` ${versions.length} of ${count(total)} versions are shown.` : '';
+  return (
+    <ReportTable<Version>
+      title="Versions"
+      note={`The failure rate and the run times are of the latest tasks that ended on each version.${more}`}
+      empty="No agent has this type, and none of its retained tasks has run."
+      columns={[
+        { head: 'Version', isText: true, cell: ({ version }) => `Version ${version}` },
+        { head: 'Agents', cell: ({ agents }) => count(agents) },
+        tasks('Open', 'open'),
+        tasks('Open, began on it', 'open_started'),
+        tasks('Completed', 'completed'),
+        tasks('Failed', 'failed'),
+        { head: 'Failure rate', cell: ({ failed_share: share }) => (share === null ? null : percent(share)) },
+        ...timeColumns('Ran', ({ run_ms: ms }: Version) => ms),
+      ]}
+      rows={versions}
+      keyOf={({ version }) => version}
+    />
+  );
+}
+
+function timeColumns<Row>(head: string, timesOf: (row: Row) => Step['duration_ms']): ReportColumn<Row>[] {
+  return (['p50', 'p95'] as const).map((quantile) => ({
+    head: `${head} ${quantile}`,
+    cell: (row) => {
+      const times = timesOf(row);
+      return times && duration(times[quantile], true);
+    },
+  }));
+}
+
+function percent(share: number): string {
+  return share > 0 && share < 0.01 ? '< 1 %' : `${Math.round(100 * share)} %`;
+}
+
+/** `about` completes the text for a screen reader. */
+function ListLink({
+  filter,
+  about,
+  children,
+}: {
+  readonly filter: Filter;
+  readonly about?: string;
+  readonly children: string;
+}) {
+  const isFailed = filter['status'] === 'failed';
+  return (
+    <a
+      class={isFailed ? 'bad' : 'accent'}
+      href={hrefOf({ view: 'tasks', filter })}
+      aria-label={about === undefined ? undefined : `${children} ${about}`}
+    >
+      {isFailed && <Icon of="failed" />} {children}
+    </a>
+  );
+}

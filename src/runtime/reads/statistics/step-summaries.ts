@@ -1,0 +1,144 @@
+/** The steps of one task type: where its tasks are now, from the index, and the durations and tries in a sample of them. */
+import type { Task } from '../../../domain/base/state.ts';
+import { failureName, isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { foldedName } from '../../../domain/workflows/step-names.ts';
+import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import {
+  STEP_ROWS_MAX,
+  STEP_SAMPLE,
+  type StepSummary,
+  type TypeSummary,
+  type TypeSummaryQuery,
+} from '../../../wire/views/type-summary.ts';
+import type { Catalog } from '../indexes/catalog.ts';
+import { latestEnded, sampleOf, type SampleSource } from './task-sample.ts';
+import { DurationHistogram, quantilesOf } from './type-statistics.ts';
+
+class Tally {
+  kind: string | null = null;
+  waiting = 0;
+  oldestAt = Infinity;
+  running = 0;
+  failed = 0;
+  tries = 0;
+  failedTries = 0;
+  /** The most other steps that came before it in any task. */
+  position: number | null = null;
+  readonly durations = new DurationHistogram();
+}
+
+type TallyOf = (step: string | null) => Tally;
+
+export function stepSummaries(
+  source: SampleSource,
+  { type, onVersion }: TypeSummaryQuery,
+): Pick<TypeSummary, 'steps' | 'sampled' | 'unreadable'> {
+  const { catalog } = source;
+  const tallies = new Map<string | null, Tally>();
+  const tallyOf: TallyOf = (step) => getOrMake(tallies, step, () => new Tally());
+  // Open tasks alone would lack the last steps, and ended ones alone would show nothing of a workflow that takes a month.
+  const samples = [
+    latestEnded(catalog, { type, onVersion }, STEP_SAMPLE),
+    catalog.latest({ type, onVersion, status: 'open' }, STEP_SAMPLE),
+  ].map((tasks) => sampleOf(source, tasks, 0.5));
+  const sampled = samples.flatMap(({ tasks }) => tasks);
+  if (!source.cold.hasMissed) {
+    for (const task of sampled) measure(task, tallyOf);
+    countCurrent(catalog, type, onVersion, tallyOf);
+  }
+  return {
+    steps: rowsOf(tallies),
+    sampled: sampled.length,
+    unreadable: sumOf(samples, (each) => each.unreadable),
+  };
+}
+
+function countCurrent(catalog: Catalog, type: string, version: number | undefined, tallyOf: TallyOf): void {
+  const { steps, by } = catalog.details;
+  const ofVersion = version === undefined ? null : by.onVersion.get(version);
+  if (ofVersion === undefined) return;
+  for (const { step, status, runs } of steps.groupsOf(type)) {
+    let tally: Tally | undefined;
+    for (const { ordinal, since } of runs.from(undefined, 1)) {
+      if (ofVersion?.has(ordinal) === false) continue;
+      tally ??= tallyOf(step);
+      if (status !== 'failed') tally.oldestAt = Math.min(tally.oldestAt, since);
+      // Without a version the whole group counts, and its first task is the oldest.
+      tally[status === 'failed' ? 'failed' : 'waiting'] += ofVersion === null ? runs.size : 1;
+      if (ofVersion === null) break;
+    }
+  }
+  for (const { task, names } of catalog.runningSteps())
+    if (task.spec.type === type && ofVersion?.has(task.ordinal) !== false)
+      for (const step of new Set(names.map(foldedName))) tallyOf(step).running += 1;
+}
+
+function measure({ durable, attempts }: Task, tallyOf: TallyOf): void {
+  const seen = new Set<Tally>();
+  const count = (name: string, failedTries: number): Tally => {
+    const tally = tallyOf(foldedName(name));
+    if (!seen.has(tally)) tally.position = Math.max(tally.position ?? 0, seen.size);
+    seen.add(tally);
+    tally.tries += failedTries;
+    tally.failedTries += failedTries;
+    return tally;
+  };
+  for (const record of durable?.saved.values() ?? []) {
+    const { name, kind, journal } = record;
+    if (kind === recordKinds.failure && journal?.mark !== 'cancelled')
+      count(journal?.of ?? name, journal?.tries ?? 1);
+    // The record of a failure includes the tries before it.
+    else if (kind === recordKinds.try)
+      count(name, durable?.saved.has(failureName(name, 1)) === true ? 0 : (journal?.tries ?? 0)).kind =
+        'step';
+    else if (isStepKind(kind)) {
+      const tally = count(name, (journal?.tries ?? 1) - 1);
+      tally.kind = kind;
+      if (!hasResult(record)) continue;
+      tally.tries += 1;
+      tally.durations.add(record.tookMs ?? 0);
+    }
+  }
+  // A try whose error ends the attempt leaves no record.
+  for (const { blame } of attempts)
+    if (blame?.step !== undefined && blame.isStored !== true) count(blame.step, 1);
+}
+
+/** A wait that has timed out counts, and one that the handler has given up does not. */
+function hasResult({ tookMs, journal }: DurableValue): boolean {
+  if (journal === undefined) return tookMs !== undefined;
+  return journal.order !== undefined && (journal.mark ?? 'timedOut') === 'timedOut';
+}
+
+/** The most used steps get a row each, and the others share the last. */
+function rowsOf(tallies: ReadonlyMap<string | null, Tally>): StepSummary[] {
+  const useOf = ({ waiting, running, failed, tries }: Tally): number => waiting + running + failed + tries;
+  const placeOf = ({ position }: Tally): number => position ?? tallies.size;
+  const named = new Map(
+    [...tallies]
+      .filter(([step]) => step !== null)
+      .sort(([a, one], [b, other]) => useOf(other) - useOf(one) || (String(a) < String(b) ? -1 : 1))
+      .slice(0, STEP_ROWS_MAX)
+      .sort(([, one], [, other]) => placeOf(one) - placeOf(other)),
+  );
+  const others = [...tallies].flatMap(([step, tally]) => (named.has(step) ? [] : tally));
+  const rows = Array.from(named, ([step, tally]) => rowOf(step, tally.kind, [tally]));
+  return others.length === 0 ? rows : [...rows, rowOf(null, null, others)];
+}
+
+function rowOf(step: string | null, kind: string | null, tallies: readonly Tally[]): StepSummary {
+  const oldestAt = tallies.reduce((at, each) => Math.min(at, each.oldestAt), Infinity);
+  return {
+    step,
+    kind,
+    waiting: sumOf(tallies, (each) => each.waiting),
+    oldestAt: oldestAt === Infinity ? null : oldestAt,
+    running: sumOf(tallies, (each) => each.running),
+    failed: sumOf(tallies, (each) => each.failed),
+    tries: sumOf(tallies, (each) => each.tries),
+    failedTries: sumOf(tallies, (each) => each.failedTries),
+    durationMs: quantilesOf(tallies.map((each) => each.durations)),
+  };
+}

@@ -1,0 +1,23 @@
+/** Which operations the public client must offer as methods. */
+import type { OperationName } from '../../wire/operations.ts';
+
+/** Operations that have no `Fleet` method of their own name. */
+type WithoutMethod =
+  /** The handles of tasks and instances use them. */
+  | 'outcomes'
+  | 'outcomeWaits'
+  | 'instanceWaits'
+  | 'instancePoll'
+  | 'instanceHistory'
+  | 'storedOutput'
+  /** Only replicas need it. */
+  | 'barrier'
+  /** Offered as `elect`. */
+  | 'trigger'
+  /** Offered as `limit` and `schedule` with null. */
+  | 'removeLimit'
+  | 'unschedule'
+  /** It cannot be undone, so only the command offers it. */
+  | 'acceptLoss';
+
+export type OperationWithMethod = Exclude<OperationName, WithoutMethod>;

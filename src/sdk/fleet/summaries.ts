@@ -1,0 +1,28 @@
+/** The calls that summarise many tasks: the steps and versions of a type, and what uses the storage. */
+import { explainOlderSummary } from '../../compat/older-leader.ts';
+import { checkObject } from '../../wire/validation/unknown-name.ts';
+import type { StorageView } from '../../wire/views/storage.ts';
+import type { TypeSummary } from '../../wire/views/type-summary.ts';
+import type { FleetSession } from './session.ts';
+
+export interface TypeSummaryOptions {
+  /** Counts and measures only the steps of the tasks that have this version. */
+  readonly onVersion?: number | undefined;
+}
+
+export async function summariseType(
+  { caller }: FleetSession,
+  type: string,
+  options: TypeSummaryOptions,
+): Promise<TypeSummary> {
+  checkObject(options, 'options');
+  return await caller.call('type', { ...options, type, summary: true }).catch(rethrow);
+}
+
+export function summariseStorage({ caller }: FleetSession): Promise<StorageView> {
+  return caller.call('storage', { storage: true }).catch(rethrow);
+}
+
+function rethrow(error: unknown): never {
+  throw explainOlderSummary(error);
+}

@@ -1,0 +1,47 @@
+/** Schemas of the pages of the lists of tasks, proposals and agents. */
+import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
+import { Type } from '../validation/schema.ts';
+import {
+  AgentViewSchema,
+  Count,
+  Counts,
+  CountsOf,
+  described,
+  Described,
+  Nullable,
+  ProposalViewSchema,
+  TaskViewSchema,
+  type Shown,
+} from './views.ts';
+
+const next = Nullable(
+  Type.String(),
+  'pass as `cursor`, with the same filter, for the next page; null on the last page',
+);
+
+export const TasksPageSchema = Described('a page of tasks', {
+  tasks: Type.Array(TaskViewSchema, described('tasks on this page, in the requested order')),
+  total: Nullable(
+    Type.Integer({ minimum: 0 }),
+    'number of matching tasks; null if a text search had too many tasks to count',
+  ),
+  next,
+  byStatus: CountsOf(taskStatuses, 'all retained tasks by status, ignoring the filter'),
+  byType: Counts('all retained tasks by type, ignoring the filter'),
+});
+export type TasksPage = Shown<typeof TasksPageSchema>;
+
+export const ProposalsPageSchema = Described('a page of proposals', {
+  proposals: Type.Array(ProposalViewSchema, described('proposals on this page, in the requested order')),
+  total: Count('number of matching proposals'),
+  next,
+  byStatus: CountsOf(proposalStatuses, 'all retained proposals by status, ignoring the filter'),
+});
+export type ProposalsPage = Shown<typeof ProposalsPageSchema>;
+
+export const AgentsPageSchema = Described('a page of agents', {
+  agents: Type.Array(AgentViewSchema, described('agents on this page, ordered by id')),
+  total: Count('number of matching agents'),
+  next,
+});
+export type AgentsPage = Shown<typeof AgentsPageSchema>;

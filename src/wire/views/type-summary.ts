@@ -1,0 +1,83 @@
+/** Schemas of the `type` operation: the steps and the versions of one task type. */
+import { TypeName, Version } from '../messages/fields.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { Quantiles } from './task-types.ts';
+import { Closed, Count, described, Described, Nullable, Text, type Shown } from './views.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+
+export const STEP_ROWS_MAX = 100;
+export const VERSION_ROWS_MAX = 10;
+/** The latest open tasks whose steps are measured, and as many ended ones. */
+export const STEP_SAMPLE = 250;
+/** The latest ended tasks of each version that are measured. */
+export const VERSION_SAMPLE = 100;
+
+export const TypeSummaryQuerySchema = Closed({
+  summary: Type.Literal(true),
+  type: TypeName,
+  onVersion: Type.Optional(Version),
+});
+export type TypeSummaryQuery = Omit<Static<typeof TypeSummaryQuerySchema>, 'summary'>;
+
+const StepSummarySchema = Closed({
+  step: Nullable(
+    Type.String(),
+    'its name, with # for each number or id; null for all steps that have no row',
+  ),
+  kind: Nullable(
+    Type.String(),
+    'step, sleep, call, ask, receive, start or send; null if the sample does not tell',
+  ),
+  waiting: Count('tasks that wait there now, also for another try'),
+  oldestAt: Nullable(Type.Number(), 'since when the first of them has waited; null if none waits'),
+  running: Count('tasks that run it now, according to the latest heartbeats'),
+  failed: Count('retained tasks that have failed there'),
+  tries: Count('in the sample: its tries that have ended'),
+  failedTries: Count(
+    'in the sample: the tries that failed, even if another followed or the error was caught',
+  ),
+  durationMs: Quantiles(
+    'in the sample: time until its result, with its own retries, to within 5 %; null if none has one',
+  ),
+});
+export type StepSummary = Shown<typeof StepSummarySchema>;
+
+const VersionSummarySchema = Closed({
+  version: Count('a version of the type'),
+  agents: Count('present agents that have it, according to their heartbeats'),
+  open: Count('open tasks that have this version'),
+  openStarted: Count('open tasks that started on it, whichever version they have now'),
+  completed: Count('retained tasks that completed with it'),
+  failed: Count('retained tasks that failed with it'),
+  failedShare: Nullable(
+    Type.Number(),
+    `share of failures among the latest ${VERSION_SAMPLE} of those; null if there are none`,
+  ),
+  runMs: Quantiles('run time of these latest tasks, without their waits, to within 5 %'),
+});
+export type VersionSummary = Shown<typeof VersionSummarySchema>;
+
+export const TypeSummarySchema = Described('the steps and the versions of one task type', {
+  type: Text('task type'),
+  total: Count('its retained tasks'),
+  steps: Type.Array(
+    StepSummarySchema,
+    described(`roughly in the order of the code; at most ${STEP_ROWS_MAX} have a name`),
+  ),
+  sampled: Count(
+    `tasks in the sample: up to ${STEP_SAMPLE} open ones and as many that completed or failed, the latest submitted`,
+  ),
+  unreadable: Count('tasks that the sample lacks because the value stream could not be read'),
+  versions: Type.Array(
+    VersionSummarySchema,
+    described(`highest first; of more than ${VERSION_ROWS_MAX}, the highest and the lowest that is in use`),
+  ),
+  versionsTotal: Count('number of versions, including those that are not listed'),
+});
+export type TypeSummary = Shown<typeof TypeSummarySchema>;
+
+/** Throws `NOT_FOUND` in place of null. */
+export function foundSummary(summary: TypeSummary | null, type: string): TypeSummary {
+  if (summary !== null) return summary;
+  throw new ConclaveError('NOT_FOUND', `the fleet has no task of type ${type}, and no agent for it`);
+}
