@@ -72,24 +72,24 @@ export class ChatReader {
     this.transcript = transcript;
     this.queued = page?.queued ?? [];
     this.#onChange();
-    const earlier = this.#loadEarlier(transcript, page?.before ?? null);
+    const earlier = this.#loadEarlier(transcript, page?.next_cursor ?? null);
     for await (const piece of this.#output({ after })) if (transcript.take(piece)) this.#onChange();
     await earlier;
   }
 
   async #loadEarlier(transcript: Transcript, first: string | null): Promise<void> {
-    for (let before = first; before !== null && transcript === this.transcript;) {
+    for (let cursor = first; cursor !== null && transcript === this.transcript;) {
       // Only a lasting refusal comes here, such as that of a deleted conversation. The reader of the output reports it.
-      const page = await this.#page(before).catch(() => null);
+      const page = await this.#page(cursor).catch(() => null);
       transcript.prepend(page?.turns ?? []);
-      before = page?.before ?? null;
+      cursor = page?.next_cursor ?? null;
       this.#onChange();
     }
   }
 
-  async #page(before: string | undefined, tries?: number): Promise<TurnsPage> {
+  async #page(cursor: string | undefined, tries?: number): Promise<TurnsPage> {
     const { body } = await this.#connection.request(
-      { route: 'turns', query: { before }, signal: this.#signal },
+      { route: 'turns', query: { cursor }, signal: this.#signal },
       tries,
     );
     return body as TurnsPage;

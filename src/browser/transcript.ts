@@ -54,7 +54,7 @@ export interface TurnsPage {
   readonly pieces: readonly RemotePiece[];
   readonly queued: readonly Message[];
   readonly after: string | null;
-  readonly before: string | null;
+  readonly next_cursor: string | null;
 }
 
 /** The chunk by which the task asks the pages to run a tool. */

@@ -65,6 +65,8 @@ function ofPath(
 function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   const { operation, query } = request;
   const known = operation.parameters.filter((each) => each.in === 'query');
+  const isGiven = ({ name }: Parameter): boolean => query.some(([each]) => decoded(each) === name);
+  if (known.some((each) => each.required === true && !isGiven(each))) return 'refused';
   if (query.length === 0) return 'valid';
   // Query parameters on an operation that defines none are unspecified.
   if (known.length === 0) return 'open';

@@ -252,10 +252,10 @@ test('turns come in pages, whose cursor leads to no other conversation', async (
     ).json();
   const first = await get();
   expect(first.turns).toHaveLength(2);
-  expect(await get(`&before=${first.before}`)).toMatchObject({ turns: [{}], before: null });
+  expect(await get(`&cursor=${first.next_cursor}`)).toMatchObject({ turns: [{}], next_cursor: null });
   await shows(open(), 'ready', ...questions.flatMap((each) => [each, `You said ${each}`]));
   const other = await fleet.submit({ type: 'chat', name: 'two' });
-  expect(await get(`&before=${other.id}`)).toMatchObject({ code: 'INVALID' });
+  expect(await get(`&cursor=${other.id}`)).toMatchObject({ code: 'INVALID' });
 });
 
 test('a page of 0.4.0 works beside a new one, and a new page works with an HTTP server of 0.4.0', async ({

@@ -27,7 +27,7 @@ import { nameParameters } from './snapshots.ts';
 
 interface TurnsRequest {
   readonly Params: { readonly task_id?: string };
-  readonly Querystring: { readonly task_type: string; readonly name: string; readonly before?: string };
+  readonly Querystring: { readonly task_type: string; readonly name: string; readonly cursor?: string };
 }
 
 /** In bytes of JSON. The first page fills a screen. Later ones are larger, because each reads its task's output from the start. */
@@ -52,17 +52,17 @@ const fields = {
   ),
   queued: objects('on the first page: the questions that wait behind an open turn, as UI messages'),
   after: textOrNull('on the first page: the cursor from which to follow the output with `chain`'),
-  before: textOrNull('the cursor of the page with earlier turns, or null'),
+  next_cursor: textOrNull('the cursor of the page with earlier turns, or null'),
 };
 const parameters = {
   consistent: querySchemas.one.properties?.['consistent'] ?? {},
-  before: {
+  cursor: {
     type: 'string',
     pattern: '^[0-9A-Z]{26}([.][0-9]{1,9})?$',
-    description: '`before` of the previous page; default: the latest turns',
+    description: '`next_cursor` of the previous page; default: the latest turns',
   },
 };
-const empty: TurnsPage = { task_id: null, turns: [], pieces: [], queued: [], after: null, before: null };
+const empty: TurnsPage = { task_id: null, turns: [], pieces: [], queued: [], after: null, next_cursor: null };
 
 export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
   const { reads, queries } = backend;
@@ -71,7 +71,7 @@ export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
     gives: answers('a page of turns', exactly({ ...fields, as_of: asOf })),
     refusals: [404],
   };
-  const config = { taskToken: { query: ['before'], shows: Object.keys(fields) } };
+  const config = { taskToken: { query: ['cursor'], shows: Object.keys(fields) } };
   const handler = async (request: FastifyRequest<TurnsRequest>, reply: FastifyReply): Promise<object> => {
     const { params, query } = request;
     const id =
@@ -86,7 +86,7 @@ export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
     const reader = { backend, signal: gone.signal };
     return reads.answer(
       reply,
-      await (query.before === undefined ? firstPage(reader, id) : laterPage(reader, id, query.before)),
+      await (query.cursor === undefined ? firstPage(reader, id) : laterPage(reader, id, query.cursor)),
     );
   };
   const ofId = reading(reads, {
@@ -123,10 +123,10 @@ async function firstPage(reader: Reader, id: string): Promise<TurnsPage> {
 }
 
 /** The cursor is a task of the chain and, if a page has had some of its turns, the number of those that are left. */
-async function laterPage(reader: Reader, latest: string, before: string): Promise<TurnsPage> {
-  const [id = '', count] = before.split('.');
+async function laterPage(reader: Reader, latest: string, cursor: string): Promise<TurnsPage> {
+  const [id = '', count] = cursor.split('.');
   if (chainOf(id) !== chainOf(latest))
-    throw invalidField('before', 'must come from a page of this conversation');
+    throw invalidField('cursor', 'must come from a page of this conversation');
   if (reader.backend.queries.task(id, 0)?.id !== id) return { ...empty, task_id: id };
   const { turns } = await turnsOf(reader, id);
   // The latest task may have no turn yet, and then the end of the one before it is the first that the user sees.
@@ -157,8 +157,8 @@ function pageOf({ backend }: Reader, task: string, all: readonly Turn[], bytesMa
     bytes += Buffer.byteLength(JSON.stringify(turn));
     turns.unshift(turn);
   }
-  const before = left > 0 ? `${task}.${left}` : (backend.queries.task(task, 0)?.predecessor ?? null);
-  return { ...empty, task_id: task, turns, before };
+  const next = left > 0 ? `${task}.${left}` : (backend.queries.task(task, 0)?.predecessor ?? null);
+  return { ...empty, task_id: task, turns, next_cursor: next };
 }
 
 /** Only what the output will show of these questions when their turn comes. One that is a large value is left out. */
