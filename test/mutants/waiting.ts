@@ -246,7 +246,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/runtime/reads/indexes/step-index.ts',
     find: 'group.step === step ||',
     replace: 'group.step === folded ||',
-    tests: of('simulation/many-runs', 'a bulk change selects a loop by its folded name'),
+    tests: of(
+      'simulation/many-runs',
+      'a bulk change selects a loop by its folded name, and one round by its own',
+    ),
   },
   {
     rule: 'waiting, names',
@@ -254,7 +257,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/progress.ts',
     find: 'names: unfinishedSteps(task, steps)',
     replace: 'names: steps.names',
-    tests: of('simulation/many-runs', 'a running step is found'),
+    tests: of(
+      'simulation/many-runs',
+      'a running step is found, and no longer once its end is saved, whatever the last heartbeat said',
+    ),
   },
   {
     rule: 'waiting, names',
