@@ -13,6 +13,7 @@ import { Missing } from './contestants/programs.ts';
 import type { Release } from './contestants/release.ts';
 import { startRestate } from './contestants/restate.ts';
 import { isolatingPrefix } from './isolation.ts';
+import { chatOf } from './measures/chat.ts';
 import { conversationOf } from './measures/conversation.ts';
 import type { Finding } from './measures/finding.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
@@ -102,6 +103,7 @@ async function measure(request: DurableRequest, { url, pid }: PrivateServer): Pr
   await restate?.close();
   if (rows.includes('conversation'))
     await inNewFleet('conversation', (ours) => conversationOf(ours, request));
+  if (rows.includes('chat')) await inNewFleet('chat', (ours) => chatOf(ours, request));
   if (rows.includes('suspended')) {
     await inNewFleet('suspended', (ours) => suspendedOf(ours, suspended, request));
     await inNewFleet('instances', (ours) => openInstancesOf(ours, suspended / 2));

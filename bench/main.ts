@@ -288,7 +288,14 @@ if (isAsked('groups')) await measureGroups(server);
 if (isAsked('placement')) add(await placementCostOf(isShort ? 1_000 : 100_000, scale));
 if (isAsked('idle')) add(await idleLeadersOf(server.url, scale.agents, scale));
 await server.stop();
-const hasDurable = isAsked('workflows', 'statecharts', 'large-statecharts', 'conversation', 'suspended');
+const hasDurable = isAsked(
+  'workflows',
+  'statecharts',
+  'large-statecharts',
+  'conversation',
+  'chat',
+  'suspended',
+);
 const engines = hasDurable ? await measureDurable() : [];
 
 const others = [...warm].map(({ name }) => name).filter((name) => name !== 'Conclave');

@@ -23,6 +23,7 @@ export const rows = [
   'statecharts',
   'large-statecharts',
   'conversation',
+  'chat',
   'suspended',
 ] as const;
 export type Row = (typeof rows)[number];

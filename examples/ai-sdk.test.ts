@@ -2,7 +2,7 @@
 import { generateText, stepCountIs, tool, type ModelMessage } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { defineTask } from 'conclave';
-import { durable, stepOf } from 'conclave/ai';
+import { durable, messagesOf, stepOf } from 'conclave/ai';
 import { simulateFleet } from 'conclave/testing';
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
@@ -46,9 +46,9 @@ const support = chat.handle(async (_, context) => {
     const said = await context.receive(`question-${turn}`, { type: 'say', timeoutMs: DAY });
     if (said === null) return messages.length;
     messages.push({ role: 'user', content: said.text });
-    const { text, response } = await generate({ model, tools, messages, stopWhen: stepCountIs(30) });
-    messages.push(...response.messages);
-    context.write(text);
+    const result = await generate({ model, tools, messages, stopWhen: stepCountIs(30) });
+    messages.push(...messagesOf(result));
+    context.write(result.text);
   }
 });
 

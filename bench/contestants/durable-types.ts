@@ -1,5 +1,6 @@
 /** The workflows and statecharts that the benchmark's agents run. */
 import { moduleOf } from '../library.ts';
+import type { ChatPayload } from './chat.ts';
 import { ANSWER_BYTES, CONTEXT_BYTES, randomText, STEPS, type ActorSize } from './durable.ts';
 
 const DAY_MS = 86_400_000;
@@ -67,6 +68,10 @@ export function durableTypesOf(library?: string) {
         answers.push((await step(`answer${answers.length}`, () => ({ text: randomText(bytes) }))).text);
       }
     }),
+    // Only this row's agents load the AI SDK.
+    defineTask('chat').handle(async ({ payload }, context) =>
+      (await import('./chat.ts')).talk(payload as ChatPayload, context),
+    ),
     counters.small.handle(),
     counters.large.handle(),
     reminder.handle(),

@@ -6,6 +6,7 @@ import type { ModelMessage, UserModelMessage } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
+import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
 import { ChatHistory } from './chat-history.ts';
@@ -191,6 +192,11 @@ export class Chat implements Conversation {
     turn.interrupted.throwIfAborted();
     if (failure !== null && isCondition(failure.error, this.#context)) throw failure.error;
     return this.#finish(failure);
+  }
+
+  /** Whether an earlier attempt has ended the open turn. */
+  get wasAnswered(): boolean {
+    return workflowOf(this.#context).saved.get(`${this.#turn.name}/answered`)?.kind === 'step';
   }
 
   /** Call when a generation begins. `interrupted` is aborted by a condition of Conclave. */

@@ -1,39 +1,40 @@
-/** `durable`: replaces the model and the tools in the options of each call. The loop stays the SDK's own. */
+/** `durable`: runs the SDK's own loop with a step for each model call and tool call, or replays a call that has ended. */
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
-import type { Round } from './chat.ts';
-import { anyOf, Generation } from './generation.ts';
-import { durableModel, type Model } from './model-call.ts';
+import { Generation } from './generation.ts';
+import type { Invocation } from './history/call-record.ts';
+import { loopOptions } from './loop-options.ts';
 import { checkOptions, type DurableOptions } from './options.ts';
-import { ToolCalls, type AiTool } from './tool-call.ts';
+import { recordCall } from './record-call.ts';
+import { replayCall } from './replay-call.ts';
+import { callbacksIn, contextOptions, notify, withoutCallbacks, type SdkOptions } from './sdk.ts';
 
-interface CallOptions {
-  readonly model?: Model | string;
-  readonly tools?: Readonly<Record<string, AiTool>>;
-  readonly toolApproval?: unknown;
-  readonly maxRetries?: number;
-  readonly abortSignal?: AbortSignal;
-  readonly onStepFinish?: (round: Round) => unknown;
-  /** Its name in version 7. */
-  readonly onStepEnd?: (round: Round) => unknown;
-  readonly prepareStep?: (options: { readonly model: Model }) => unknown;
-}
-
-type Call = (options: CallOptions) => unknown;
+type Call = (options: SdkOptions) => unknown;
 
 interface Agent {
-  readonly settings: { readonly prepareCall?: Call };
+  readonly version?: string;
+  readonly settings: SdkOptions & { readonly prepareCall?: Call };
   readonly generate: Call;
   readonly stream: Call;
 }
 
-/** The SDK's default. */
-const RETRIES = 2;
+/** For the functions that take no language model: the provider's method that finds their model by its id. */
+const modelKinds = new Map(
+  Object.entries({
+    embed: 'embeddingModel',
+    embedMany: 'embeddingModel',
+    rerank: 'rerankingModel',
+    generateImage: 'imageModel',
+    generateSpeech: 'speechModel',
+    transcribe: 'transcriptionModel',
+    generateVideo: 'videoModel',
+  }),
+);
 
 /**
- * `durable(context, target, options)` takes the handler's second argument, and `generateText`, `streamText` or a
- * `ToolLoopAgent`. It returns the same, with each model call and each tool call as a step. Throws `INVALID`.
+ * `durable(context, target, options)` takes the handler's second argument, and a `ToolLoopAgent` or a function such as `generateText`,
+ * `streamText` or `embed`. It returns the same, with each model call and each tool call as a step. Throws `INVALID`.
  */
 export function durable<Target extends object>(
   context: HandlerContext | Pick<WorkflowContext, 'step' | 'call' | 'signal'>,
@@ -41,66 +42,102 @@ export function durable<Target extends object>(
   options: DurableOptions = {},
 ): Target {
   checkOptions(options);
-  const run = (call: (generation: Generation, options: CallOptions) => unknown) => (given: CallOptions) => {
-    const generation = new Generation(context as WorkflowContext, options);
-    const abortSignal = anyOf(anyOf(generation.signal, generation.chat?.signal), given.abortSignal);
-    const result = call(generation, { ...given, ...roundHooks(generation, given), abortSignal });
-    // A loop that has reached its last round makes no further call that could throw.
-    return result instanceof Promise ? result.finally(() => generation.signal.throwIfAborted()) : result;
-  };
-  if (typeof target === 'function')
-    return run((generation, given) => (target as Call)(durableOptions(generation, given))) as Target;
+  const begin = (call: SdkOptions): Generation => new Generation(context as WorkflowContext, options, call);
+  if (typeof target === 'function') {
+    // By name, because the application may have the SDK's ES module, and this package its CommonJS module.
+    const kind = modelKinds.get((target as Call).name.replace(/^experimental_|\d+$/g, ''));
+    return ((given: SdkOptions) => {
+      const generation = begin({ ...withoutCallbacks(given), ...callbacksIn(given) });
+      return replayOrRun(generation, () => (target as Call)(loopOptions(generation, kind)));
+    }) as Target;
+  }
   if (!isAgent(target))
     throw invalidField(
       'target',
       'must be a function of the AI SDK, such as generateText, or a ToolLoopAgent',
     );
+  if (target.version === undefined)
+    throw invalidField(
+      'target',
+      'is an Agent of version 5 of the AI SDK, which cannot be made durable: install version 6 or 7',
+    );
+  const method = (name: 'generate' | 'stream') => (given: SdkOptions) =>
+    callAgent(
+      begin(agentOptions(target, { ...target.settings, ...withoutCallbacks(given) }, given)),
+      target,
+      name,
+      given,
+    );
   return Object.assign(Object.create(target) as Target, {
-    generate: run((generation, given) => agentFor(generation, target).generate(given)),
-    stream: run((generation, given) => agentFor(generation, target).stream(given)),
+    generate: method('generate'),
+    stream: method('stream'),
   });
 }
 
-/** A chat needs the messages of the rounds that have ended, which the result of a failed call does not give. */
-function roundHooks({ chat }: Generation, { onStepEnd, onStepFinish }: CallOptions): CallOptions {
-  if (chat === undefined) return {};
-  const hook = (round: Round): unknown => {
-    chat.roundEnded(round);
-    return (onStepEnd ?? onStepFinish)?.(round);
-  };
-  return onStepEnd === undefined ? { onStepFinish: hook } : { onStepEnd: hook };
+function replayOrRun(generation: Generation, run: () => unknown): unknown {
+  const { operations = [], seen } = generation.record ?? {};
+  return seen === undefined ? recordCall(generation, run()) : replayCall(generation, { operations, seen });
 }
 
 function isAgent(target: unknown): target is Agent {
   return isRecord(target) && isRecord(target['settings']) && typeof target['generate'] === 'function';
 }
 
-/** An agent passes the options of each call through `prepareCall`. */
-function agentFor(generation: Generation, agent: Agent): Agent {
-  const { settings } = agent;
-  const prepareCall = async (given: CallOptions): Promise<CallOptions> =>
-    durableOptions(generation, ((await settings.prepareCall?.(given)) as CallOptions | undefined) ?? given);
-  return Object.create(agent, { settings: { value: { ...settings, prepareCall } } }) as Agent;
+/** An agent passes the options of each call through `prepareCall`, and afterwards reads its callbacks from its settings. */
+function callAgent(
+  generation: Generation,
+  agent: Agent,
+  method: 'generate' | 'stream',
+  given: SdkOptions,
+): unknown {
+  const prepare = async (base: SdkOptions): Promise<SdkOptions> => {
+    const prepared = ((await agent.settings.prepareCall?.(base)) as SdkOptions | undefined) ?? base;
+    generation.call = agentOptions(agent, prepared, given);
+    return prepared;
+  };
+  // What a replay of the ended call runs, if the record asks for it.
+  const prepareAgain = (options: unknown): unknown =>
+    prepare({ ...agent.settings, ...withoutCallbacks(given), options });
+  generation.call = { ...generation.call, prepareCall: prepareAgain };
+
+  const prepareCall = async (base: SdkOptions): Promise<SdkOptions> => {
+    const invocation: Invocation = { path: ['prepareCall'], args: [base['options']], repetition: 'ifSteps' };
+    const prepared = await generation.recorder.invoke(invocation, () => prepare(base));
+    const hasWorkflowTools = Object.values(generation.options.tools ?? {}).some(
+      ({ workflow }) => workflow === true,
+    );
+    const replayed = [
+      ...Object.keys(callbacksIn(prepared)),
+      ...contextOptions,
+      'output',
+      ...(hasWorkflowTools ? ['tools'] : []),
+    ];
+    if (replayed.some((name) => prepared[name] !== base[name])) invocation.repetition = 'always';
+    const options = loopOptions(generation);
+    Object.assign(settings, { onStepEnd: undefined, onEnd: undefined }, callbacksIn(options));
+    return options;
+  };
+  const settings = { ...agent.settings, prepareCall };
+  const own = Object.create(agent, { settings: { value: settings } }) as Agent;
+  return replayOrRun(generation, () =>
+    own[method]({ ...withoutCallbacks(given), timeout: undefined, abortSignal: generation.signal }),
+  );
 }
 
-function durableOptions(generation: Generation, given: CallOptions): CallOptions {
-  const { model, tools, toolApproval, prepareStep, maxRetries = RETRIES } = given;
-  if (model === undefined) throw invalidField('model', 'is required');
-  const calls = new ToolCalls(generation, tools ?? {});
+/** The options that the agent would pass on. A callback of the call runs after that of the agent. */
+function agentOptions({ settings }: Agent, prepared: SdkOptions, given: SdkOptions): SdkOptions {
+  const callbacks = { ...callbacksIn(settings), ...callbacksIn(prepared) };
+  for (const [name, second] of Object.entries(callbacksIn(given))) {
+    const first = callbacks[name];
+    callbacks[name] = (event) => notify(() => first?.(event)).then(() => second(event));
+  }
+  const { abortSignal, experimental_transform, experimental_steering, timeout = prepared.timeout } = given;
   return {
-    ...given,
-    model: durableModel(generation, model, maxRetries),
-    // The step retries instead: it counts across crashes, and pauses without a slot.
-    maxRetries: 0,
-    ...(tools !== undefined && { tools: calls.tools() }),
-    ...(toolApproval !== undefined && { toolApproval: calls.approvals(toolApproval) }),
-    ...(prepareStep !== undefined && {
-      prepareStep: async (options) => {
-        const prepared = (await prepareStep(options)) as Pick<CallOptions, 'model'> | undefined;
-        return prepared?.model === undefined
-          ? prepared
-          : { ...prepared, model: durableModel(generation, prepared.model, maxRetries) };
-      },
-    }),
+    ...withoutCallbacks(prepared),
+    ...callbacks,
+    abortSignal,
+    experimental_transform,
+    experimental_steering,
+    timeout,
   };
 }

@@ -1,77 +1,228 @@
-/** One call of a function of the AI SDK: the names of its steps, and the conditions that must end it. */
-import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
+/** One call of a function of the AI SDK: its name and rounds, its steps, and what ends it early. */
+import { getOrMake } from '../lib/get-or-make.ts';
+import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
+import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
+import { journalKey, type Journal } from '../sdk/steps/journal/journal.ts';
+import type { StepOptions, TryInfo } from '../sdk/steps/steps.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import type { Chat } from './chat.ts';
 import { isCondition } from './conditions.ts';
+import { nameCall, Numbering } from './history/call-names.ts';
+import { CallRecorder, recordName, type EndedCall } from './history/call-record.ts';
+import { CallWork } from './history/call-work.ts';
+import { LiveOutput } from './live-output.ts';
 import type { DurableOptions } from './options.ts';
+import type { SdkOptions } from './sdk.ts';
+import { loaded } from './stored.ts';
+import { TimeLimits } from './time-limits.ts';
 
-/** How often each attempt has used each name. */
-const usesByAttempt = new WeakMap<WorkflowAttempt, Map<string, number>>();
+export interface TimedStep extends Omit<StepOptions, 'retryAfter' | 'schema'> {
+  /** Names the result in errors. */
+  readonly field: string;
+  /** `tookMs` counts from the step's first try, and `leftMs` is what then remains of the call's timeout. */
+  readonly retryAfter?: (
+    error: unknown,
+    time: { tookMs: number; leftMs: number },
+  ) => number | false | undefined;
+}
+
+const byWork = new WeakMap<CallWork, Generation>();
 
 export class Generation {
   readonly context: WorkflowContext;
   readonly options: DurableOptions;
+  /** The options of the call as the application gave them. An agent's `prepareCall` replaces them. */
+  call: SdkOptions;
+  readonly messages: readonly unknown[];
+  readonly name: string;
+  readonly work: CallWork;
+  /** Undefined unless the call has ended in an earlier attempt. */
+  readonly record: EndedCall | undefined;
+  readonly recorder: CallRecorder;
+  readonly time: TimeLimits;
+  readonly output: LiveOutput;
+  /** The chat whose answer this call is. That of a sub-agent is only part of a tool. */
   readonly chat: Chat | undefined;
-  readonly #uses: Map<string, number>;
-  readonly #name: string;
+  /** What the SDK gets as `abortSignal`. */
+  readonly signal: AbortSignal;
+  /** Fails the call although the SDK would go on. No further model call or tool call begins. */
+  failure: { readonly error: unknown } | null = null;
+  /** Settles the promises of a stream's result, which `onFinish` may await. */
+  beforeFinish: (() => Promise<void>) | undefined;
+  /** The number of the latest model call. */
+  rounds = 0;
   readonly #stop = new AbortController();
-  #round = 0;
+  readonly #abort = new AbortController();
+  readonly #given: AbortSignal;
+  readonly #names = new Map<object | null, Numbering>();
+  readonly #running = new Set<Promise<unknown>>();
 
-  constructor(context: WorkflowContext, options: DurableOptions) {
-    const attempt = workflowOf(context);
+  constructor(context: WorkflowContext, options: DurableOptions, call: SdkOptions) {
+    this.time = new TimeLimits(workflowOf(context));
+    const work = new CallWork((Reflect.get(context, journalKey) as () => Journal)());
+    const parent =
+      work.caller === undefined || work.caller.isObserver === true ? undefined : byWork.get(work.caller.work);
+    const chat = options.chat as Chat | undefined;
+    const messages: unknown = call['messages'] ?? call['prompt'];
+    byWork.set(work, this);
     this.context = context;
     this.options = options;
-    this.chat = options.chat as Chat | undefined;
-    this.chat?.began(this.signal);
-    this.#uses = usesByAttempt.get(attempt) ?? new Map<string, number>();
-    usesByAttempt.set(attempt, this.#uses);
-    this.#name = this.#unique(options.name ?? 'ai');
+    this.call = call;
+    this.messages = Array.isArray(messages) ? messages.slice() : [];
+    this.work = work;
+    this.chat = parent?.output.pages === chat ? undefined : chat;
+    this.chat?.began(this.stopped);
+    this.name = nameCall(work, options.name ?? 'ai');
+    this.output = new LiveOutput(this, parent?.output);
+    this.signal = AbortSignal.any([this.stopped, this.aborted]);
+
+    const record = work.noted(recordName(this.name)) as EndedCall | undefined;
+    this.record = record !== undefined && work.areRecorded(record.operations) ? record : undefined;
+    // Inside a step, the step's result is the record.
+    const isRecorded =
+      this.record === undefined &&
+      work.scope === null &&
+      work.callers.every(({ rerun }) => rerun === undefined);
+    const around = { messages: this.messages, errors: work.errors, options: () => this.call };
+    this.recorder = new CallRecorder(work, this.name, isRecorded ? around : null);
+
+    const signals = [call.abortSignal, this.output.pages?.signal];
+    this.#given = AbortSignal.any(signals.filter((each) => each instanceof AbortSignal));
+    if (this.#given.aborted) this.#onAbort();
+    else this.#given.addEventListener('abort', this.#onAbort);
   }
 
-  /** Aborted by `stop`. */
-  get signal(): AbortSignal {
+  /** Aborted by a condition of Conclave, such as a cancellation. */
+  get stopped(): AbortSignal {
     return this.#stop.signal;
   }
 
-  /** The SDK calls its model in rounds, one after the other. */
-  nextRound(): string {
-    this.#round += 1;
-    return this.round;
+  /** Aborted by the call's `abortSignal`, its timeout, or a page's Stop. */
+  get aborted(): AbortSignal {
+    return this.#abort.signal;
   }
 
   /** The name of the latest model call. */
   get round(): string {
-    return `${this.#name}/${this.#round}`;
+    return `${this.name}/${this.rounds}`;
+  }
+
+  /** Whether an earlier attempt has gone on to the next round. */
+  get hasNextRound(): boolean {
+    const next = `${this.name}/${this.rounds + 1}`;
+    return this.work.hasRecord(next) || this.work.hasRecord(`${next}/permit`);
+  }
+
+  /** Whether the call is known to have ended in an earlier attempt. If its loop runs again, that must have no new effect. */
+  get hasEnded(): boolean {
+    return this.record !== undefined || this.chat?.wasAnswered === true;
   }
 
   /** A name within the current round. Providers may use the id of a tool call again, so it cannot serve as one. */
   nameIn(what: string): string {
-    return this.#unique(`${this.round}/${what}`);
+    const { current } = this.work.journal.scopes;
+    // One tool may call another from inside its step, which a replay skips.
+    const outer = current === this.work.scope ? null : current;
+    return getOrMake(this.#names, outer, () => new Numbering()).next(`${outer?.step ?? this.round}/${what}`);
   }
 
-  /** The SDK would give a tool's error to the model, and would report that of a streamed call only as a part of the stream. */
-  async guarded<T>(work: () => PromiseLike<T>): Promise<T> {
+  /** A suspension aborts the handler's signal, which must not pass for the application's wish. */
+  readonly abort = (reason: unknown): void => {
+    const { isEnding, interruption } = this.work.journal.attempt;
+    if (isEnding) return;
+    if (reason instanceof Cancelled || interruption !== null) this.#stopWith(reason);
+    else this.#abort.abort(reason);
+  };
+
+  readonly #onAbort = (): void => this.abort(this.#given.reason);
+
+  /** Runs a model call or a tool call. The SDK would give a condition of Conclave to the model, or only put it into the stream. */
+  async guarded<T>(code: () => PromiseLike<T>): Promise<T> {
+    if (this.record?.seen !== undefined) return this.work.block();
     this.signal.throwIfAborted();
+    if (this.failure !== null) throw this.failure.error;
+    const running = this.work.run(this.work.frame(), code);
+    this.#running.add(running);
     try {
-      return await work();
+      return await running;
     } catch (error) {
-      if (isCondition(error, this.context)) this.stop(error);
+      if (isCondition(error, this.context)) this.#stopWith(error);
       throw error;
+    } finally {
+      this.#running.delete(running);
     }
   }
 
-  /** Ends the generation with this error. No further model call or tool call begins. */
-  stop(error: unknown): void {
-    this.#stop.abort(error);
+  /** An abort of the call withdraws the waits that this code begins. */
+  abortable<T>(code: () => PromiseLike<T>): Promise<T> {
+    return this.work.run(this.work.frame({ signal: this.aborted }), code);
   }
 
-  #unique(name: string): string {
-    const use = (this.#uses.get(name) ?? 0) + 1;
-    this.#uses.set(name, use);
-    return use === 1 ? name : `${name}#${use}`;
+  /** A step that counts towards the timeout. `run` returns the stored form of the result, and this returns the result. */
+  async step(
+    name: string,
+    { field, retryAfter, ...options }: TimedStep,
+    run: (info: TryInfo) => Promise<object>,
+  ): Promise<unknown> {
+    const { work, time } = this;
+    const { attempt, records } = work.journal;
+    const { spentMs, leftMs } = time;
+    const earlier = records.get(name);
+    // A pause goes on across attempts. The time of a try that a crash has cut off does not count.
+    const wasPaused = (earlier?.value as { readonly until?: number } | undefined)?.until !== undefined;
+    const since = (wasPaused ? earlier?.journal?.startedAt : undefined) ?? attempt.now();
+    const tookMs = (): number => attempt.now() - since;
+    // An outage or the task's retry has brought the step back too late. It gets one more try, so that it can recover.
+    const lateMs = wasPaused && tookMs() >= leftMs ? tookMs() : 0;
+    const once = async (info: TryInfo): Promise<object> => {
+      this.aborted.throwIfAborted();
+      work.isRepeating = false;
+      const stopTimer = time.start(leftMs + lateMs - tookMs(), `The call ${this.name}`, this.abort);
+      return { ...(await work.run(work.frame(), () => run(info)).finally(stopTimer)), ms: tookMs() };
+    };
+    const pause = (error: unknown): number | false | undefined =>
+      this.signal.aborted ? false : retryAfter?.(error, { tookMs: tookMs(), leftMs: leftMs - tookMs() });
+    const mayPause = retryAfter !== undefined || (options.retries ?? 0) > 0;
+    const saved: { readonly ms?: number } = await this.abortable(() =>
+      this.context.step(name, once, mayPause ? { ...options, retryAfter: pause } : options),
+    );
+    // The retry of a failed task starts the time again. Otherwise it would meet the same timeout.
+    if (earlier?.kind !== 'step' || attempt.failingPlace === null)
+      time.spentMs = Math.max(time.spentMs, spentMs + (saved.ms ?? 0));
+    const result = loaded(saved, field, options.errors);
+    this.recorder.stepEnded(name, result);
+    return result;
+  }
+
+  /** After an abort, the SDK may end before its tools have. Their effects belong to the call's record. */
+  async settled(): Promise<void> {
+    while (this.#running.size > 0) await Promise.allSettled(this.#running);
+  }
+
+  release(): void {
+    this.#given.removeEventListener('abort', this.#onAbort);
+    this.work.setAwaited(false);
+  }
+
+  #stopWith(error: unknown): void {
+    this.recorder.discard();
+    this.release();
+    this.#stop.abort(error);
   }
 }
 
 export function anyOf(signal: AbortSignal, other: AbortSignal | undefined): AbortSignal {
   return other === undefined ? signal : AbortSignal.any([signal, other]);
+}
+
+/** Rejects at the abort, even if the work ignores its signal. */
+export function untilAborted<T>(work: PromiseLike<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => reject(signal.reason as Error);
+    if (signal.aborted) onAbort();
+    signal.addEventListener('abort', onAbort);
+    void Promise.resolve(work)
+      .then(resolve, reject)
+      .finally(() => signal.removeEventListener('abort', onAbort));
+  });
 }

@@ -3,6 +3,7 @@ export { chatSession, type ChatOptions, type ChatSession, type Conversation } fr
 export type { ChatRequest } from './question.ts';
 export { recentTurns } from './recent-turns.ts';
 export { durable } from './durable.ts';
+export { messagesOf } from './messages-of.ts';
 export { permits } from './model-call.ts';
 export { stepOf, type ToolStep } from './tool-call.ts';
 export type { Approval, ApprovalRequest, DurableOptions, ModelLimit, ToolOptions } from './options.ts';

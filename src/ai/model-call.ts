@@ -3,37 +3,32 @@
  * The types here are what versions 2 to 4 of the provider specification have in common.
  */
 import { gateway } from 'ai';
+import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
-import { anyOf, type Generation } from './generation.ts';
-import { loaded, stored, withMarks } from './stored.ts';
-import { chunksOf } from './ui-chunks.ts';
+import { joined, separated } from './deltas.ts';
+import { anyOf, untilAborted, type Generation } from './generation.ts';
+import { retryAfter } from './retry-after.ts';
+import { isStandIn } from './saved-rounds.ts';
+import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
+import { storedLeniently, withMarks } from './stored.ts';
 
-interface CallOptions {
-  readonly prompt: unknown;
-  readonly tools?: unknown;
+interface Request extends SdkObject {
+  readonly tools?: readonly SdkObject[] | undefined;
   readonly maxOutputTokens?: number;
-  readonly abortSignal?: AbortSignal;
+  readonly abortSignal: AbortSignal;
 }
 
-interface Part {
-  readonly type: string;
-  readonly id?: string;
-  readonly delta?: string;
-  readonly data?: unknown;
-  readonly error?: unknown;
-  readonly providerMetadata?: unknown;
+interface Answer extends SdkObject {
+  readonly response?: SdkObject | undefined;
+  /** Of a language model's `doGenerate`. */
+  readonly content?: readonly Part[];
+  readonly stream?: ReadableStream<Part>;
+  /** In place of `stream`, once it is saved. */
+  readonly parts?: readonly Part[];
 }
 
-interface Exchange {
-  readonly request?: unknown;
-  readonly response?: { readonly body?: unknown; readonly headers?: unknown } | undefined;
-}
-
-export interface Model {
-  doGenerate(options: CallOptions): PromiseLike<Exchange & { readonly content: readonly Part[] }>;
-  doStream(options: CallOptions): PromiseLike<Exchange & { readonly stream: ReadableStream<Part> }>;
-}
+type Method = (request: Request) => PromiseLike<Answer>;
 
 const PERMIT = 'ai.permit';
 /** The handler of the tasks that take a model call through `limits`. They do nothing: only their start counts. */
@@ -42,125 +37,157 @@ export const permits: TaskHandler = defineTask(PERMIT).handle(() => null);
 const CHARACTERS_PER_TOKEN = 4;
 /** What a file in a prompt counts as. Providers do not charge by its size. */
 const FILE_TOKENS = 1_000;
-/** The pause after a 429 that names none. */
-const RATE_LIMIT_MS = 10_000;
-/** Bounds the rate of tries, which use no retry. */
-const RATE_LIMIT_MS_MIN = 1_000;
+/** The SDK's default. */
+const RETRIES = 2;
 
-const isDurable = Symbol('isDurable');
+const generationKey = Symbol('generation');
 
-export function durableModel(generation: Generation, given: Model | string, retries: number): Model {
+/** Takes a model of any kind. `kind` is the provider's method that finds one by its id. */
+export function durableModel(generation: Generation, given: object | string, kind = 'languageModel'): object {
+  const provider = (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway) as unknown as SdkObject;
+  const model = typeof given === 'string' ? (provider[kind] as (id: string) => object)(given) : given;
   // `prepareStep` may return the model that it was given.
-  if (typeof given !== 'string' && Reflect.get(given, isDurable) === true) return given;
-  const model =
-    typeof given === 'string'
-      ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model)
-      : given;
-  const { context, options, chat } = generation;
-
-  const step = <T>(call: CallOptions, run: (call: CallOptions) => Promise<T>): Promise<T> =>
-    generation.guarded(async () => {
-      const name = generation.nextRound();
-      const tasks = (options.limits ?? []).map(({ group, counts }) => ({
-        type: PERMIT,
-        group,
-        cost: counts === 'tokens' ? tokensIn(call) : 1,
-      }));
-      if (tasks.length > 0) await context.call(`${name}/permit`, tasks);
-      try {
-        const result = await context.step(
-          name,
-          async ({ signal }) =>
-            stored(await run({ ...call, abortSignal: anyOf(signal, call.abortSignal) }), 'answer'),
-          {
-            retries,
-            retryAfter: (error) => (call.abortSignal?.aborted === true ? false : retryAfter(error)),
-          },
-        );
-        return loaded(result, 'answer') as T;
-      } catch (error) {
-        throw withMarks(error);
-      }
-    });
-
-  const show = (part: Part, index = 0): void => {
-    if (chat !== undefined) for (const chunk of chunksOf(part, index)) chat.write(chunk);
-  };
-  const startRound = (): void => {
-    chat?.closeRound();
-    chat?.write({ type: 'start-step' });
-  };
-
-  const methods: Model & { readonly [isDurable]: true } = {
-    [isDurable]: true,
-    doGenerate: async (call) => {
-      const answer = await step(call, async (call) => {
-        const answer = await model.doGenerate(call);
-        const content = answer.content.map(withBase64);
-        startRound();
-        content.forEach(show);
-        chat?.write({ type: 'finish-step' });
-        return { ...withoutBodies(answer), content };
-      });
-      chat?.modelAnswered(answer.content);
-      return answer;
-    },
-    doStream: async (call) => {
-      const { parts, ...answer } = await step(call, async (call) => {
-        const { stream, ...exchange } = await model.doStream(call);
-        startRound();
-        const parts = await partsOf(stream, (part) => {
-          const { type, delta = '' } = part;
-          if (type === 'text-delta' && delta !== '') options.onText?.(delta);
-          show(part);
-        });
-        chat?.write({ type: 'finish-step' });
-        return { ...withoutBodies(exchange), parts };
-      });
-      chat?.modelAnswered(parts);
-      return { ...answer, stream: streamOf(parts) };
-    },
+  if (Reflect.get(model, generationKey) === generation) return model;
+  const get = (_: object, key: string | symbol): unknown => {
+    const member: unknown = key === generationKey ? generation : Reflect.get(model, key);
+    if (typeof member !== 'function' || key === 'constructor') return member;
+    const method = member.bind(model) as Method;
+    return /^do[A-Z]/.test(String(key))
+      ? (request: Request) => callModel(generation, method, request)
+      : method;
   };
   // The target is not the model, which may be frozen. Its getters may use private fields, so it stays their receiver.
-  return new Proxy(methods, {
-    get: (_, key): unknown => Reflect.get(Object.hasOwn(methods, key) ? methods : model, key),
-    has: (_, key) => key in model,
+  return new Proxy({}, { get, has: (_, key) => key in model });
+}
+
+function callModel(generation: Generation, method: Method, request: Request): PromiseLike<Answer> {
+  const { context, options, call, work, output, chat } = generation;
+  const { scopes, records } = work.journal;
+  // A middleware from `prepareStep` has wrapped this model, and the step around that middleware is running.
+  if (scopes.current?.step === generation.round) return method(request);
+  return generation.guarded(async () => {
+    // For example, the SDK had refused the prompt of an old question, and now accepts it.
+    if (generation.hasEnded && !generation.hasNextRound)
+      throw new ConclaveError(
+        'CONFLICT',
+        `${generation.name} had ended before this model call, which is therefore not made`,
+      );
+    generation.rounds += 1;
+    generation.time.roundBegan();
+    const name = generation.round;
+    const tasks = (options.limits ?? []).map(({ group, counts }) => ({
+      type: PERMIT,
+      group,
+      cost: counts === 'tokens' ? tokensIn(request) : 1,
+    }));
+    if (tasks.length > 0 && (work.hasRecord(`${name}/permit`) || !work.hasRecord(name)))
+      await generation.abortable(() => context.call(`${name}/permit`, tasks));
+    const retries = Math.max(call.maxRetries ?? RETRIES, call.streamRetries ?? 0);
+    const { abortSignal } = request as Partial<Request>;
+    const pause: typeof retryAfter = (error, time) =>
+      abortSignal?.aborted !== true && retryAfter(error, time);
+    const { parts, ...answer } = (await generation
+      .step(name, { field: 'answer', retries, retryAfter: pause }, async ({ signal }) => {
+        const tools = request.tools && { tools: request.tools.filter((each) => !isStandIn(each)) };
+        const own = { ...request, ...tools, abortSignal: anyOf(signal, abortSignal) };
+        return storedLeniently(await ask(generation, method, own), 'answer');
+      })
+      .catch((error: unknown) => {
+        throw withMarks(error);
+      })) as Answer;
+    // Release 0.4.0 made a second, inner step for a wrapped model, and named the round's tools after that.
+    while (records.ownerOf(`${generation.name}/${generation.rounds + 1}`) === name) generation.rounds += 1;
+    const said = parts?.flatMap(separated) ?? answer.content;
+    // Embeddings, images and the like have no loop to skip, and a record would double their size.
+    if (said === undefined) generation.recorder.discard();
+    else {
+      output.roundSaved(said);
+      chat?.modelAnswered(said);
+    }
+    return parts === undefined ? answer : { ...answer, stream: streamOf(said ?? []) };
   });
 }
 
-/** The request repeats the whole conversation, and the response's body repeats the answer. */
-function withoutBodies<T extends Exchange>({ request: _, ...answer }: T): Omit<T, 'request'> {
-  if (answer.response === undefined) return answer;
-  const { body: __, ...response } = answer.response;
-  return { ...answer, response };
+/** One try. */
+async function ask(generation: Generation, method: Method, request: Request): Promise<Answer> {
+  const { output, call } = generation;
+  const given = await untilAborted(method(request), request.abortSignal);
+  const { stream, ...answer } = withoutBodies(given, call['include'] ?? call['experimental_include']);
+  if (stream !== undefined) return { ...answer, parts: await partsOf(generation, stream, request) };
+  if (answer.content === undefined) return withEncodedMedia(answer);
+  const content = answer.content.map(withBase64);
+  await output.beginRound();
+  for (const part of content) await output.modelSaid(part);
+  await output.endRound();
+  return { ...answer, content };
+}
+
+/** Reads the whole stream, and shows it as it arrives. An error in it fails the try. */
+async function partsOf(
+  generation: Generation,
+  stream: ReadableStream<Part>,
+  request: Request,
+): Promise<Part[]> {
+  const { output, time, abort } = generation;
+  const reader = stream.getReader();
+  const parts: Part[] = [];
+  let stopTimer = time.start(time.limits.firstChunkMs, 'The first chunk', abort);
+  const read = async (): Promise<void> => {
+    await output.beginRound();
+    while (!output.isStopped) {
+      const { done, value } = await untilAborted(reader.read(), request.abortSignal);
+      if (done) return;
+      if (value.type === 'error') throw value['error'];
+      if (value.type === 'ping' || (value.type === 'raw' && request['includeRawChunks'] !== true)) continue;
+      const part = withBase64(value);
+      const longer = joined(parts.at(-1), part);
+      if (longer === null) parts.push(part);
+      else parts[parts.length - 1] = longer;
+      // Version 7 counts only content as a sign of life.
+      const isProgress = !isVersion7 || Boolean(part.delta) || /file$|^tool-call$/.test(part.type);
+      if (isProgress) stopTimer();
+      await output.modelSaid(part);
+      if (isProgress) stopTimer = time.start(time.limits.chunkMs, 'The next chunk', abort);
+    }
+  };
+  await read().finally(() => {
+    stopTimer();
+    void Promise.allSettled([reader.cancel()]);
+  });
+  await output.endRound();
+  // A transform may depend on where the deltas were cut.
+  return output.hasTransforms ? parts : parts.map(({ cuts: _, ...part }) => part);
+}
+
+/** The request repeats the whole conversation, and the response's body repeats the answer. They are kept only if `include` asks. */
+function withoutBodies({ request, response, ...answer }: Answer, include: unknown): Answer {
+  const { body: _, ...withoutBody } = response ?? {};
+  return {
+    ...answer,
+    ...(valueAt(include, ['requestBody']) === true && { request }),
+    ...(response && { response: valueAt(include, ['responseBody']) === true ? response : withoutBody }),
+  };
 }
 
 /** The specification takes a file's data as bytes or as base64, which is a third as long when it is stored. */
+function base64Of(data: unknown): unknown {
+  return data instanceof Uint8Array ? Buffer.from(data).toString('base64') : data;
+}
+
 function withBase64(part: Part): Part {
-  const text = (data: unknown): unknown =>
-    data instanceof Uint8Array ? Buffer.from(data).toString('base64') : data;
   if (!part.type.endsWith('file')) return part;
   const { data } = part;
   const isTagged = isRecord(data) && data['type'] === 'data';
-  return { ...part, data: isTagged ? { ...data, data: text(data['data']) } : text(data) };
+  return { ...part, data: isTagged ? { ...data, data: base64Of(data['data']) } : base64Of(data) };
 }
 
-/** Reads the whole stream, and joins consecutive deltas. An error in it fails the try. */
-async function partsOf(stream: ReadableStream<Part>, onPart: (part: Part) => void): Promise<Part[]> {
-  const parts: Part[] = [];
-  for await (const given of stream) {
-    const part = withBase64(given);
-    if (part.type === 'error') throw part.error;
-    if (part.type === 'raw' || part.type === 'ping') continue;
-    const { type, id, delta, providerMetadata } = part;
-    onPart(part);
-    const last = parts.at(-1);
-    const isContinued = last?.delta !== undefined && last.type === type && last.id === id;
-    if (isContinued && last.providerMetadata === undefined && providerMetadata === undefined)
-      parts[parts.length - 1] = { ...last, delta: last.delta + (delta ?? '') };
-    else parts.push(part);
-  }
-  return parts;
+function withEncodedMedia(answer: Answer): Answer {
+  const { images, audio } = answer;
+  return {
+    ...answer,
+    ...(Array.isArray(images) && { images: images.map(base64Of) }),
+    ...(audio !== undefined && { audio: base64Of(audio) }),
+  };
 }
 
 function streamOf(parts: readonly Part[]): ReadableStream<Part> {
@@ -172,36 +199,12 @@ function streamOf(parts: readonly Part[]): ReadableStream<Part> {
   });
 }
 
-function tokensIn({ prompt, tools, maxOutputTokens = 0 }: CallOptions): number {
+function tokensIn({ prompt, values, tools, maxOutputTokens = 0 }: Request): number {
   let files = 0;
-  const text = JSON.stringify([prompt, tools], (_, value: unknown) => {
+  const text = JSON.stringify([prompt ?? values, tools], (_, value: unknown) => {
     if (!isRecord(value) || value['type'] !== 'file') return value;
     files += 1;
     return null;
   });
   return Math.ceil(text.length / CHARACTERS_PER_TOKEN) + files * FILE_TOKENS + maxOutputTokens;
-}
-
-/** See `StepOptions.retryAfter`. An error that is not the SDK's, such as a reset connection, is worth a retry. */
-function retryAfter(error: unknown): number | false | undefined {
-  if (!isRecord(error)) return undefined;
-  // The gateway wraps the provider's error.
-  const { statusCode, responseHeaders, responseBody } =
-    isRecord(error['cause']) && 'responseHeaders' in error['cause'] ? error['cause'] : error;
-  if (statusCode === 429) {
-    const isUsedUp = /insufficient_quota|exceeded your current quota|billing|credit balance/i.test(
-      String(responseBody),
-    );
-    const askedMs = isRecord(responseHeaders) ? pauseIn(responseHeaders) : null;
-    if (isUsedUp && askedMs === null) return false;
-    return Math.max(RATE_LIMIT_MS_MIN, askedMs ?? RATE_LIMIT_MS);
-  }
-  const isRetryable = error['isRetryable'] ?? !String(error['name']).startsWith('AI_');
-  return isRetryable === true ? undefined : false;
-}
-
-function pauseIn(headers: Readonly<Record<string, unknown>>): number | null {
-  const { 'retry-after-ms': ms, 'retry-after': after, date } = headers;
-  const now = typeof date === 'string' ? Date.parse(date) : Date.now();
-  return [Number(ms), Number(after) * 1_000, Date.parse(String(after)) - now].find(Number.isFinite) ?? null;
 }

@@ -4,12 +4,19 @@ import { isRecord } from '../domain/base/fields.ts';
 import { checkedOptions, checkedStepOptions } from '../sdk/steps/kinds/options.ts';
 import type { StepOptions } from '../sdk/steps/steps.ts';
 import { Chat, type ChatSession } from './chat.ts';
+import { CALL_NAME_LENGTH_MAX } from './history/call-names.ts';
 
 export interface DurableOptions {
   /** Begins the names of its steps, and has up to 80 characters. Each further use in a task adds a number. Default `ai`. */
   readonly name?: string | undefined;
   /** A `chatSession`, whose pages get the answer as it arrives, with its tool calls and approvals. Default none. */
   readonly chat?: ChatSession | undefined;
+  /** False keeps the model's reasoning from the chat's pages. Default true. */
+  readonly sendReasoning?: boolean | undefined;
+  /** False keeps the model's sources from the chat's pages. Default true. */
+  readonly sendSources?: boolean | undefined;
+  /** False, or the names of the only tools whose results the chat's pages get. They see null for any other. Default true. */
+  readonly sendToolResults?: boolean | readonly string[] | undefined;
   /** Gets the text of a streamed model call as it arrives, inside its step, and not on replay. Pass `write`. Default none. */
   readonly onText?: ((text: string) => void) | undefined;
   /**
@@ -49,17 +56,30 @@ export interface ModelLimit {
   readonly counts: 'requests' | 'tokens';
 }
 
-const NAME_LENGTH_MAX = 80;
-
 /** Throws `INVALID`. */
 export function checkOptions(options: DurableOptions): void {
-  const known = { name: true, chat: true, onText: true, approve: true, tools: true, limits: true } as const;
+  const known = {
+    name: true,
+    chat: true,
+    onText: true,
+    approve: true,
+    tools: true,
+    limits: true,
+    sendReasoning: true,
+    sendSources: true,
+    sendToolResults: true,
+  } as const;
   const { name = 'ai', tools = {}, limits = [] } = checkedOptions(options, known, "{ name: 'answer' }");
-  if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
-    throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
+  if (typeof name !== 'string' || name === '' || name.length > CALL_NAME_LENGTH_MAX)
+    throw invalidField('name', `must be a string of 1 to ${CALL_NAME_LENGTH_MAX} characters`);
   for (const field of ['onText', 'approve'] as const)
     if (options[field] !== undefined && typeof options[field] !== 'function')
       throw invalidField(field, 'must be a function');
+  for (const field of ['sendReasoning', 'sendSources'] as const)
+    if (typeof (options[field] ?? true) !== 'boolean') throw invalidField(field, 'must be true or false');
+  const { sendToolResults: sent = true } = options;
+  if (typeof sent !== 'boolean' && !(Array.isArray(sent) && sent.every((each) => typeof each === 'string')))
+    throw invalidField('sendToolResults', "must be true, false or a list like ['findOrder']");
   if (options.chat !== undefined && !(options.chat instanceof Chat))
     throw invalidField('chat', 'must be the result of chatSession(context)');
   if (!isRecord(tools)) throw invalidField('tools', 'must be an object like { search: { retries: 3 } }');

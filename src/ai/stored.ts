@@ -1,6 +1,8 @@
 /** What a model or a tool has returned, as a step's result: dates, bytes and errors come back as they were. */
+import { wellFormed } from '../lib/cut-text.ts';
+import { isPlainObject } from '../wire/encoding/plain.ts';
 import type { Serialized } from '../machines/stored.ts';
-import { serialize } from '../machines/values.ts';
+import { put, serialize } from '../machines/values.ts';
 import { withoutActors, deserialize } from '../machines/deserialize.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 
@@ -8,6 +10,44 @@ const serializer = { referenceIn: () => undefined, losesClass: () => undefined, 
 
 export function stored(value: unknown, field: string): Serialized {
   return serialize(value, field, serializer, []);
+}
+
+/**
+ * Also takes what only JSON can carry to a model: it leaves out functions and symbols, and replaces half a character. Throws `INVALID`
+ * for the rest, such as a circular reference.
+ */
+export function storedLeniently(value: unknown, field: string): Serialized {
+  try {
+    return stored(value, field);
+  } catch {
+    return stored(dataIn(value, new Map()), field);
+  }
+}
+
+function dataIn(value: unknown, copies: Map<object, object>): unknown {
+  if (typeof value === 'string') return wellFormed(value);
+  if (typeof value === 'function' || typeof value === 'symbol') return undefined;
+  if (typeof value !== 'object' || value === null) return value;
+  if (copies.has(value)) return copies.get(value);
+  if (!Array.isArray(value) && !isPlainObject(value) && isStorable(value)) return value;
+  const { toJSON } = value as { readonly toJSON?: unknown };
+  if (typeof toJSON === 'function') return dataIn(toJSON.call(value), copies);
+  const copy = Array.isArray(value) ? [] : {};
+  copies.set(value, copy);
+  for (const [key, each] of Object.entries(value)) {
+    const data = dataIn(each, copies);
+    if (data !== undefined || Array.isArray(value)) put(copy, wellFormed(key), data);
+  }
+  return copy;
+}
+
+function isStorable(value: object): boolean {
+  try {
+    stored(value, 'value');
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 export function loaded(result: unknown, field: string, errors: readonly ErrorClass[] = []): unknown {

@@ -2,13 +2,12 @@
 import { truncated, wellFormed } from '../lib/cut-text.ts';
 import { plain } from '../wire/encoding/plain.ts';
 import { PIECE_BYTES_MAX } from '../wire/messages/output.ts';
+import type { Part } from './sdk.ts';
 
 /** A part of a model's answer or of its stream, or a chunk. */
 export interface Chunk {
   readonly type: string;
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** This many characters fit into a piece even if all need escapes. */
 export const TEXT_LENGTH_MAX = 8_192;
@@ -30,17 +29,12 @@ export function shown(value: unknown): unknown {
   }
 }
 
-/** The chunks for one part. `index` names a part of an answer that was not streamed. Provider metadata is not passed on. */
-export function chunksOf(part: Chunk, index: number): (Chunk & Fields)[] {
-  const { type, id, toolCallId, toolName, providerExecuted, ...more } = part as Chunk & Fields;
+/** The chunks for a part of the SDK's stream. Provider metadata is not passed on. */
+export function chunksOf(part: Part, errorText: (error: unknown) => string): Part[] {
+  const { type, id, toolCallId = id, toolName, providerExecuted, dynamic, title, toolMetadata } = part;
+  const ofTool = { toolCallId, providerExecuted, dynamic: dynamic === true || undefined };
+  const ofInput = { ...ofTool, toolName, title, toolMetadata };
   switch (type) {
-    case 'text':
-    case 'reasoning':
-      return [
-        { type: `${type}-start`, id: String(index) },
-        ...deltasOf(`${type}-delta`, String(index), more['text']),
-        { type: `${type}-end`, id: String(index) },
-      ];
     case 'text-start':
     case 'text-end':
     case 'reasoning-start':
@@ -48,33 +42,38 @@ export function chunksOf(part: Chunk, index: number): (Chunk & Fields)[] {
       return [{ type, id }];
     case 'text-delta':
     case 'reasoning-delta':
-      return deltasOf(type, id, more['delta']);
+      return slicesOf(part.text).map((delta) => ({ type, id, delta }));
     case 'tool-input-start':
-      return [{ type, toolCallId: id, toolName, providerExecuted }];
+      return [{ type, ...ofInput }];
+    case 'tool-input-delta':
+      return slicesOf(part.delta).map((inputTextDelta) => ({ type, toolCallId, inputTextDelta }));
     case 'tool-call':
+      return [{ type: 'tool-input-available', ...ofInput, input: shown(part['input']) }];
+    case 'tool-result':
       return [
         {
-          type: 'tool-input-available',
-          toolCallId,
-          toolName,
-          providerExecuted,
-          input: inputIn(more['input']),
+          type: 'tool-output-available',
+          ...ofTool,
+          output: shown(part['output']),
+          preliminary: part['preliminary'],
         },
       ];
-    case 'tool-result':
-      return more['isError'] === true
-        ? [{ type: 'tool-output-error', toolCallId, errorText: 'The tool failed.' }]
-        : [{ type: 'tool-output-available', toolCallId, output: shown(more['result']) }];
+    case 'tool-error':
+      return [
+        {
+          type: 'tool-output-error',
+          ...ofTool,
+          errorText: providerExecuted === true ? 'The tool failed.' : errorText(part['error']),
+        },
+      ];
     case 'source': {
-      const { sourceType, url, title, mediaType, filename } = more;
+      const { sourceType, url, mediaType, filename } = part;
       const chunk = { type: `source-${String(sourceType)}`, sourceId: id, url, title, mediaType, filename };
       return fits(JSON.stringify(chunk)) ? [chunk] : [];
     }
     case 'file': {
-      const { mediaType, data } = more;
-      // Version 7 tags the data.
-      const base64 = typeof data === 'string' ? data : (data as Fields)['data'];
-      const url = `data:${String(mediaType)};base64,${String(base64)}`;
+      const { mediaType, base64 } = part['file'] as { readonly mediaType: string; readonly base64: unknown };
+      const url = `data:${mediaType};base64,${String(base64)}`;
       return [{ type, mediaType, url: typeof base64 === 'string' && fits(url) ? url : '' }];
     }
     default:
@@ -85,15 +84,6 @@ export function chunksOf(part: Chunk, index: number): (Chunk & Fields)[] {
 /** Cuts between code points. */
 const slice = new RegExp(`[^]{1,${TEXT_LENGTH_MAX}}`, 'gu');
 
-function deltasOf(type: string, id: unknown, text: unknown): (Chunk & Fields)[] {
-  const slices = wellFormed(String(text)).match(slice) ?? [];
-  return slices.map((delta) => ({ type, id, delta }));
-}
-
-function inputIn(json: unknown): unknown {
-  try {
-    return shown(json === '' ? {} : JSON.parse(String(json)));
-  } catch {
-    return shown(json);
-  }
+function slicesOf(text = ''): string[] {
+  return wellFormed(text).match(slice) ?? [];
 }

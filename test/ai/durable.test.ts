@@ -1,35 +1,12 @@
 /** The AI SDK's loop in a workflow, on a simulated fleet. `version-7.test.ts` runs this file with the other major version. */
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
 import { durable, permits, stepOf } from '../../src/ai/index.ts';
 import { Cancelled, defineTask, RetryLater } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { ai, apiError, isVersion7, scriptedModel, text, toolCall } from './support/scripted-model.ts';
+import { toolOf, valuesOf, ways } from './support/ways.ts';
 
-const { generateText, streamText, stepCountIs, tool, ToolLoopAgent } = ai;
-const loop = { stopWhen: stepCountIs(50) };
-const toolOf = (execute, more = {}) => tool({ inputSchema: z.looseObject({}), execute, ...more });
-
-/** A streamed call reports an error as a part. */
-async function whole(result) {
-  for await (const part of result.fullStream) if (part.type === 'error') throw part.error;
-  return { text: await result.text, steps: await result.steps };
-}
-
-const ways = {
-  generateText: (context, call, options?) =>
-    durable(context, generateText, options)({ prompt: 'go', ...loop, ...call }),
-  streamText: (context, call, options?) =>
-    whole(durable(context, streamText, options)({ prompt: 'go', onError() {}, ...loop, ...call })),
-  'agent.generate': (context, call, options?) =>
-    durable(context, new ToolLoopAgent({ ...loop, ...call }), options).generate({ prompt: 'go' }),
-  'agent.stream': async (context, call, options?) =>
-    whole(
-      await durable(context, new ToolLoopAgent({ ...loop, onError() {}, ...call }), options).stream({
-        prompt: 'go',
-      }),
-    ),
-};
+const { generateText } = ai;
 
 describe.each(Object.entries(ways))('%s', (_name, generate) => {
   test('repeats no model call or tool call on replay, also if the ids of tool calls repeat', async () => {
@@ -229,7 +206,9 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
   test('fails the task for a result that cannot be stored, and runs the tool once', async () => {
     const { model, prompts } = scriptedModel(() => [toolCall('odd')]);
     let runs = 0;
-    const tools = { odd: toolOf(() => ({ runs: (runs += 1), close: () => 1 })) };
+    const circular = {};
+    Object.assign(circular, { circular });
+    const tools = { odd: toolOf(() => ((runs += 1), circular)) };
     const { outcome } = await stage({
       work: async (_, context) => (await generate(context, { model, tools })).text,
     });
@@ -258,19 +237,6 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
     expect([first.prompts.length, second.prompts.length]).toEqual([1, 1]);
   });
 });
-
-/** What a page shows in the end. */
-async function valuesOf(task, follow = true) {
-  let shown = [];
-  for await (const piece of task.output({ follow })) {
-    if (piece.kind === 'value') shown.push(piece);
-    if (piece.kind === 'restart')
-      shown = shown.filter((old) =>
-        old.attempt === piece.attempt ? old.number <= piece.kept : old.attempt < piece.attempt,
-      );
-  }
-  return shown.map(({ value }) => value);
-}
 
 test('streams text as it arrives, withdraws that of a failed try, and runs none of its tools', async () => {
   const { model } = scriptedModel((_, request) =>
@@ -302,12 +268,15 @@ test('stores bytes in proportion to the conversation', async () => {
       work: async (_, context) =>
         (await ways.streamText(context, { model, tools: { next: toolOf(() => 1) } })).text,
     });
-    return JSON.stringify((await fleet.workflow((await outcome('work')).id)).saved).length;
+    const { saved } = await fleet.workflow((await outcome('work')).id);
+    const bytesOf = (wanted) => JSON.stringify(saved.filter(({ kind }) => kind === wanted)).length;
+    return { steps: bytesOf('step'), result: bytesOf('part') };
   };
   const [short, long] = [await bytesAfter(10), await bytesAfter(30)];
-  expect(short).toBeGreaterThan(10_000);
-  expect(long / short).toBeLessThan(3.1);
-  expect(long / 30).toBeLessThan(2_500);
+  expect(short.steps).toBeGreaterThan(10_000);
+  expect((long.steps + long.result) / (short.steps + short.result)).toBeLessThan(3.1);
+  expect(long.steps / 30).toBeLessThan(2_500);
+  expect(long.result / 30).toBeLessThan(1_200);
 });
 
 test('keeps parallel generations apart', async () => {

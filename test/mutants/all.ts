@@ -3,6 +3,7 @@
  * and fails if they still pass.
  */
 import { accounts } from './accounts.ts';
+import { ai } from './ai.ts';
 import { answers } from './answers.ts';
 import { caches } from './caches.ts';
 import { failures } from './failures.ts';
@@ -64,5 +65,6 @@ export const mutants: readonly Mutant[] = [
   ...versions,
   ...steps,
   ...output,
+  ...ai,
   ...caches,
 ];

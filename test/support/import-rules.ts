@@ -169,6 +169,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'src/machines/values.ts',
     'src/machines/deserialize.ts',
     'src/machines/stored.ts',
+    'src/machines/placeholders.ts',
+    'node:async_hooks',
     'npm:ai',
   ],
   'src/browser/': ['type:xstate', 'type:src/runtime/output/'],

@@ -10,7 +10,7 @@ import type { TaskContext, AnyHandler } from '../tasks/handler.ts';
 import { call } from './kinds/call.ts';
 import { definitionKey, type Definition, type TakesDefinition } from './definition.ts';
 import { continueAsNew, send, start } from './kinds/effects.ts';
-import { Journal } from './journal/journal.ts';
+import { Journal, journalKey } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import type { WorkflowFunctions } from './steps.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
@@ -33,7 +33,7 @@ function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContex
   let made: Journal | undefined;
   let definition: Definition = {};
   const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition));
-  const steps: Untyped & TakesDefinition = {
+  const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), taskId, name, fn, options),
     sleep: (name, ms, options) => sleep(journal(), name, ms, options),
@@ -44,6 +44,7 @@ function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContex
     send: (name, to, message, options) => send(journal(), name, to, message, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     [definitionKey]: (given) => void (definition = given),
+    [journalKey]: journal,
   };
   return Object.assign(context, steps) as TaskContext;
 }

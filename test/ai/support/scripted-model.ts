@@ -25,12 +25,15 @@ export function apiError(statusCode: number, more: object = {}) {
   });
 }
 
-/** The script gets the number of earlier answers in the prompt, and the number of this request. It returns the answer's parts. */
-export function scriptedModel(script: (round: number, request: number) => object[]) {
+/** The script gets the number of earlier answers in the prompt, the number of this request, and the prompt. It returns the answer's parts. */
+export function scriptedModel(script: (round: number, request: number, prompt: object[]) => object[]) {
   const prompts: object[][] = [];
-  const answer = ({ prompt }) => {
+  const requests: object[] = [];
+  const answer = ({ abortSignal: _, ...request }) => {
+    const { prompt } = request;
+    requests.push(request);
     prompts.push(prompt);
-    const content = script(prompt.filter(({ role }) => role === 'assistant').length, prompts.length);
+    const content = script(prompt.filter(({ role }) => role === 'assistant').length, prompts.length, prompt);
     const unified = content.some(({ type }) => type === 'tool-call') ? 'tool-calls' : 'stop';
     return { content, finishReason: { unified, raw: unified }, request: { body: prompt } };
   };
@@ -48,11 +51,11 @@ export function scriptedModel(script: (round: number, request: number) => object
     doStream: async (call) => {
       const { content, finishReason, request } = answer(call);
       const parts = content.flatMap((part) =>
-        part.type === 'text'
+        part.type === 'text' || part.type === 'reasoning'
           ? [
-              { type: 'text-start', id: 't' },
-              ...part.text.split(/(?<= )/).map((delta) => ({ type: 'text-delta', id: 't', delta })),
-              { type: 'text-end', id: 't' },
+              { type: `${part.type}-start`, id: 't' },
+              ...part.text.split(/(?<= )/).map((delta) => ({ type: `${part.type}-delta`, id: 't', delta })),
+              { type: `${part.type}-end`, id: 't' },
             ]
           : [part],
       );
@@ -68,5 +71,5 @@ export function scriptedModel(script: (round: number, request: number) => object
     (prompts.at(-1) ?? [])
       .filter(({ role }) => role === 'tool')
       .flatMap(({ content }) => content.map(({ output }) => output));
-  return { model, prompts, toolResults };
+  return { model, prompts, requests, toolResults };
 }

@@ -27,6 +27,9 @@ import type { Scopes } from './scopes.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { WaitSignals } from './wait-signals.ts';
 
+/** The member of a handler's context that returns its journal. The same symbol in every copy of this package. */
+export const journalKey: unique symbol = Symbol.for('conclave.journal');
+
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
   readonly work: OpenWork;
@@ -39,6 +42,8 @@ export class Journal implements JournalParts {
   readonly late: LateBranches;
   readonly lifecycle: Lifecycle;
   readonly scopes: Scopes;
+  /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
+  intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
   readonly #definition: () => Definition;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
@@ -98,6 +103,8 @@ export class Journal implements JournalParts {
       sequencer.reject(failed, error);
       return failed.promise;
     }
+    const intercepted = this.intercept?.(operation) ?? null;
+    if (intercepted !== null) return intercepted;
     const problem = this.#claim(operation) ?? this.#open(operation, sequencer);
     return problem === null ? operation.promise : this.fail(problem, operation);
   }

@@ -186,6 +186,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   ended(reason: Error): void {
     this.#phase = 'over';
     this.scopes.stop();
+    this.#parts.work.onOver?.();
     this.#parts.late.stop();
     for (const { running, release } of this.#parts.work.operations) {
       running?.abandon(reason);

@@ -13,6 +13,10 @@ export class OpenWork {
   waits = 0;
   /** Called when some work has ended. */
   onProgress: (() => void) | null = null;
+  /** Whether a library's code is on its way to the next operation, so that the attempt must not suspend. */
+  isExpected: (() => boolean) | null = null;
+  /** Called when nothing more of the attempt can be stored. */
+  onOver: (() => void) | null = null;
   readonly #attempt: WorkflowAttempt;
 
   constructor(attempt: WorkflowAttempt) {

@@ -80,7 +80,7 @@ export interface Behaviour {
   readonly needsOrder?: string | undefined;
   /** The classes that a stored error may get back. */
   readonly errors?: readonly ErrorClass[] | undefined;
-  /** Withdraws a wait. */
+  /** Withdraws a wait, or ends a step in the pause between two tries. */
   readonly signal?: AbortSignal | undefined;
   /**
    * A wait that a library keeps open beside the handler's own code, which must run as it would without it. It never suspends the task by

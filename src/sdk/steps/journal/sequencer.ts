@@ -302,9 +302,9 @@ export class ScopeSequencer {
 
   /** Whether anything keeps the attempt from suspending. */
   get #isBusy(): boolean {
-    const { operations, commits } = this.#parts.work;
+    const { operations, commits, isExpected } = this.#parts.work;
     for (const { state } of operations) if (state === 'running' || state === 'finished') return true;
-    return commits > 0 || this.waits?.holdsSlot === true;
+    return commits > 0 || this.waits?.holdsSlot === true || isExpected?.() === true;
   }
 
   #stalled(replay: Replay, blocked: readonly Operation[]): void {

@@ -287,7 +287,8 @@ function pause(journal: Journal, operation: Operation, until: number): Promise<v
   const resting = (operation.running = new StepScope(journal.scopes, operation));
   return new Promise((resolve) => {
     operation.release = attempt.setTimer(until - attempt.now(), 'ledger', resolve);
-    resting.signal.addEventListener('abort', () => {
+    const { signal } = operation.behaviour;
+    (signal ? AbortSignal.any([resting.signal, signal]) : resting.signal).addEventListener('abort', () => {
       operation.release?.();
       if (resting.state !== 'abandoned') resolve();
     });

@@ -1,0 +1,93 @@
+/** The names of calls, such as `ai` and `ai#2`. Code that a replay skips must not shift the number of any other call. */
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import type { Journal } from '../../sdk/steps/journal/journal.ts';
+import type { StepTry } from '../../sdk/steps/journal/operation.ts';
+import { digestOf } from '../../wire/encoding/digest.ts';
+import type { CallWork } from './call-work.ts';
+
+/** Leaves room in a step's name for the round, a tool's name and a suffix. */
+export const CALL_NAME_LENGTH_MAX = 80;
+
+/** Gives `name`, `name#2`, `name#3` and so on. */
+export class Numbering {
+  /** The names of calls that were made from inside ended calls, until their code runs again, if it does. */
+  readonly reserved = new Map<string, 'free' | 'taken'>();
+  readonly #uses = new Map<string, number>();
+
+  next(name: string): string {
+    for (;;) {
+      const next = this.peek(name, 1);
+      this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1);
+      if (!this.reserved.has(next)) return next;
+    }
+  }
+
+  peek(name: string, ahead: number): string {
+    const use = (this.#uses.get(name) ?? 0) + ahead;
+    return use === 1 ? name : `${name}#${use}`;
+  }
+}
+
+const numberings = new WeakMap<Journal | StepTry, Numbering>();
+
+function numberingOf({ scope, journal }: CallWork): Numbering {
+  return getOrMake(numberings, scope ?? journal, () => new Numbering());
+}
+
+/** Call once for each call, when it begins. `base` is the option `name`. */
+export function nameCall(work: CallWork, base: string): string {
+  const { scope, callers, journal } = work;
+  const numbering = numberingOf(work);
+  if (scope !== null) return nameInStep(journal, scope.operation.name, numbering, base);
+  const rerun = callers.find((each) => each.rerun !== undefined)?.rerun;
+  const again = rerun && take(numbering, rerun.calls, base);
+  if (again !== undefined) return again;
+  // A deployment has added this call to an ended one. Its first step is blocked, and it must use up no number.
+  if (rerun !== undefined && rerun.onBlocked !== null) return `${base} (added)`;
+  skipInnerCalls(journal, numbering, base);
+  const name = numbering.next(base);
+  for (const { calls } of callers) calls.push(name);
+  return name;
+}
+
+/** Call before replaying an ended call, with the calls that its tools and other functions had made. */
+export function reserveNames(work: CallWork, names: readonly string[]): void {
+  const { reserved } = numberingOf(work);
+  for (const name of names) if (!reserved.has(name)) reserved.set(name, 'free');
+  for (const { calls } of work.callers) calls.push(...names);
+}
+
+function take({ reserved }: Numbering, names: readonly string[], base: string): string | undefined {
+  const name = names.find((each) => each.replace(/#\d+$/, '') === base && reserved.get(each) !== 'taken');
+  if (name !== undefined) reserved.set(name, 'taken');
+  return name;
+}
+
+/** Each try of a step numbers its own calls. Those that release 0.4.0 began there have a number of the handler's, and keep it. */
+function nameInStep({ records }: Journal, step: string, numbering: Numbering, base: string): string {
+  const earlier = [...(records.namesIn(step) ?? [])].flatMap((each) => /^(.*)\/1$/s.exec(each)?.[1] ?? []);
+  const name = take(numbering, earlier, base) ?? `${step}/${numbering.next(base)}`;
+  if (name.length <= CALL_NAME_LENGTH_MAX || earlier.includes(name)) return name;
+  const digest = digestOf(name);
+  return firstCharacters(name, CALL_NAME_LENGTH_MAX - digest.length) + digest;
+}
+
+/**
+ * Passes over the numbers that release 0.4.0 gave to calls inside steps. On a replay, that release gave such a number, and its answer, to
+ * the handler's next call. If the run has gone on from there, the number stays, or every later call would shift.
+ */
+function skipInnerCalls({ records, scopes }: Journal, numbering: Numbering, base: string): void {
+  const entryAt = (ahead: number) =>
+    records.get(records.nameOf({ name: `${numbering.peek(base, ahead)}/1`, use: 1 }))?.journal;
+  let inner = 0;
+  while (entryAt(inner + 1)?.isInner === true) inner += 1;
+  if (inner === 0) return;
+  const { delivered, replay } = scopes.handler;
+  const own = entryAt(inner + 1);
+  const isPermitted =
+    records.get(`${numbering.peek(base, inner + 1)}/1/permit`)?.journal?.after === delivered;
+  const hasGoneOn =
+    own === undefined ? replay?.history.hasEndAfter(delivered) === true : own.after > delivered;
+  if (isPermitted || !hasGoneOn) for (; inner > 0; inner -= 1) numbering.next(base);
+}

@@ -1,0 +1,52 @@
+/** Whether and when a failed model call is tried again. */
+import { isRecord } from '../domain/base/fields.ts';
+import { valueAt, type SdkObject } from './sdk.ts';
+
+/** The pause after a 429 that names none. */
+const RATE_LIMIT_MS = 10_000;
+/** Bounds the rate of tries, which use no retry. */
+const RATE_LIMIT_MS_MIN = 1_000;
+/** How long a model call without a timeout waits for a rate limit to pass. */
+const RATE_LIMITED_MS_MAX = 3_600_000;
+
+/** See `TimedStep.retryAfter`. An error that is not the SDK's, such as a reset connection, is worth a retry. */
+export function retryAfter(
+  error: unknown,
+  time: { readonly tookMs: number; readonly leftMs: number },
+): number | false | undefined {
+  if (!isRecord(error)) return undefined;
+  // The gateway wraps the provider's error.
+  const { statusCode, responseHeaders, responseBody } =
+    isRecord(error['cause']) && 'responseHeaders' in error['cause'] ? error['cause'] : error;
+  if (statusCode !== 429) {
+    const isRetryable = error['isRetryable'] ?? !String(error['name']).startsWith('AI_');
+    return isRetryable === true ? undefined : false;
+  }
+  const { code, type, details } = errorIn(responseBody);
+  if (code === 'insufficient_quota' || type === 'insufficient_quota') return false;
+  const leftMs = time.leftMs === Infinity ? RATE_LIMITED_MS_MAX - time.tookMs : time.leftMs;
+  const askedMs = pauseIn(isRecord(responseHeaders) ? responseHeaders : {}, details);
+  const pauseMs = Math.max(RATE_LIMIT_MS_MIN, askedMs ?? Math.min(RATE_LIMIT_MS, Math.floor(leftMs / 2)));
+  return pauseMs < leftMs ? pauseMs : false;
+}
+
+function errorIn(body: unknown): SdkObject {
+  try {
+    const json: unknown = JSON.parse(String(body));
+    return Object(valueAt(json, ['error']) ?? json) as SdkObject;
+  } catch {
+    return {};
+  }
+}
+
+/** Google names the pause in the details of its error, as in `{ "retryDelay": "34s" }`. */
+function pauseIn(headers: SdkObject, details: unknown): number | undefined {
+  const { 'retry-after-ms': ms, 'retry-after': after, date } = headers;
+  const now = typeof date === 'string' ? Date.parse(date) : Date.now();
+  const delays = [details]
+    .flat()
+    .map((each) => Number.parseFloat(String(valueAt(each, ['retryDelay']))) * 1_000);
+  return [Number(ms), Number(after) * 1_000, Date.parse(String(after)) - now, ...delays].find(
+    Number.isFinite,
+  );
+}

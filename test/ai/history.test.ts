@@ -1,0 +1,290 @@
+/** A call that has ended stays as it was, and so do the saved rounds of one in progress. `version-7.test.ts` also runs this file. */
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { durable, stepOf } from '../../src/ai/index.ts';
+import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { ai, apiError, scriptedModel, text, toolCall } from './support/scripted-model.ts';
+import { toolOf, valuesOf, ways } from './support/ways.ts';
+
+/** Runs the handler until it waits, and replaces its agent by one on which `isNew` is true. */
+async function deployed(handler: (context, isNew: boolean) => unknown) {
+  const simulation = await stage({ work: (_, context) => handler(context, false) });
+  const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });
+  await simulation.pass(10 * MINUTE);
+  const requests = await valuesOf(task, false);
+  simulation.world.host('ada').crash();
+  await simulation.worker('bob', { work: (_, context) => handler(context, true) });
+  await simulation.pass(MINUTE);
+  const approve = () => task.send({ type: requests[0].type, approved: true });
+  return { ...simulation, task, requests, approve };
+}
+
+const changes = {
+  'adds needsApproval': (refund) => ({ tools: { refund: { ...refund, needsApproval: true } } }),
+  'adds a field to a schema': (refund) => ({
+    tools: { refund: { ...refund, inputSchema: z.object({ why: z.string() }) } },
+  }),
+  'renames a tool': (refund) => ({ tools: { giveBack: refund } }),
+  'lowers stopWhen': () => ({ stopWhen: ai.stepCountIs(1) }),
+};
+
+describe.each(['generateText', 'agent.stream'])('%s', (way) => {
+  const generate = ways[way];
+
+  test.each(Object.entries({ ...changes, 'raises stopWhen': () => ({ stopWhen: ai.stepCountIs(5) }) }))(
+    'a deployment that %s leaves an ended call as it was',
+    async (_what, change) => {
+      const { model, prompts } = scriptedModel(() => [toolCall('refund')]);
+      let [refunds, prepared] = [0, 0];
+      const refund = toolOf(() => (refunds += 1));
+      const { task } = await deployed(async (context, isNew) => {
+        const seen: unknown[] = [];
+        const onStepFinish = ({ toolResults }) => seen.push(toolResults[0].output);
+        const call = {
+          model,
+          tools: { refund },
+          stopWhen: ai.stepCountIs(2),
+          prepareStep: () => void (prepared += 1),
+        };
+        const { steps } = await generate(context, {
+          ...call,
+          ...(isNew && { ...change(refund), onStepFinish }),
+        });
+        await context.sleep('later', HOUR);
+        return [seen, steps.length];
+      });
+      expect(await task.result()).toEqual([[1, 2], 2]);
+      expect([refunds, prompts.length, prepared]).toEqual([2, 2, 2]);
+    },
+  );
+
+  test.each(Object.entries(changes))(
+    'a deployment that %s keeps the rounds before an approval',
+    async (_what, change) => {
+      const { model, requests } = scriptedModel(
+        (round) => [[toolCall('refund')], [toolCall('mail')]][round] ?? [text('ok')],
+      );
+      let refunds = 0;
+      const refund = toolOf(() => (refunds += 1));
+      const { task, approve, pass } = await deployed(async (context, isNew) => {
+        const { tools, ...call } = { model, tools: { refund }, ...(isNew && change(refund)) };
+        // The approval stays open although the new code needs none.
+        const mail = toolOf(() => 'sent', { needsApproval: !isNew });
+        const { steps } = await generate(context, { ...call, tools: { ...tools, mail } });
+        return steps.flatMap(({ toolResults }) => toolResults.map(({ output }) => output));
+      });
+      await pass(MINUTE);
+      await approve();
+      expect(await task.result()).toEqual([1, 'sent']);
+      expect(refunds).toBe(1);
+      expect(requests.at(-1).tools).toHaveLength(2);
+    },
+  );
+
+  test.each(['repair', 'default'])(
+    'pays the amount that was approved, if it came from a %s',
+    async (origin) => {
+      const { model } = scriptedModel((round) => (round === 0 ? [toolCall('pay')] : [text('ok')]));
+      const paid: number[] = [];
+      const { task, requests, approve } = await deployed(async (context, isNew) => {
+        const amount = isNew ? 2_000 : 20;
+        const inputSchema = z.object({
+          cents: origin === 'default' ? z.number().default(amount) : z.number(),
+        });
+        await generate(context, {
+          model,
+          tools: { pay: toolOf(({ cents }) => paid.push(cents), { inputSchema, needsApproval: true }) },
+          experimental_repairToolCall: async ({ toolCall: call }) => ({
+            ...call,
+            input: `{"cents":${amount}}`,
+          }),
+        });
+      });
+      await approve();
+      await task.result();
+      expect([requests[0].input.cents, ...paid]).toEqual([20, 20]);
+    },
+  );
+
+  test.each([false, true])(
+    'a sub-agent never gets the answer of another call (workflow: %s)',
+    async (workflow) => {
+      const expert = scriptedModel((_, __, [{ content }]) => [text(`notes on ${content[0].text}`)]);
+      const { model } = scriptedModel((round) => (round === 0 ? [toolCall('ask')] : [text('ok')]));
+      const { task } = await deployed(async (context, isNew) => {
+        const answer = async (prompt, asks) => {
+          const ask = toolOf(
+            async () =>
+              asks &&
+              (
+                await generate(context, {
+                  model: expert.model,
+                  prepareStep: () => ({ messages: [{ role: 'user', content: prompt }] }),
+                })
+              ).text,
+          );
+          return (await generate(context, { model, tools: { ask } }, { tools: { ask: { workflow } } }))
+            .steps[0].toolResults[0].output;
+        };
+        const first = await answer('one', !isNew);
+        await context.sleep('later', HOUR);
+        return [first, await answer('two', true)];
+      });
+      expect(await task.result()).toEqual(['notes on one', 'notes on two']);
+      expect(expert.prompts).toHaveLength(2);
+    },
+  );
+
+  test("workflow code in an ended call restores the handler's variables, and has no new effect", async () => {
+    const { model, prompts } = scriptedModel((round) => (round === 0 ? [toolCall('add')] : [text('ok')]));
+    const expert = scriptedModel(() => [text('ripe')]);
+    const effects: string[] = [];
+    const { task } = await deployed(async (context, isNew) => {
+      const cart: string[] = [];
+      let count = 0;
+      const step = (what) => context.step(`step-${(count += 1)}`, () => (effects.push(what), what));
+      const add = toolOf(async (_, options) => {
+        await context.sleep(`${stepOf(options).name}/rest`, MINUTE);
+        cart.push(await step('apple'), (await generate(context, { model: expert.model })).text);
+        if (isNew) await context.step('charge', () => effects.push('charge'));
+      });
+      const prepareStep = () => step('prepare').then(() => ({}));
+      await generate(context, { model, tools: { add }, prepareStep }, { tools: { add: { workflow: true } } });
+      await context.sleep('later', HOUR);
+      return [cart, await step('last')];
+    });
+    expect(await task.result()).toEqual([['apple', 'ripe'], 'last']);
+    expect(effects).toEqual(['prepare', 'apple', 'prepare', 'last']);
+    expect([prompts.length, expert.prompts.length]).toEqual([2, 1]);
+  });
+
+  test('replays parallel calls and the work beside them in their order', async () => {
+    const { model } = scriptedModel((round) => (round < 2 ? [toolCall('wait')] : [text('ok')]));
+    const orders: string[] = [];
+    const simulation = await stage({
+      work: async (_, context) => {
+        let order = '';
+        const call = (name, ms) =>
+          generate(context, {
+            model,
+            tools: { wait: toolOf(() => simulation.sleep(ms)) },
+            onStepFinish: () => (order += name),
+          });
+        await Promise.all([
+          call('a', 3_000),
+          call('b', 2_000),
+          context.sleep('beside', 5_000).then(() => (order += '-')),
+        ]);
+        orders.push(order);
+        await context.sleep('later', HOUR);
+      },
+    });
+    const { id } = await simulation.outcome('work');
+    expect(orders).toEqual(['babb-aa', 'babb-aa']);
+    expect(JSON.stringify((await simulation.fleet.workflow(id)).saved)).not.toContain('missed');
+  });
+
+  test.each(['model', 'prepareStep'])(
+    "the task's retry continues a call whose %s has thrown",
+    async (where) => {
+      let hasThrown = false;
+      const failOnce = (here, round) => {
+        if (here !== where || round === 0 || hasThrown) return;
+        hasThrown = true;
+        throw apiError(400);
+      };
+      const { model } = scriptedModel(
+        (round) => (failOnce('model', round), round === 0 ? [toolCall('pay')] : [text('ok')]),
+      );
+      let paid = 0;
+      const call = {
+        model,
+        tools: { pay: toolOf(() => (paid += 1)) },
+        prepareStep: ({ stepNumber }) => failOnce('prepareStep', stepNumber),
+      };
+      const { outcome } = await stage({ work: async (_, context) => (await generate(context, call)).text });
+      expect(await outcome('work', { maxRetries: 1 })).toMatchObject({ result: 'ok', attempt: 2 });
+      expect(paid).toBe(1);
+    },
+  );
+});
+
+test('a retry from a model call forgets the result of its call', async () => {
+  const { model } = scriptedModel((_, request) => [text(request === 1 ? 'bad' : 'good')]);
+  const { fleet } = await stage({
+    work: async (_, context) => {
+      const { text } = await ways.generateText(context, { model });
+      await context.sleep('later', HOUR);
+      if (text === 'bad') throw new Error('a bad answer');
+      return text;
+    },
+  });
+  const task = await fleet.submit({ type: 'work', maxRetries: 0 });
+  await task.outcome();
+  await fleet.retry(task.id, { from: 'ai/1' });
+  expect(await fleet.handle(task.id).result()).toBe('good');
+});
+
+test('a result with a class is computed again, and gets no further round', async () => {
+  class Money {
+    format() {
+      return '20 cents';
+    }
+  }
+  const { model, prompts } = scriptedModel(() => [toolCall('pay')]);
+  const tools = { pay: toolOf(() => 'paid', { inputSchema: z.object({}).transform(() => new Money()) }) };
+  const { task } = await deployed(async (context, isNew) => {
+    const { toolCalls } = await ways.generateText(context, {
+      model,
+      tools,
+      stopWhen: isNew ? ai.stepCountIs(3) : undefined,
+    });
+    await context.sleep('later', HOUR);
+    return toolCalls[0].input.format();
+  });
+  expect(await task.result()).toBe('20 cents');
+  expect(prompts).toHaveLength(1);
+});
+
+test('the record repeats neither the prompt, nor a long answer, nor the result of a tool', async () => {
+  const { model } = scriptedModel((round) =>
+    round === 0 ? [toolCall('list'), toolCall('flow')] : [text('word '.repeat(4_000))],
+  );
+  const tools = {
+    list: toolOf(() => Array.from({ length: 1_000 }, (_, id) => ({ id, at: new Date(id) }))),
+    flow: toolOf(() => 1),
+  };
+  const messages = [{ role: 'user', content: 'question '.repeat(4_000) }];
+  const { fleet, outcome } = await stage({
+    work: async (_, context) =>
+      (
+        await ways.streamText(
+          context,
+          { model, tools, messages, prompt: undefined },
+          { tools: { flow: { workflow: true } } },
+        )
+      ).steps.length,
+  });
+  const { saved } = await fleet.workflow((await outcome('work')).id);
+  const record = JSON.stringify(saved.find(({ name }) => name === 'ai (result)'));
+  expect(record).toContain('seen');
+  expect(record.length).toBeLessThan(10_000);
+});
+
+test('a call gets its record although the handler waits while onFinish still runs', async () => {
+  const { model } = scriptedModel(() => [text('ok')]);
+  let prepared = 0;
+  const simulation = await stage({
+    work: async (_, context) => {
+      const onFinish = () => result.text.then(() => simulation.sleep(20_000));
+      const result = durable(
+        context,
+        ai.streamText,
+      )({ model, prompt: 'go', onFinish, prepareStep: () => void (prepared += 1) });
+      await result.text;
+      await context.sleep('later', HOUR);
+    },
+  });
+  expect(await simulation.outcome('work')).toMatchObject({ status: 'completed' });
+  expect(prepared).toBe(1);
+});

@@ -1,0 +1,42 @@
+/** The rules of calls of the AI SDK. */
+import { of, type Mutant } from './mutant.ts';
+
+const rule = 'calls of the AI SDK';
+
+export const ai: readonly Mutant[] = [
+  {
+    rule,
+    breaks: 'a replay runs the loop of an ended call',
+    file: 'src/ai/durable.ts',
+    find: 'generation.record ?? {}',
+    replace: "({} as NonNullable<Generation['record']>)",
+    tests: of('ai/history', 'a call gets its record although the handler waits while onFinish still runs'),
+  },
+  {
+    rule,
+    breaks: 'a deployment adds an effect to an ended call',
+    file: 'src/ai/history/call-work.ts',
+    find: 'if (rerun.onBlocked !== null) return work.block();',
+    replace: '',
+    tests: of('ai/history', 'has no new effect'),
+  },
+  {
+    rule,
+    breaks: 'a tool gets another input than the approved one',
+    file: 'src/ai/approvals.ts',
+    find: 'this.#firstInput(given)',
+    replace: 'given.input',
+    tests: of('ai/history', 'pays the amount that was approved'),
+  },
+  {
+    rule,
+    breaks: 'a page gets a withheld result',
+    file: 'src/ai/live-output.ts',
+    find: 'isWithheld ? { ...part, output: null } : part',
+    replace: 'part',
+    tests: of(
+      'ai/options',
+      'withholds reasoning, sources and tool results from the page, but not from the model',
+    ),
+  },
+];
