@@ -153,12 +153,12 @@ model: ## check the ledger protocol with the Spin model checker
 bench_selection = --rows '$(ROWS)' --with '$(WITH)' --rounds '$(ROUNDS)'
 setup_rivals = if [[ '$(WITH)' =~ ^$$|bullmq|graphile|jetstream|etcd|restate|dbos ]]; then infra/scripts/setup-rivals.sh $(1); fi
 
-bench: build ## compare with other systems, and update bench/results.json and the docs (40 minutes; ROWS, WITH, ROUNDS)
+bench: build ## compare with other systems, and update bench/results.json and the docs (an hour; ROWS, WITH, ROUNDS)
 	@$(call setup_rivals,restate)
 	node dist/bench/main.js $(bench_selection)
 	@$(bin)/oxfmt docs/internals/performance.md bench/results.json
 
-bench-short: build ## check that every benchmark runs, without meaningful figures (a minute)
+bench-short: build ## check that every benchmark runs, without meaningful figures (minutes)
 	@$(call setup_rivals)
 	env -u NODE_EXTRA_CA_CERTS node dist/bench/main.js --short $(bench_selection)
 

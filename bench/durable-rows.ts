@@ -1,29 +1,43 @@
 /**
- * The rows of `make bench` for workflows and statecharts. They are measured in a process of their own, because Restate may run only
+ * The rows of `make bench` for workflows and statecharts. Each is measured in a process of its own, because Restate may run only
  * in a network namespace, and all contestants of a row must share one.
  */
 import { startPrivateServer, type PrivateServer } from 'conclave';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { withCluster } from './cluster.ts';
+import type { ConclaveOptions } from './contestants/conclave.ts';
+import { PROCESSES } from './contestants/contestant.ts';
 import { startDbos } from './contestants/dbos.ts';
 import { startDurableConclave, type DurableConclave } from './contestants/durable-conclave.ts';
 import type { DurableContestant } from './contestants/durable.ts';
 import { Missing } from './contestants/programs.ts';
 import type { Release } from './contestants/release.ts';
-import { startRestate } from './contestants/restate.ts';
+import { startRestate, type RestateOptions } from './contestants/restate.ts';
+import { startDelayingProxy, type DelayingProxy } from './delaying-proxy.ts';
 import { isolatingPrefix } from './isolation.ts';
 import { chatOf } from './measures/chat.ts';
 import { conversationOf } from './measures/conversation.ts';
+import type { DurablePace, DurableSides } from './measures/durable-turns.ts';
 import type { Finding } from './measures/finding.ts';
+import { manyActorsOf } from './measures/many-actors.ts';
+import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
-import { eventsOf, workflowsOf, type DurablePace, type DurableSides } from './measures/workflows.ts';
-import type { ContestantName, Row } from './selection.ts';
+import { eventsOf, replicatedOf, workflowsOf } from './measures/workflows.ts';
+import type { Row } from './rows.ts';
+import type { ContestantName } from './selection.ts';
 
 export interface DurableRequest extends DurablePace {
-  readonly rows: readonly Row[];
+  readonly row: Row;
   readonly contestants: readonly ContestantName[];
   readonly release: Release | null;
+  /** A further release, for workflows only. */
+  readonly workflowRelease: Release | null;
+  /** The number of workflows that a fleet has run before its steps are measured. */
+  readonly endedRuns: number;
+  /** The number of actors that are too many to stay resident. */
+  readonly actors: number;
   /** The number of suspended tasks. There are half as many open statecharts. */
   readonly suspended: number;
   /** The late turn of a conversation. */
@@ -39,76 +53,130 @@ export interface DurableResults {
 
 const ROLE = 'durable-rows';
 
-export async function measureDurableRows(request: DurableRequest): Promise<DurableResults> {
+export async function measureDurableRow(request: DurableRequest): Promise<DurableResults> {
   const own = [process.execPath, fileURLToPath(import.meta.url), ROLE, JSON.stringify(request)];
   const [command = '', ...words] = [...isolatingPrefix(), ...own];
   const child = spawn(command, words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const answers: DurableResults[] = [];
   child.on('message', (results: DurableResults) => answers.push(results));
   const [code] = (await once(child, 'close')) as [number | null];
-  if (answers[0] === undefined) throw new Error(`the workflow benchmarks ended with ${code}`);
+  if (answers[0] === undefined) throw new Error(`the row ${request.row} ended with ${code}`);
   return answers[0];
 }
 
-async function measure(request: DurableRequest, { url, pid }: PrivateServer): Promise<DurableResults> {
-  const { rows, contestants, release, suspended } = request;
-  const results: DurableResults = { findings: [], rivals: [], skipped: [] };
-  const rivalOf = async (
+interface FleetOptions extends Partial<ConclaveOptions> {
+  /** Each gets a fleet of its own. Default: none. */
+  readonly releases?: readonly (Release | null)[];
+  /** Starts a Restate with these options. Default: none. */
+  readonly restate?: RestateOptions;
+}
+
+/** Starts the contestants of one row, and collects its results. */
+class DurableRun {
+  readonly results: DurableResults = { findings: [], rivals: [], skipped: [] };
+  readonly request: DurableRequest;
+  readonly server: PrivateServer;
+  #fleets = 0;
+
+  constructor(request: DurableRequest, server: PrivateServer) {
+    this.request = request;
+    this.server = server;
+  }
+
+  async measure(): Promise<DurableResults> {
+    await durableRows[this.request.row]?.(this, this.request);
+    return this.results;
+  }
+
+  /** Null if it is not selected or not available. */
+  async rival(
     name: ContestantName,
     start: () => Promise<DurableContestant>,
-  ): Promise<DurableContestant | null> => {
+  ): Promise<DurableContestant | null> {
     try {
-      const rival = contestants.includes(name) ? await start() : null;
-      if (rival !== null) results.rivals.push(rival.name);
+      const rival = this.request.contestants.includes(name) ? await start() : null;
+      if (rival !== null) this.results.rivals.push(rival.name);
       return rival;
     } catch (error) {
       if (!(error instanceof Missing)) throw error;
-      results.skipped.push(error.message);
+      this.results.skipped.push(error.message);
       return null;
     }
-  };
-  const inNewFleet = async (
-    fleet: string,
-    run: (ours: DurableConclave) => Promise<Finding[]>,
-  ): Promise<void> => {
-    const ours = await startDurableConclave({ servers: url, pids: [pid], fleet });
-    results.findings.push(...(await run(ours)));
-    await ours.close();
-  };
-  const besideRelease = (
-    fleet: string,
-    run: (sides: Pick<DurableSides, 'ours' | 'release'>) => Promise<Finding[]>,
-  ): Promise<void> =>
-    inNewFleet(fleet, async (ours) => {
-      const options = { servers: url, fleet: `${fleet}-release` };
-      const earlier = release === null ? null : await startDurableConclave({ ...options, release });
-      if (earlier !== null) results.rivals.push(earlier.name);
-      const findings = await run({ ours, release: earlier });
-      await earlier?.close();
-      return findings;
-    });
-  const hasWorkflows = rows.includes('workflows');
-  const sizes = (['small', 'large'] as const).filter((size) =>
-    rows.includes(size === 'small' ? 'statecharts' : 'large-statecharts'),
-  );
-  const restate = hasWorkflows || sizes.length > 0 ? await rivalOf('restate', startRestate) : null;
-  const dbos = hasWorkflows ? await rivalOf('dbos', startDbos) : null;
-  if (hasWorkflows)
-    await besideRelease('workflows', (sides) => workflowsOf({ ...sides, restate, dbos }, request));
-  await dbos?.close();
-  for (const size of sizes)
-    await besideRelease(`${size}-events`, (sides) =>
-      eventsOf({ ...sides, restate, dbos: null }, size, request),
-    );
-  await restate?.close();
-  if (rows.includes('conversation'))
-    await inNewFleet('conversation', (ours) => conversationOf(ours, request));
-  if (rows.includes('chat')) await inNewFleet('chat', (ours) => chatOf(ours, request));
-  if (rows.includes('suspended')) {
-    await inNewFleet('suspended', (ours) => suspendedOf(ours, suspended, request));
-    await inNewFleet('instances', (ours) => openInstancesOf(ours, suspended / 2));
   }
-  return results;
+
+  async withSides(options: FleetOptions, run: (sides: DurableSides) => Promise<Finding[]>): Promise<void> {
+    const { releases: builds = [], restate: restateOptions, ...given } = options;
+    const start = (more: Partial<ConclaveOptions>): Promise<DurableConclave> =>
+      startDurableConclave({
+        servers: this.server.url,
+        pids: [this.server.pid],
+        fleet: `fleet-${this.#fleets++}`,
+        ...more,
+      });
+    const ours = await start(given);
+    const releases: DurableConclave[] = [];
+    for (const release of builds) if (release !== null) releases.push(await start({ ...given, release }));
+    const restate =
+      restateOptions === undefined ? null : await this.rival('restate', () => startRestate(restateOptions));
+    this.results.findings.push(...(await run({ ours, releases, restate })));
+    for (const side of [ours, ...releases, restate]) await side?.close();
+  }
+
+  /** `options` lead both contestants through the proxy. */
+  async withProxy(run: (proxy: DelayingProxy, options: FleetOptions) => Promise<void>): Promise<void> {
+    const proxy = await startDelayingProxy();
+    const port = await proxy.portTo(Number(new URL(this.server.url).port));
+    await run(proxy, { servers: `nats://127.0.0.1:${port}`, restate: { proxy } });
+    await proxy.close();
+  }
+}
+
+const besideBoth = ({ release }: DurableRequest): FleetOptions => ({ releases: [release], restate: {} });
+
+const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest) => Promise<void>>> = {
+  workflows: async (run, request) => {
+    const dbos = await run.rival('dbos', startDbos);
+    const releases = [request.release, request.workflowRelease];
+    await run.withSides({ releases, restate: {} }, (sides) => workflowsOf({ ...sides, dbos }, request));
+    await dbos?.close();
+  },
+  statecharts: (run, request) =>
+    run.withSides(besideBoth(request), (sides) => eventsOf(sides, 'small', request)),
+  'large-statecharts': (run, request) =>
+    run.withSides(besideBoth(request), (sides) => eventsOf(sides, 'large', request)),
+  'many-statecharts': (run, request) =>
+    run.withSides(besideBoth(request), (sides) => manyActorsOf(sides, request)),
+  'durable-replicas': (run, request) =>
+    withCluster((servers) =>
+      run.withSides({ servers, pids: [], replicas: 3, restate: { nodes: 3 } }, (sides) =>
+        replicatedOf(sides, request),
+      ),
+    ),
+  network: (run, request) =>
+    run.withProxy(async (proxy, options) => {
+      run.results.findings.push(await roundTripOf(proxy, request));
+      for (const agents of [PROCESSES, 1]) {
+        const fleet = agents === 1 ? 'one agent' : `${agents} agents`;
+        await run.withSides({ ...options, agents }, (sides) =>
+          delayedOf({ ...sides, proxy }, fleet, request),
+        );
+      }
+    }),
+  crossings: (run, request) =>
+    run.withProxy((proxy, options) =>
+      run.withSides({ ...options, agents: 1 }, (sides) => crossingsOf({ ...sides, proxy }, request)),
+    ),
+  conversation: (run, request) => run.withSides({}, ({ ours }) => conversationOf(ours, request)),
+  chat: (run, request) => run.withSides({}, ({ ours }) => chatOf(ours, request)),
+  suspended: async (run, request) => {
+    const { release, suspended } = request;
+    await run.withSides({ releases: [release] }, (sides) => suspendedOf(sides, suspended, request));
+    await run.withSides({ releases: [release] }, (sides) => openInstancesOf(sides, suspended / 2));
+  },
+};
+
+export function isDurableRow(row: Row): boolean {
+  return row in durableRows;
 }
 
 const [role, given = ''] = process.argv.slice(2);
@@ -117,7 +185,7 @@ if (role === ROLE) {
   for (const event of ['SIGINT', 'SIGTERM', 'disconnect'] as const)
     process.once(event, () => process.exit(1));
   const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'] });
-  const results = await measure(JSON.parse(given) as DurableRequest, server);
+  const results = await new DurableRun(JSON.parse(given) as DurableRequest, server).measure();
   await server.stop();
   process.send?.(results, () => process.exit(0));
 }

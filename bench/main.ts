@@ -1,16 +1,14 @@
 /**
  * Measures Conclave, its rivals and the bare limit in turns on this machine, and starts everything that it needs on 127.0.0.1.
- * Writes `results.json` and `results.svg` into bench/, and the table into docs/internals/performance.md.
+ * Writes `results.json` and `results.svg` into bench/, and the tables into docs/internals/performance.md.
  *
- * `--short` checks in under a minute that every measure runs, and writes meaningless figures to `dist/bench-short`. `--rows`,
+ * `--short` checks that every measure runs, and writes meaningless figures to `dist/bench-short`. `--rows`,
  * `--with` and `--rounds` select a part (see `selection.ts`), whose results go to `dist/bench-partial`.
  */
 import { startPrivateServer, type PrivateServer } from 'conclave';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startClusterServers, type ClusterServers } from '../test/support/cluster-servers.ts';
-import { freePort } from '../test/support/free-port.ts';
+import { withCluster } from './cluster.ts';
 import { startBareElection } from './contestants/bare-election.ts';
 import { startBare } from './contestants/bare.ts';
 import { startBullMq } from './contestants/bullmq.ts';
@@ -21,8 +19,8 @@ import { startFleetElection } from './contestants/fleet-election.ts';
 import { startGraphileWorker } from './contestants/graphile-worker.ts';
 import { startJetStreamQueue } from './contestants/jetstream.ts';
 import { Missing } from './contestants/programs.ts';
-import { previousRelease } from './contestants/release.ts';
-import { measureDurableRows } from './durable-rows.ts';
+import { earlierRelease, isReleaseName } from './contestants/release.ts';
+import { isDurableRow, measureDurableRow } from './durable-rows.ts';
 import { backlogOf, backlogSettings } from './measures/backlog.ts';
 import { failOverOf, frozenLeaderOf } from './measures/fail-over.ts';
 import { atLeast, type Finding } from './measures/finding.ts';
@@ -33,9 +31,10 @@ import { latencyOf } from './measures/latency.ts';
 import { startsOf } from './measures/start.ts';
 import { throughputOf, type Sides, type Throughput } from './measures/throughput.ts';
 import { machineText } from './report/machine.ts';
-import { pageOf, profilesOf, withPage } from './report/page.ts';
+import { outputOf, pageOf, profilesOf, summaryOf, withSection } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
-import { RELEASE, selectionOf, type ContestantName, type Row } from './selection.ts';
+import { summaryRows, type Row } from './rows.ts';
+import { RELEASE, selectionOf, WORKFLOW_RELEASE, type ContestantName } from './selection.ts';
 
 const selection = selectionOf(process.argv.slice(2));
 const { isShort, isComplete } = selection;
@@ -50,6 +49,8 @@ const defaults = isShort
       turns: 40,
       pending: 3_000,
       suspended: 500,
+      endedRuns: 0,
+      actors: 400,
       agents: [10, 100],
     }
   : {
@@ -62,6 +63,8 @@ const defaults = isShort
       turns: 1_000,
       pending: 1_000_000,
       suspended: 100_000,
+      endedRuns: 20_000,
+      actors: 50_000,
       agents: [10, 1_000, 10_000],
     };
 const scale = { ...defaults, rounds: selection.rounds ?? defaults.rounds };
@@ -160,7 +163,7 @@ async function ifAsked<Rival>(name: ContestantName, start: () => Promise<Rival>)
 }
 
 async function startRelease(options: ConclaveOptions): Promise<Contestant> {
-  return startConclave({ ...options, fleet: 'release', release: await previousRelease() });
+  return startConclave({ ...options, fleet: 'release', release: await earlierRelease(RELEASE) });
 }
 
 /** Starts both releases and the limit on one broker, warms up all but the limit, and measures. */
@@ -189,33 +192,21 @@ async function measureTasks(server: PrivateServer, rivals: readonly Contestant[]
   });
 }
 
-async function measureReplicas(rivals: readonly Contestant[]): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-bench-cluster-'));
-  const cluster = await startCluster(folder);
-  await withSides({ servers: cluster.urls, fleet: 'bench', replicas: 3 }, rivals, async (sides) => {
-    add(await throughputOf(sides, scale, replicated));
-  });
-  await cluster.stop();
-  rmSync(folder, { recursive: true });
-}
-
-async function startCluster(folder: string): Promise<ClusterServers> {
-  const place = async (name: string) => ({
-    host: '127.0.0.1',
-    port: await freePort(),
-    routePort: await freePort(),
-    store: join(folder, name),
-  });
-  const places = { one: await place('one'), two: await place('two'), three: await place('three') };
-  return startClusterServers({ binary, places, folder });
+function measureReplicas(rivals: readonly Contestant[]): Promise<void> {
+  return withCluster((servers) =>
+    withSides({ servers, fleet: 'bench', replicas: 3 }, rivals, async (sides) => {
+      add(await throughputOf(sides, scale, replicated));
+    }),
+  );
 }
 
 async function measureFailOver({ url }: PrivateServer): Promise<readonly string[]> {
   const ours = await startFleetElection(url);
   const limit = await startBareElection(url);
   const rival = await ifAsked('etcd', startEtcdElection);
-  add(await failOverOf({ ours, rival, limit }, scale));
-  for (const each of [ours, limit, rival]) await each?.close();
+  const release = await ifAsked(RELEASE, async () => startFleetElection(url, await earlierRelease(RELEASE)));
+  add(await failOverOf({ ours, rival, release, limit }, scale));
+  for (const each of [ours, limit, rival, release]) await each?.close();
   return rival === null ? [] : [rival.name];
 }
 
@@ -252,13 +243,20 @@ async function measureGroups({ url, pid }: PrivateServer): Promise<void> {
 }
 
 /** Returns the names of the rivals. */
-async function measureDurable(): Promise<readonly string[]> {
+async function measureDurable(row: Row): Promise<readonly string[]> {
   // Built here, because the process that measures has no network.
-  const release = await ifAsked(RELEASE, previousRelease);
-  const asked = { rows: [...selection.rows], contestants: [...selection.contestants], release };
-  const results = await measureDurableRows({ ...scale, ...asked });
+  const release = await ifAsked(RELEASE, () => earlierRelease(RELEASE));
+  const workflowRelease =
+    row === 'workflows' ? await ifAsked(WORKFLOW_RELEASE, () => earlierRelease(WORKFLOW_RELEASE)) : null;
+  const asked = {
+    row,
+    contestants: [...selection.contestants],
+    release,
+    workflowRelease,
+  };
+  const results = await measureDurableRow({ ...scale, ...asked });
   for (const reason of results.skipped) console.log(`SKIPPED: ${reason}`);
-  skipped.push(...results.skipped);
+  skipped.push(...results.skipped.filter((reason) => !skipped.includes(reason)));
   add(results.findings);
   return results.rivals;
 }
@@ -288,23 +286,18 @@ if (isAsked('groups')) await measureGroups(server);
 if (isAsked('placement')) add(await placementCostOf(isShort ? 1_000 : 100_000, scale));
 if (isAsked('idle')) add(await idleLeadersOf(server.url, scale.agents, scale));
 await server.stop();
-const hasDurable = isAsked(
-  'workflows',
-  'statecharts',
-  'large-statecharts',
-  'conversation',
-  'chat',
-  'suspended',
-);
-const engines = hasDurable ? await measureDurable() : [];
+const engines: string[] = [];
+for (const row of selection.rows) if (isDurableRow(row)) engines.push(...(await measureDurable(row)));
 
-const others = [...warm].map(({ name }) => name).filter((name) => name !== 'Conclave');
+const others = [...warm]
+  .map(({ name }) => name)
+  .filter((name) => name !== 'Conclave' && !isReleaseName(name));
 const settings = [
   `${PROCESSES} processes that do ${SLOTS} jobs at once each; ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
   `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...new Set([...others, ...elections, ...engines])].join('; ') || 'nobody'}`,
 ];
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
-const page = pageOf({ findings, machine, version, settings, skipped });
+const report = { findings, machine, version, settings, skipped };
 const folder = isComplete ? 'bench' : isShort ? 'dist/bench-short' : 'dist/bench-partial';
 const document = 'docs/internals/performance.md';
 mkdirSync(folder, { recursive: true });
@@ -317,7 +310,13 @@ writeFileSync(
   )}\n`,
 );
 writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
+const withSummary = withSection(readFileSync(document, 'utf8'), 'summary', summaryOf(report));
+if (selection.hasSummary) writeFileSync(document, withSummary);
 const written = isComplete ? document : join(folder, 'performance.md');
-if (!isComplete) copyFileSync(document, written);
-writeFileSync(written, withPage(readFileSync(written, 'utf8'), page));
-console.log(`\n${[page, ...profilesOf(findings)].join('\n\n')}\n\n${seconds()} s`);
+writeFileSync(written, withSection(withSummary, 'results', pageOf(report)));
+console.log(`\n${[outputOf(report), ...profilesOf(findings)].join('\n\n')}\n\n${seconds()} s`);
+// A measure that has been renamed would otherwise be published as not measured.
+for (const { label, row, measure } of summaryRows) {
+  if (isAsked(row) && !findings.some(({ result }) => measure.test(result.measure)))
+    throw new Error(`the row ${row} has no measure for "${label}" of the summary`);
+}

@@ -1,39 +1,16 @@
 /** Selects the rows that `make bench` measures, and the contestants. */
 import { parseArgs } from 'node:util';
-
-export const rows = [
-  'batches',
-  'single',
-  '300b',
-  '10kb',
-  '10kb-results',
-  '200kb',
-  '20mb',
-  'latency',
-  'replicas',
-  'fail-over',
-  'frozen',
-  'backlog',
-  'start',
-  'assignment',
-  'groups',
-  'placement',
-  'idle',
-  'workflows',
-  'statecharts',
-  'large-statecharts',
-  'conversation',
-  'chat',
-  'suspended',
-] as const;
-export type Row = (typeof rows)[number];
+import { rows, summaryRows, type Row } from './rows.ts';
 
 /** The release that the working tree is compared with. */
-export const RELEASE = '0.3.0';
+export const RELEASE = '0.4.0';
+/** Workflows are also compared with the last release that had no cold storage, whose steps were the cheapest. */
+export const WORKFLOW_RELEASE = '0.3.0';
 
 /** `limit` is the same traffic without any logic. */
 export const contestants = [
   RELEASE,
+  WORKFLOW_RELEASE,
   'bullmq',
   'graphile-worker',
   'jetstream',
@@ -52,6 +29,8 @@ export interface Selection {
   readonly isShort: boolean;
   /** Only a run of everything, at full length, replaces the published results. */
   readonly isComplete: boolean;
+  /** It has all rows of the summary, at full length and with all contestants, and so replaces that table. */
+  readonly hasSummary: boolean;
 }
 
 /** An empty value means the default, as make passes an unset variable. Throws for an unknown name. */
@@ -66,12 +45,16 @@ export function selectionOf(args: readonly string[]): Selection {
   const { values } = parseArgs({ args: [...args], options });
   if (!/^([1-9]\d*)?$/.test(values.rounds))
     throw new Error(`ROUNDS must be a whole number from 1, not ${values.rounds}`);
+  const named = chosen('ROWS', values.rows, [...rows, 'summary']);
+  if (named.has('summary')) for (const { row } of summaryRows) named.add(row);
+  const isFullLength = !values.short && values.with === '' && values.rounds === '';
   return {
-    rows: chosen('ROWS', values.rows, rows),
+    rows: new Set(rows.filter((row) => named.has(row))),
     contestants: chosen('WITH', values.with, contestants),
     rounds: values.rounds === '' ? null : Number(values.rounds),
     isShort: values.short,
-    isComplete: !values.short && `${values.rows}${values.with}${values.rounds}` === '',
+    isComplete: isFullLength && values.rows === '',
+    hasSummary: isFullLength && named.has('summary'),
   };
 }
 

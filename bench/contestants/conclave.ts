@@ -44,6 +44,8 @@ export interface ConclaveOptions {
   readonly servers: string | readonly string[];
   /** Process ids of the nats-servers, where they are known. */
   readonly pids?: readonly number[];
+  /** Default: `PROCESSES`. */
+  readonly agents?: number;
   readonly replicas?: 1 | 3;
   readonly settings?: GivenSettings;
   /** Its agents run workflows and statecharts. Default false. */
@@ -59,7 +61,7 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
   const address = { servers, fleet: options.fleet };
   const pool = await startAgentPool({
     ...address,
-    agents: PROCESSES,
+    agents: options.agents ?? PROCESSES,
     replicas,
     // A fleet must not change its ledger format in the middle of a turn.
     settings: { formatDelayMs: 1, ...settings },

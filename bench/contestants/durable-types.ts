@@ -20,7 +20,7 @@ export function durableTypesOf(library?: string) {
   const sleeper = defineTask('sleeper');
   const conversation = defineTask('conversation');
 
-  /** Each event changes its state, so that a client can wait until the event's result is stored. */
+  /** Each event changes both its state and its context. */
   const counterOf = (size: ActorSize) =>
     defineMachine(
       `${size}-counter`,

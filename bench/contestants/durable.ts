@@ -12,11 +12,9 @@ export const ANSWER_BYTES = 5_000;
 
 /** Actors of one kind, by number. None gets an event while it has another under way. */
 export interface Actors {
-  /** Sends an event, and resolves when the actor's new state is stored. */
-  send(instance: number): Promise<void>;
-  /** The same, with the call that returns an answer. */
-  request(instance: number): Promise<void>;
-  /** Throws unless every actor has stored its whole state, and has counted each of its events once. */
+  /** Sends an event, and resolves with its reply, which comes when the new state is stored. Throws if the reply has a wrong count. */
+  readonly request: (instance: number) => Promise<void>;
+  /** Throws unless each of the first `INSTANCES` actors has stored its whole state, and has counted each of its events once. */
   check(): Promise<void>;
 }
 
@@ -33,6 +31,7 @@ export class EventCounts {
 
   async check(size: ActorSize, read: (instance: number) => Promise<ActorState>): Promise<void> {
     for (const [instance, expected] of this.#counts) {
+      if (instance >= INSTANCES) continue;
       const { text, count } = await read(instance);
       if (count !== expected || text.length !== CONTEXT_BYTES[size])
         throw new Error(`actor ${instance} has ${count} of ${expected} events, and ${text.length} bytes`);

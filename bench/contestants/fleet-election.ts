@@ -1,25 +1,27 @@
 /** A fleet whose leader is killed repeatedly. */
-import { connectFleet } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startAgentPool } from '../agent-pool.ts';
+import { moduleOf } from '../library.ts';
 import { quantile } from '../measures/figures.ts';
 import { PATIENCE_MS, PROCESSES } from './contestant.ts';
 import type { Election } from './election.ts';
+import type { Release } from './release.ts';
 
-const FLEET = 'kills';
 const SUBMIT_EVERY_MS = 5;
 /** More than two heartbeats. */
 const HEARD_MS = 2_500;
 
 /** From the kill until the next leader has assigned a task. Tasks are submitted all the time. */
-export async function startFleetElection(servers: string): Promise<Election> {
-  const pool = await startAgentPool({ servers, fleet: FLEET, agents: PROCESSES });
-  const fleet = await connectFleet({ servers, fleet: FLEET, timeoutMs: PATIENCE_MS });
+export async function startFleetElection(servers: string, release?: Release): Promise<Election> {
+  const address = { servers, fleet: release === undefined ? 'kills' : 'kills-release' };
+  const pool = await startAgentPool({ ...address, agents: PROCESSES, library: release?.library });
+  const { connectFleet } = moduleOf('conclave', release?.library);
+  const fleet = await connectFleet({ ...address, timeoutMs: PATIENCE_MS });
   const elections: number[] = [];
   let onTerm: (term: number) => void = () => undefined;
   fleet.onEvent('task.assigned', (_, __, { term }) => onTerm(term));
   return {
-    name: 'Conclave',
+    name: release?.name ?? 'Conclave',
     killLeader: async () => {
       const { leader, term } = await fleet.status();
       const submitting = setInterval(() => void fleet.submit({ type: 'work' }), SUBMIT_EVERY_MS);

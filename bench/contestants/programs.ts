@@ -10,6 +10,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { present } from '../../src/lib/assert.ts';
 import { freePort } from '../../test/support/free-port.ts';
 
 export interface RunningProgram {
@@ -85,12 +86,40 @@ export async function startEtcd(): Promise<RunningProgram> {
   });
 }
 
-/** `port` of the result is its ingress. By default it syncs its log before it confirms. */
-export async function startRestateServer(adminPort: number): Promise<RunningProgram> {
-  const nodePort = await freePort();
+/**
+ * `port` of the result is the ingress of the first node. By default Restate syncs its log before it confirms. Three nodes store each
+ * record on two, as its manual advises, and so survive the loss of one, like a stream with three replicas.
+ */
+export async function startRestateServers(adminPort: number, count: 1 | 3): Promise<RunningProgram> {
+  const nodePorts: number[] = [];
+  for (let i = 0; i < count; i += 1) nodePorts.push(await freePort());
+  const addresses = JSON.stringify(nodePorts.map((port) => `http://127.0.0.1:${port}`));
+  const nodes: RunningProgram[] = await Promise.all(
+    nodePorts.map(async (nodePort, i) => {
+      const cluster = [
+        `node-name = "node${i}"`,
+        `auto-provision = ${i === 0}`,
+        'default-replication = 2',
+        `metadata-client.addresses = ${addresses}`,
+      ];
+      return startRestateNode(i === 0 ? adminPort : await freePort(), nodePort, count === 1 ? [] : cluster);
+    }),
+  );
+  const stop = async (): Promise<void> => {
+    for (const node of nodes) await node.stop();
+  };
+  return { ...present(nodes[0], 'node of Restate'), stop };
+}
+
+function startRestateNode(
+  adminPort: number,
+  nodePort: number,
+  settings: readonly string[],
+): Promise<RunningProgram> {
   return start('restate-server', ({ port, folder }) => {
     const configuration = join(folder, 'restate.toml');
     const lines = [
+      ...settings,
       ...[
         'default-num-partitions = 1',
         'listen-mode = "tcp"',

@@ -1,7 +1,7 @@
-/** The previous release of Conclave, as the baseline of the working tree. */
+/** Earlier releases of Conclave, as the baselines of the working tree. */
 import { oldRelease } from '../../test/support/old-release.ts';
-import { atLeast } from '../measures/finding.ts';
-import { RELEASE } from '../selection.ts';
+import { atLeast, atMost, type Target } from '../measures/finding.ts';
+import type { RELEASE, WORKFLOW_RELEASE } from '../selection.ts';
 import { Missing } from './programs.ts';
 
 export interface Release {
@@ -12,10 +12,20 @@ export interface Release {
 
 /** For rates. Turns of one build differ by about a tenth. */
 export const BESIDE_RELEASE = atLeast(0.9);
+/** The same for times and sizes. */
+export const COST_BESIDE_RELEASE = atMost(1.1);
+
+export function besideReleases<Side>(releases: readonly Side[]): { rival: Side; target: Target }[] {
+  return releases.map((rival) => ({ rival, target: BESIDE_RELEASE }));
+}
+
+export function isReleaseName(name: string | null): boolean {
+  return /^Conclave \d/.test(name ?? '');
+}
 
 /** Builds it on first use. Throws `Missing` in a clone that lacks its commit. */
-export async function previousRelease(): Promise<Release> {
-  const built = await oldRelease(RELEASE);
-  if (built === null) throw new Missing(`release ${RELEASE} cannot be built from a shallow clone`);
-  return { name: `Conclave ${RELEASE}`, library: built.index };
+export async function earlierRelease(version: typeof RELEASE | typeof WORKFLOW_RELEASE): Promise<Release> {
+  const built = await oldRelease(version);
+  if (built === null) throw new Missing(`release ${version} cannot be built from a shallow clone`);
+  return { name: `Conclave ${version}`, library: built.index };
 }

@@ -8,8 +8,10 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '../../test/support/free-port.ts';
+import type { DelayingProxy } from '../delaying-proxy.ts';
 import { hasOnlyLoopback } from '../isolation.ts';
 import { endProcess, startProcess } from '../processes.ts';
+import { PATIENCE_MS } from './contestant.ts';
 import {
   checkResult,
   CONTEXT_BYTES,
@@ -21,7 +23,7 @@ import {
   type ActorState,
   type DurableContestant,
 } from './durable.ts';
-import { Missing, packageOf, startRestateServer } from './programs.ts';
+import { Missing, packageOf, startRestateServers } from './programs.ts';
 
 /** The parts of `@restatedev/restate-sdk` that this file uses. */
 interface Library {
@@ -42,20 +44,31 @@ interface Context {
 const ROLE = 'restate-services';
 const SDK = '@restatedev/restate-sdk';
 const START_TRIES = 600;
+const CLUSTER_SETTLES_MS = 20_000;
+
+export interface RestateOptions {
+  /** Default 1. */
+  readonly nodes?: 1 | 3;
+  /** Carries the connections of the client and of the service. Default: they are direct. */
+  readonly proxy?: DelayingProxy;
+}
 
 /** Throws `Missing`. */
-export async function startRestate(): Promise<DurableContestant> {
+export async function startRestate({ nodes = 1, proxy }: RestateOptions = {}): Promise<DurableContestant> {
   // Whatever its settings, it checks for updates and opens a UDP socket on every interface.
   if (!hasOnlyLoopback())
     throw new Missing('Restate runs only in a network namespace, and none can be made here');
   packageOf(SDK);
   const ports = { admin: await freePort(), services: await freePort() };
-  const server = await startRestateServer(ports.admin);
+  const server = await startRestateServers(ports.admin, nodes);
   const services = await startProcess(fileURLToPath(import.meta.url), [ROLE, String(ports.services)]);
-  await register(ports);
-  const session = connect(`http://127.0.0.1:${server.port}`);
+  const portTo = async (port: number): Promise<number> => (await proxy?.portTo(port)) ?? port;
+  await register({ ...ports, services: await portTo(ports.services) });
+  const session = connect(`http://127.0.0.1:${await portTo(server.port)}`);
+  // A new cluster takes its nodes for alive only after some seconds, and then moves the partition. No request should meet that.
+  if (nodes > 1) await delay(CLUSTER_SETTLES_MS);
   return {
-    name: `Restate ${server.version}`,
+    name: `Restate ${server.version}${nodes === 1 ? '' : ` on ${nodes} nodes`}`,
     workflow: async () => checkResult(await post(session, '/steps/run')),
     actors: { small: actorsOf(session, 'small'), large: actorsOf(session, 'large') },
     close: async () => {
@@ -75,7 +88,7 @@ function actorsOf(session: ClientHttp2Session, size: ActorSize): Actors {
       throw new Error(`actor ${instance} answered ${JSON.stringify(answer)}, not ${count}`);
   };
   const read = (instance: number) => post(session, `/${size}/${instance}/read`) as Promise<ActorState>;
-  return { send: request, request, check: () => counts.check(size, read) };
+  return { request, check: () => counts.check(size, read) };
 }
 
 /** The admin API refuses requests until the server has provisioned itself. */
@@ -101,6 +114,7 @@ async function register({
 
 async function post(session: ClientHttp2Session, path: string): Promise<unknown> {
   const stream = session.request({ ':method': 'POST', ':path': path }, { endStream: true });
+  stream.setTimeout(PATIENCE_MS, () => stream.destroy(new Error(`Restate did not answer ${path}`)));
   const [headers] = (await once(stream, 'response')) as [IncomingHttpStatusHeader];
   const body = await text(stream);
   if (headers[':status'] !== 200) throw new Error(`Restate answered ${path} with ${body}`);

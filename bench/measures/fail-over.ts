@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Conclave } from '../contestants/conclave.ts';
 import { PROCESSES, SLOTS } from '../contestants/contestant.ts';
 import type { Election } from '../contestants/election.ts';
+import { COST_BESIDE_RELEASE } from '../contestants/release.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';
 import { because } from './reasons.ts';
@@ -10,6 +11,8 @@ import { because } from './reasons.ts';
 export interface Elections {
   readonly ours: Election;
   readonly rival: Election | null;
+  /** An earlier release of Conclave. */
+  readonly release: Election | null;
   readonly limit: Election;
 }
 
@@ -19,22 +22,28 @@ const ROWS = [
 ];
 
 export async function failOverOf(
-  { ours, rival, limit }: Elections,
+  { ours, rival, release, limit }: Elections,
   { kills }: { readonly kills: number },
 ): Promise<readonly Finding[]> {
-  const sides = [ours, ...(rival === null ? [] : [rival]), limit];
+  const sides = [ours, release, rival, limit].filter((side) => side !== null);
   const times = await inTurns(kills, new Map(sides.map((side) => [side.name, () => side.killLeader()])));
-  return ROWS.map(({ name, share, target }) => {
+  return ROWS.flatMap(({ name, share, target }) => {
     const of = (side: Election): readonly number[] => [quantile(times.get(side.name) ?? [], share)];
-    const finding = findingOf({
+    const measured = {
       measure: `leader killed, until the next has assigned a task, ${name} of ${kills}`,
       unit: 'ms',
       ours: of(ours),
+    };
+    const finding = findingOf({
+      ...measured,
       rival: rival === null ? undefined : { name: rival.name, values: of(rival) },
       limit: of(limit),
       target: { of: 'ours', is: 'at most', value: target },
     });
-    return because(finding, [ours.explain?.() ?? '']);
+    const explained = because(finding, [ours.explain?.() ?? '']);
+    if (release === null) return [explained];
+    const earlier = { name: release.name, values: of(release) };
+    return [explained, findingOf({ ...measured, rival: earlier, target: COST_BESIDE_RELEASE })];
   });
 }
 

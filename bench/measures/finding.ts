@@ -34,6 +34,7 @@ export interface Target {
 }
 
 export const atLeast = (value: number): Target => ({ of: 'ratio', is: 'at least', value });
+export const atMost = (value: number): Target => ({ of: 'ratio', is: 'at most', value });
 
 export interface Measured {
   readonly measure: string;

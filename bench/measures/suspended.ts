@@ -2,17 +2,24 @@
 import type { TaskInput } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Conclave } from '../contestants/conclave.ts';
-import { durableTypesOf } from '../contestants/durable-types.ts';
+import type { DurableConclave } from '../contestants/durable-conclave.ts';
+import { COST_BESIDE_RELEASE } from '../contestants/release.ts';
+import type { DurableSides } from './durable-turns.ts';
 import { findingOf, type Finding } from './finding.ts';
 import type { Pace } from './throughput.ts';
 
 const BATCH = 500;
 const POLL_MS = 50;
-const { reminder, sleeper, steps } = durableTypesOf();
+
+type Fleets = Pick<DurableSides, 'ours' | 'releases'>;
 
 /** Submitting throws if the tasks do not fit. The fleet must be new, and has lost its leader afterwards. */
-export async function suspendedOf(conclave: Conclave, tasks: number, { turnMs }: Pace): Promise<Finding[]> {
-  const bytes = await fill(conclave, tasks, () => sleeper.task(null));
+export async function suspendedOf(fleets: Fleets, tasks: number, { turnMs }: Pace): Promise<Finding[]> {
+  const conclave = fleets.ours;
+  const what = `${tasks} suspended tasks`;
+  const memory = await memoryOf(fleets, what, (side) =>
+    fill(side, tasks, () => side.types.sleeper.task(null)),
+  );
   const before = await conclave.costs();
   const idleSince = performance.now();
   await delay(5 * turnMs);
@@ -20,11 +27,10 @@ export async function suspendedOf(conclave: Conclave, tasks: number, { turnMs }:
   const { leader } = await conclave.fleet.status();
   const killedAt = performance.now();
   await conclave.pool.kill(leader ?? '');
-  await (await conclave.fleet.submit(steps)).result();
+  await conclave.workflow();
   const failOverMs = performance.now() - killedAt;
-  const what = `${tasks} suspended tasks`;
   return [
-    findingOf({ measure: `memory of the leader for each of ${what}`, unit: 'bytes', ours: [bytes] }),
+    ...memory,
     findingOf({
       measure: `an idle leader of ${what}`,
       unit: 'cores',
@@ -41,10 +47,28 @@ export async function suspendedOf(conclave: Conclave, tasks: number, { turnMs }:
 }
 
 /** Submitting throws if the instances do not fit. The fleet must be new. */
-export async function openInstancesOf(conclave: Conclave, instances: number): Promise<Finding[]> {
-  const bytes = await fill(conclave, instances, (i) => reminder.task({}, { name: `reminder-${i}` }));
-  const measure = `memory of the leader for each of ${instances} statecharts with 1 KB and a timer`;
-  return [findingOf({ measure, unit: 'bytes', ours: [bytes] })];
+export function openInstancesOf(fleets: Fleets, instances: number): Promise<Finding[]> {
+  return memoryOf(fleets, `${instances} statecharts with 1 KB and a timer`, (side) =>
+    fill(side, instances, (i) => side.types.reminder.task({}, { name: `reminder-${i}` })),
+  );
+}
+
+async function memoryOf(
+  { ours, releases }: Fleets,
+  what: string,
+  bytesOf: (side: DurableConclave) => Promise<number>,
+): Promise<Finding[]> {
+  const measured = {
+    measure: `memory of the leader for each of ${what}`,
+    unit: 'bytes',
+    ours: [await bytesOf(ours)],
+  };
+  const findings: Finding[] = [];
+  for (const release of releases) {
+    const rival = { name: release.name, values: [await bytesOf(release)] };
+    findings.push(findingOf({ ...measured, rival, target: COST_BESIDE_RELEASE }));
+  }
+  return findings.length === 0 ? [findingOf(measured)] : findings;
 }
 
 /** Resolves when all are suspended, with the growth of the leader's memory per task. */

@@ -1,9 +1,10 @@
-/** The results as Markdown, for the generated section of docs/internals/performance.md. */
+/** The results as Markdown: for the generated sections of docs/internals/performance.md, and for the terminal. */
+import { isReleaseName } from '../contestants/release.ts';
 import type { Finding } from '../measures/finding.ts';
 import { rounded, type Spread } from '../measures/figures.ts';
+import { summaryRows } from '../rows.ts';
 
-const BEGIN = '<!-- make bench: begin -->';
-const END = '<!-- make bench: end -->';
+const headings = ['measure', 'unit', 'ours', 'rival', 'limit', 'ratio'];
 
 export interface Report {
   readonly findings: readonly Finding[];
@@ -16,23 +17,46 @@ export interface Report {
   readonly skipped: readonly string[];
 }
 
-export function pageOf({ findings, machine, version, settings, skipped }: Report): string {
-  const headings = ['measure', 'unit', 'ours', 'rival', 'limit', 'ratio', 'target', 'reached'];
+/** The table with which the page opens. Each row shows the first rival of its measure. */
+export function summaryOf(report: Report): string {
+  const findings = published(report.findings);
+  const rows = summaryRows.map(({ label, measure }) => {
+    const finding = findings.find(({ result }) => measure.test(result.measure));
+    if (finding === undefined) return [label, 'not measured yet', '', ''];
+    const { ours, unit, rival, rival_name: name } = finding.result;
+    const other = rival === null ? '' : `${said(rival)}, ${name?.split(' ')[0] ?? ''}`;
+    return [label, `${said(ours)} ${unit}`, other, ratioOf(finding)];
+  });
+  return [tableOf(['load', 'Conclave', 'rival', 'ratio'], rows), originOf(report)].join('\n\n');
+}
+
+/** All rows that concern a user. */
+export function pageOf(report: Report): string {
   return [
-    `Measured on ${new Date().toISOString().slice(0, 10)} with Conclave ${version}: ${machine}.`,
-    list([...settings, ...skipped.map((reason) => `SKIPPED: ${reason}`)]),
-    [headings, headings.map(() => '---'), ...findings.map(rowOf)]
-      .map((cells) => `| ${cells.join(' | ')} |`)
-      .join('\n'),
+    originOf(report),
+    settingsOf(report),
+    tableOf(headings, published(report.findings).map(rowOf)),
   ].join('\n\n');
 }
 
-/** Replaces the section between the markers in `text`. */
-export function withPage(text: string, page: string): string {
-  const [before, rest = ''] = text.split(BEGIN);
-  const [, after] = rest.split(END);
-  if (after === undefined) throw new Error(`the page has no ${BEGIN} … ${END}`);
-  return `${before ?? ''}${BEGIN}\n\n${page}\n\n${END}${after}`;
+/** Like `pageOf`, with the project's targets and its earlier releases. */
+export function outputOf(report: Report): string {
+  const rows = report.findings.map((finding) => {
+    const { target, reached } = finding.result;
+    return [...rowOf(finding), target ?? '', reached === null ? '' : reached ? 'yes' : '**no**'];
+  });
+  return [originOf(report), settingsOf(report), tableOf([...headings, 'target', 'reached'], rows)].join(
+    '\n\n',
+  );
+}
+
+/** Replaces the section between the markers of this name in `text`. */
+export function withSection(text: string, name: 'summary' | 'results', section: string): string {
+  const [begin, end] = [`<!-- make bench: begin ${name} -->`, `<!-- make bench: end ${name} -->`];
+  const [before, rest = ''] = text.split(begin);
+  const [, after] = rest.split(end);
+  if (after === undefined) throw new Error(`the page has no ${begin} … ${end}`);
+  return `${before ?? ''}${begin}\n\n${section}\n\n${end}${after}`;
 }
 
 /** Profiles of the rows that missed their target, for the terminal. Rows that share a profile are listed together. */
@@ -46,8 +70,35 @@ export function profilesOf(findings: readonly Finding[]): readonly string[] {
   return [...measures].flatMap(([text, names]) => [`Bottlenecks of ${[...names].join(', and ')}:`, text]);
 }
 
-function rowOf({ result, spread }: Finding): readonly string[] {
-  const { measure, unit, ours, rival, rival_name: name, limit, ratio, target, reached } = result;
+/** Leaves out the comparisons with earlier releases, which follow the other rows of their measure. A measure without others keeps our figure. */
+function published(findings: readonly Finding[]): Finding[] {
+  return findings.flatMap((finding, i) => {
+    const { result } = finding;
+    if (!isReleaseName(result.rival_name)) return finding;
+    if (findings[i - 1]?.result.measure === result.measure) return [];
+    return { ...finding, result: { ...result, rival: null, rival_name: null, ratio: null } };
+  });
+}
+
+function originOf({ version, machine }: Report): string {
+  return `Measured on ${new Date().toISOString().slice(0, 10)} with Conclave ${version}: ${machine}.`;
+}
+
+function settingsOf({ settings, skipped }: Report): string {
+  return list([...settings, ...skipped.map((reason) => `SKIPPED: ${reason}`)]);
+}
+
+function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}
+
+function ratioOf({ result: { ratio }, spread }: Finding): string {
+  return ratio === null ? '' : `${said(ratio)}${rangeOf(spread.ratio)}`;
+}
+
+function rowOf(finding: Finding): readonly string[] {
+  const { result, spread } = finding;
+  const { measure, unit, ours, rival, rival_name: name, limit } = result;
   const share =
     limit === null ? '' : ` (${Math.round((unit === 'tasks/s' ? ours / limit : limit / ours) * 100)} %)`;
   return [
@@ -56,9 +107,7 @@ function rowOf({ result, spread }: Finding): readonly string[] {
     `${said(ours)}${rangeOf(spread.ours)}`,
     rival === null ? '' : `${said(rival)}, ${name ?? ''}`,
     limit === null ? '' : `${said(limit)}${share}`,
-    ratio === null ? '' : `${said(ratio)}${rangeOf(spread.ratio)}`,
-    target ?? '',
-    reached === null ? '' : reached ? 'yes' : '**no**',
+    ratioOf(finding),
   ];
 }
 

@@ -2,9 +2,11 @@
 import { expect, it } from 'vitest';
 import { inTurns, quantile } from '../../bench/measures/figures.ts';
 import { findingOf, type Target } from '../../bench/measures/finding.ts';
-import { withPage } from '../../bench/report/page.ts';
+import { outputOf, pageOf, summaryOf, withSection } from '../../bench/report/page.ts';
 import { sharesOf } from '../../bench/report/profile.ts';
-import { rows, selectionOf } from '../../bench/selection.ts';
+import { rows, summaryRows } from '../../bench/rows.ts';
+import { contestants, selectionOf } from '../../bench/selection.ts';
+import { textOf } from '../support/docs.ts';
 
 const measured = { measure: 'batches', unit: 'tasks/s', ours: [90, 200, 310] };
 const rival = { name: 'other', values: [30, 100, 155] };
@@ -50,6 +52,56 @@ it('publishes only a complete run', () => {
   expect(() => selectionOf(['--rows', 'batch'])).toThrow('ROWS has no batch; choose from batches');
 });
 
+it('publishes the summary from a run of its rows, at full length and with all rivals', () => {
+  const summary = selectionOf(['--rows', 'summary,crossings']);
+  expect(summary).toMatchObject({ hasSummary: true, isComplete: false });
+  expect(summary.rows).toEqual(new Set([...summaryRows.map(({ row }) => row), 'crossings']));
+  for (const less of [['--short'], ['--with', 'restate'], ['--rounds', '1'], ['--rows', 'batches']])
+    expect(selectionOf(less).hasSummary).toBe(false);
+});
+
+const release = { name: 'Conclave 0.4.0', values: [1, 2, 3] };
+const report = {
+  findings: [
+    findingOf({ ...measured, measure: 'batches of 100', rival, target: atLeast(5) }),
+    findingOf({ ...measured, measure: 'batches of 100', rival: release }),
+    findingOf({ ...measured, measure: 'batches of 20, 10 KB each', rival: release }),
+  ],
+  machine: 'a machine',
+  version: '9.0.0',
+  settings: [],
+  skipped: [],
+};
+const bodyOf = (text: string) =>
+  text
+    .split('\n')
+    .filter((line) => line.startsWith('|'))
+    .slice(2);
+
+it('shows targets and earlier releases in the output, and not on the page', () => {
+  expect(bodyOf(pageOf(report))).toEqual([
+    '| batches of 100 | tasks/s | 200 (90–310) | 100, other |  | 2 (2–3) |',
+    '| batches of 20, 10 KB each | tasks/s | 200 (90–310) |  |  |  |',
+  ]);
+  expect(outputOf(report)).toContain('ratio ≥ 5 | **no**');
+  expect(outputOf(report)).toContain(release.name);
+});
+
+it('keeps a row of the summary that has no rival, or no figure', () => {
+  expect(bodyOf(summaryOf(report)).slice(0, 3)).toEqual([
+    '| small tasks, in batches | 200 tasks/s | 100, other | 2 (2–3) |',
+    '| tasks with payloads of 10 KB | 200 tasks/s |  |  |',
+    '| workflow steps | not measured yet |  |  |',
+  ]);
+});
+
+it('has a page that opens with the summary, and names every row and contestant', () => {
+  const page = textOf('docs/internals/performance.md');
+  const labels = bodyOf(page.split('\n## ')[0]).map((line) => line.split('|')[1].trim());
+  expect(labels).toEqual(summaryRows.map(({ label }) => label));
+  for (const name of [...rows, ...contestants]) expect(page).toContain(`\`${name}\``);
+});
+
 it('runs the contestants in turn and discards the first round', async () => {
   const asked: string[] = [];
   const ask = (name: string) => () => Promise.resolve(asked.push(name));
@@ -67,9 +119,10 @@ it('computes percentiles', () => {
 });
 
 it("replaces the text between the page's markers", () => {
-  const page = 'before\n<!-- make bench: begin -->\n\nold\n\n<!-- make bench: end -->\nafter\n';
-  expect(withPage(page, 'new')).toBe(page.replace('old', 'new'));
-  expect(() => withPage('no marks', 'new')).toThrow('make bench: begin');
+  const page =
+    'before\n<!-- make bench: begin results -->\n\nold\n\n<!-- make bench: end results -->\nafter\n';
+  expect(withSection(page, 'results', 'new')).toBe(page.replace('old', 'new'));
+  expect(() => withSection(page, 'summary', 'new')).toThrow('make bench: begin');
 });
 
 it('attributes the busy time of a CPU profile to its functions', () => {

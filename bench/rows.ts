@@ -1,0 +1,76 @@
+/** The rows of the benchmark, by the names that `ROWS` takes. */
+
+export const rows = [
+  'batches',
+  'single',
+  '300b',
+  '10kb',
+  '10kb-results',
+  '200kb',
+  '20mb',
+  'latency',
+  'replicas',
+  'fail-over',
+  'frozen',
+  'backlog',
+  'start',
+  'assignment',
+  'groups',
+  'placement',
+  'idle',
+  'workflows',
+  'statecharts',
+  'large-statecharts',
+  'many-statecharts',
+  'durable-replicas',
+  'network',
+  'crossings',
+  'conversation',
+  'chat',
+  'suspended',
+] as const;
+export type Row = (typeof rows)[number];
+
+interface SummaryRow {
+  readonly label: string;
+  /** The value of `ROWS` that measures it. */
+  readonly row: Row;
+  /** Matches the name of its measure, at any scale. */
+  readonly measure: RegExp;
+}
+
+/** The dozen rows with which the performance page opens. */
+export const summaryRows: readonly SummaryRow[] = [
+  { label: 'small tasks, in batches', row: 'batches', measure: /^batches of 100$/ },
+  { label: 'tasks with payloads of 10 KB', row: '10kb', measure: /^batches of 20, 10 KB each$/ },
+  { label: 'workflow steps', row: 'workflows', measure: /^workflows .* under way$/ },
+  { label: 'workflow steps, on three replicas', row: 'durable-replicas', measure: /^workflows .* replicas$/ },
+  {
+    label: 'requests to busy actors',
+    row: 'statecharts',
+    measure: /^requests to \d+ statecharts, .* under way$/,
+  },
+  {
+    label: 'requests to busy actors, on three replicas',
+    row: 'durable-replicas',
+    measure: /^requests .* replicas$/,
+  },
+  {
+    label: 'requests to actors too many to stay resident',
+    row: 'many-statecharts',
+    measure: /^requests to \d+ idle/,
+  },
+  { label: 'one task alone', row: 'latency', measure: /^one task alone.* median$/ },
+  { label: 'one request alone', row: 'statecharts', measure: /^one event alone.* median$/ },
+  {
+    label: 'one request alone, at 1 ms each way',
+    row: 'network',
+    measure: /^one event alone.* each way, with \d+ agents$/,
+  },
+  {
+    label: 'five steps alone, at 1 ms each way',
+    row: 'network',
+    measure: /^one such workflow.* each way, with \d+ agents$/,
+  },
+  { label: 'replacing a killed leader', row: 'fail-over', measure: /^leader killed.* median/ },
+];
