@@ -27,3 +27,19 @@ test.skipIf(release === null)('an older leader refuses a bulk deletion, and canc
       });
   expect(await task.status()).toBe('pending');
 });
+
+test.skipIf(release === null)(
+  'it also refuses the summaries, and a bulk change by step or version',
+  async () => {
+    const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
+    const address = { servers: server().url, fleet: 'summaries', log: silentLog };
+    const leader = await old.joinFleet({ ...address, id: 'old' });
+    onTestFinished(() => leader.leave());
+    const fleet = await current.connectFleet(address);
+    onTestFinished(() => fleet.close());
+    await expect(fleet.type('idle')).rejects.toThrow(/upgrade/);
+    await expect(fleet.storage()).rejects.toThrow(/upgrade/);
+    await expect(fleet.cancelMany({ type: 'idle', step: 'pay' })).rejects.toThrow(/step/);
+    await expect(fleet.cancelMany({ type: 'idle', onVersion: 1 })).rejects.toThrow(/onVersion/);
+  },
+);

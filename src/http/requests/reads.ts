@@ -6,6 +6,7 @@ import type { FastifyRequest } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import {
   look,
+  needsDetails,
   type ReadReplica,
   type QueryName,
   type NamedQueries,
@@ -74,6 +75,11 @@ export function readsOf(parts: {
     async show({ request, reply }, wanted) {
       const when = whenOf(request.query);
       if (when === null) {
+        if (
+          wanted.look === 'type' ||
+          (wanted.look === 'tasks' && needsDetails(wanted.asked as NamedQueries['tasks']['asked']))
+        )
+          await readReplica.untilDetailed();
         const { queries } = readReplica;
         const { asOf, seen } = await queries.cold.completed(() => ({
           asOf: readReplica.asOf,

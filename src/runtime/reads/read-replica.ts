@@ -40,6 +40,7 @@ export interface ReadReplicaOptions {
 }
 
 const MEASURE_RETRY_MS = 500;
+const DETAILS_POLL_MS = 50;
 /** How often ledger faults reported by agents are checked for logging. */
 const HEED_MS = 1_000;
 /** Maximum news items kept for one election. */
@@ -213,6 +214,12 @@ export class ReadReplica {
     if (leader === null || !this.hasLeader) return undefined;
     const heartbeat = this.roster.get(leader.id);
     return heartbeat?.incarnation === leader.incarnation ? heartbeat : undefined;
+  }
+
+  /** Resolves once steps and versions are indexed. A query that came sooner would do the rest at once, and block every other request. */
+  async untilDetailed(): Promise<void> {
+    while (this.#indexing.isSet || this.#indexingDetails.isSet)
+      await new Promise<void>((resolve) => this.#options.clock.setTimeout(resolve, DETAILS_POLL_MS));
   }
 
   /** What uses the storage. Other reads are answered while it is measured. */
