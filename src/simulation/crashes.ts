@@ -11,6 +11,8 @@ export interface CrashesOptions {
   readonly hosts: SimulatedHosts;
   /** Probability of a crash after each entry that records progress. */
   readonly rate: number;
+  /** Whether the test's `joinFleet` for this agent is still pending. After a crash it would never settle. */
+  readonly isJoining: (options: JoinOptions) => boolean;
   readonly join: (options: JoinOptions) => Promise<unknown>;
 }
 
@@ -46,12 +48,12 @@ export class Crashes {
   }
 
   #strike(fleet: string): void {
-    const { world, hosts, join } = this.#options;
+    const { world, hosts, join, isJoining } = this.#options;
     const victim = this.#choose(hosts.inFleet(fleet).filter(({ host }) => host.isAlive));
     const over = (): void => {
       this.#isUnderWay = false;
     };
-    if (victim === undefined) {
+    if (victim === undefined || isJoining(victim.options)) {
       over();
       return;
     }

@@ -106,7 +106,15 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   const hosts = new SimulatedHosts(world);
   const idle = new FleetIdlePolicy(world, hosts, skipsIdleTime);
   world.idlePolicy = idle;
-  const crashes = new Crashes({ world, hosts, rate, join: (joining) => join(joining, plainAwait) });
+  const pendingJoins = new Set<JoinOptions>();
+  const isJoining = (joining: JoinOptions): boolean => pendingJoins.has(joining);
+  const crashes = new Crashes({
+    world,
+    hosts,
+    rate,
+    isJoining,
+    join: (joining) => join(joining, plainAwait),
+  });
   const historyOf = checkedHistories(world, (fleet, events) => {
     idle.hasLongWaits ||= events.some(({ type }) => type === 'task.suspended' || type === 'schedule.set');
     crashes.stored(fleet, events);
@@ -114,7 +122,8 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   const join = (joining: JoinOptions, waiting: Awaiter): Promise<Agent> => {
     historyOf(joining.fleet ?? DEFAULT_FLEET);
     idle.fleets.add(joining.fleet ?? DEFAULT_FLEET);
-    return joinOn({ world, hosts, wait: waiting }, joining);
+    pendingJoins.add(joining);
+    return joinOn({ world, hosts, wait: waiting }, joining).finally(() => pendingJoins.delete(joining));
   };
   let clients = 0;
   return {
