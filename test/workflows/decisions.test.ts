@@ -6,7 +6,10 @@ import { recordOf } from '../../src/wire/encoding/entry.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
 /** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`. */
-async function deployed(work, { beforeMs = HOUR, messages = [], formatMax = FORMAT_LATEST } = {}) {
+async function deployed(
+  work,
+  { beforeMs = HOUR, messages = [], formatMax = FORMAT_LATEST, ...settings } = {},
+) {
   const effects = [];
   let isNew = false;
   const simulation = await stage(
@@ -20,8 +23,9 @@ async function deployed(work, { beforeMs = HOUR, messages = [], formatMax = FORM
         return result;
       },
     },
-    { settings: { formatMax } },
+    { settings: { formatMax, ...settings } },
   );
+  if ('formatDelayMs' in settings) await simulation.pass(2_000);
   const statuses = [];
   simulation.world.ledger(DEFAULT_FLEET).stream.consume(1, {
     hear: ({ sequence, data }) => {
@@ -116,6 +120,39 @@ test('a loser keeps its place when a deployment removes a step from its middle',
     return act(`book-${await Promise.race([slow, act('b', 1_000)])}`);
   });
   expect(result).toBe('book-b');
+});
+
+describe('a step that a crash has cut off', () => {
+  const afterCrash = async (work) => {
+    const run = await deployed(work, { beforeMs: 2_000, formatDelayMs: 1 });
+    run.hostOf('ada').crash();
+    await run.worker('bob');
+    return run.finish();
+  };
+
+  test('is not taken for the one that a deployment has added, and so wins no decided race', async () => {
+    const { result, effects } = await afterCrash(async ({ act, isNew }) => {
+      const race = Promise.race([act('slowest', 9_000), act('slow', 2_500), act('quick', 500)]);
+      const other = async () => (isNew && (await act('added', 7_000)), act('other', 100));
+      const [winner] = await Promise.all([race, other()]);
+      return act(`book-${winner}`);
+    });
+    expect([result, effects.filter((each) => each.startsWith('book'))]).toEqual([
+      'book-quick',
+      ['book-quick'],
+    ]);
+  });
+
+  test('goes on in a smaller pool', async () => {
+    const { status } = await afterCrash(async ({ act, isNew }) => {
+      const items = Object.entries({ resize: 100, upload: 5_000, tag: 0, index: 400 });
+      const worker = async () => {
+        for (let item = items.shift(); item !== undefined; item = items.shift()) await act(...item);
+      };
+      await Promise.all([act('older', 300), ...Array.from({ length: isNew ? 1 : 3 }, worker)]);
+    });
+    expect(status).toBe('completed');
+  });
 });
 
 describe('a plain timer', () => {

@@ -180,7 +180,11 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
   if (tooNew !== null) return tooNew;
   if (children.some(({ cancellable }) => cancellable === 'awaited'))
     return requireFormat(context, formatFor.awaitedChildren, 'a child that a cleanup waits for');
-  if (values.some(({ journal }) => (journal?.isUnprompted ?? journal?.isAdded) === true))
+  if (
+    values.some(
+      ({ journal }) => (journal?.isUnprompted ?? journal?.isAdded ?? journal?.alsoBeside) !== undefined,
+    )
+  )
     return requireFormat(context, formatFor.stepOrigins, 'a workflow that records what led to its steps');
   const later = laterFields.find(({ field }) => changes[field] !== undefined);
   if (later !== undefined) return requireFormat(context, later.format, `a report with ${later.field}`);

@@ -341,12 +341,13 @@ function countLarge(totals: Totals, stored: StoredValue | NoValue, sign: Sign, s
 
 export function journalBytes(journal: JournalEntry | undefined): number {
   if (journal === undefined) return 0;
-  const { of, beside, message, errors } = journal;
+  const { of, beside, alsoBeside, message, errors } = journal;
   const read = message === undefined ? 0 : bytesInSnapshot.message + valueBytes(message.type);
   return (
     bytesInSnapshot.journal +
     valueBytes(of) +
     valueBytes(beside) +
+    (alsoBeside === undefined ? 0 : valueBytes({ alsoBeside })) +
     read +
     (errors === undefined ? 0 : valueBytes(errors))
   );

@@ -52,6 +52,8 @@ export interface JournalEntry {
   readonly tries?: number;
   /** The oldest step that was still running at this end. */
   readonly beside?: string;
+  /** Digests of the names of further steps that were running, unless an earlier record of the attempt lists them. Format 5. */
+  readonly alsoBeside?: string;
   /** The step ran inside the one that `of` names, or the value was saved inside a step. */
   readonly isInner?: true;
   /** Plain I/O or a timer led to the work while other work was open. Format 5. */

@@ -76,6 +76,7 @@ const journalFields = {
   startedAt: Type.Optional(Elapsed),
   tries: Type.Optional(Count),
   beside: Type.Optional(Label),
+  alsoBeside: Type.Optional(Label),
   isInner: Type.Optional(Type.Literal(true)),
   isUnprompted: Type.Optional(Type.Literal(true)),
   isAdded: Type.Optional(Type.Literal(true)),

@@ -45,6 +45,14 @@ export class Divergence {
     return rivals.length > 0 && !rivals.some(({ isUnprompted }) => isUnprompted);
   }
 
+  /** Whether an overtaking is unconfirmed, and none of its rivals had ended before this order. */
+  precedesRivals(order: number): boolean {
+    return (
+      this.isUnconfirmed &&
+      this.#unconfirmed.every(({ rivals }) => rivals.every((each) => each.order >= order))
+    );
+  }
+
   overtook(overtaking: Overtaking): void {
     if (overtaking.rivals.length > 0) this.#unconfirmed.push(overtaking);
     for (const rival of overtaking.rivals) this.#overtaken.set(rival, overtaking.by);

@@ -6,6 +6,7 @@ import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { StepRecords } from './records.ts';
+import { stepDigestOf, stepDigestsIn } from './step-digests.ts';
 
 export interface Interval {
   readonly after: number;
@@ -37,9 +38,9 @@ export class History {
   unclaimed = 0;
   /** The unclaimed entries that have no end. */
   readonly unclaimedOpen = new Set<RecordedWork>();
-  /** Steps that were running when another record was written. If such a step has no end, its attempt was cut off. */
-  readonly begunSteps = new Set<string>();
   readonly hasOpenWaits: boolean = false;
+  /** Steps that were running when another record was written, by name and by digest, with the lowest order of such a record. */
+  readonly #begun = { names: new Map<string, number>(), digests: new Map<string, number>() };
   readonly #byName = new Map<string, RecordedWork>();
   /** Sorted by order. Those that are done are removed from the back. */
   readonly #ends: RecordedWork[] = [];
@@ -55,8 +56,11 @@ export class History {
       const { kind, journal } = entry.saved;
       this.#byName.set(name, entry);
       // A step that ran only beside added work may itself be added.
-      if (journal?.beside !== undefined && records.supplemented(name).isAdded !== true)
-        this.begunSteps.add(journal.beside);
+      if (journal?.beside !== undefined && records.supplemented(name).isAdded !== true) {
+        keepLowest(this.#begun.names, journal.beside, entry.order);
+        for (const digest of stepDigestsIn(journal.alsoBeside ?? ''))
+          keepLowest(this.#begun.digests, digest, entry.order);
+      }
       if (entry.state === 'done') continue;
       this.unclaimed += 1;
       if (entry.order === Infinity) this.unclaimedOpen.add(entry);
@@ -71,6 +75,14 @@ export class History {
       entry.cause = byOrder.get(entry.after);
       if (!entry.isUnprompted) entry.cause?.followers.push(entry);
     }
+  }
+
+  /** The order of the first end during which this step is known to have run. If such a step has no end, its attempt was cut off. */
+  begunBy(step: string): number | undefined {
+    const { names, digests } = this.#begun;
+    const named = names.get(step);
+    const listed = digests.size === 0 ? undefined : digests.get(stepDigestOf(step));
+    return listed === undefined ? named : Math.min(listed, named ?? listed);
   }
 
   /** The highest order that has yet to be delivered, or null. */
@@ -145,6 +157,10 @@ export class History {
     }
     return found;
   }
+}
+
+function keepLowest(orders: Map<string, number>, key: string, order: number): void {
+  orders.set(key, Math.min(order, orders.get(key) ?? order));
 }
 
 /** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */

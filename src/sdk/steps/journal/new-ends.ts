@@ -7,6 +7,7 @@ import type { OpenWork } from './open-work.ts';
 import type { End, Operation } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { Place, Recorder } from './recorder.ts';
+import { LISTED_STEPS_MAX } from './step-digests.ts';
 
 interface FinishedEnd {
   readonly operation: Operation;
@@ -36,6 +37,8 @@ export class NewEnds {
   readonly #ordered: OrderedEnd[] = [];
   /** The steps that have no order yet, oldest first. */
   readonly #steps = new Set<Operation>();
+  /** The steps that began beside an older one, and that no record has listed yet. Some may have ended. */
+  readonly #unlisted: Operation[] = [];
 
   constructor(parts: Parts, onStored: () => void) {
     this.#parts = parts;
@@ -54,7 +57,9 @@ export class NewEnds {
 
   begun(operation: Operation): void {
     if (operation.isUnprompted) operation.beside = this.#oldestStep(operation);
-    if (operation.kind === 'step') this.#steps.add(operation);
+    if (operation.kind !== 'step') return;
+    if (this.#steps.size > 0) this.#unlisted.push(operation);
+    this.#steps.add(operation);
   }
 
   closed(operation: Operation): void {
@@ -86,6 +91,7 @@ export class NewEnds {
       at,
       order: recorder.nextOrder(),
       beside: this.#oldestStep(operation),
+      others: this.#unlistedSteps(end.stored !== 'ifHandled' && end.record !== null && !operation.isAdded),
       isAlone: work.operations.size === 1 && operation.scope === null,
       isStored: !isResult,
     };
@@ -123,6 +129,18 @@ export class NewEnds {
     return this.#steps.size === 0
       ? this.#parts.failures.oldestUnstored(scope)
       : this.#steps.values().next().value?.name;
+  }
+
+  /**
+   * A step that a crash cuts off has no record, just like one that a deployment adds, but only an added one may overtake recorded ends.
+   * So records list the running steps. `isLasting`: a replay is certain to find this list, so no later record need repeat it.
+   */
+  #unlistedSteps(isLasting: boolean): string[] {
+    const listed: Operation[] = [];
+    for (let step; listed.length < LISTED_STEPS_MAX && (step = this.#unlisted.pop()) !== undefined;)
+      if (this.#steps.has(step) && !step.isAdded) listed.push(step);
+    if (!isLasting) this.#unlisted.push(...listed);
+    return listed.map(({ name }) => name);
   }
 
   #record(ordered: OrderedEnd, { record, changes, bytes, stored, writer }: End): void {

@@ -12,6 +12,7 @@ import type { StepNames } from './names.ts';
 import { supplementName, type StepRecords, type Supplement } from './records.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
+import { stepDigestOf } from './step-digests.ts';
 
 /** An end's place in the task's history. */
 export interface Place {
@@ -19,6 +20,8 @@ export interface Place {
   /** Ledger time. */
   readonly at: number;
   readonly beside: string | undefined;
+  /** The names of further running steps. */
+  readonly others: readonly string[];
   /** No other work was open. */
   readonly isAlone: boolean;
 }
@@ -97,7 +100,7 @@ export class Recorder {
   ended(
     operation: Operation,
     { value, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
-    { order, at, beside, isAlone }: Place,
+    { order, at, beside, others, isAlone }: Place,
   ): Value {
     const { name, kind, use, startedAt } = operation;
     const tookMs = Math.max(0, at - startedAt);
@@ -112,9 +115,11 @@ export class Recorder {
       this.#rowOrder = order;
       return record;
     }
+    const canList = others.length > 0 && this.#attempt.format >= formatFor.stepOrigins;
+    const alsoBeside = canList ? others.map(stepDigestOf).join('') : undefined;
     const journal = Object.assign(
       this.#entry(operation),
-      given({ order, beside, message, tries, mark, hasErrors }),
+      given({ order, beside, alsoBeside, message, tries, mark, hasErrors }),
     );
     return this.#noted(
       operation,

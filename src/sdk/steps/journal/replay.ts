@@ -103,7 +103,7 @@ export class Replay {
     const isEnd = operation.state === 'replaying';
     const entry = this.history.claim(name, isEnd ? 'claimed' : 'done');
     if (operation.isAdded) this.#added.add(operation, this.position);
-    if (!isEnd) this.#hasMetCutOff ||= this.history.begunSteps.has(operation.name);
+    if (!isEnd) this.#hasMetCutOff ||= this.history.begunBy(operation.name) !== undefined;
     if (entry === undefined) return null;
     const prompt = !isPrompted ? 'none' : this.#added.latest === undefined ? 'end' : 'added';
     this.divergence.beganRecorded(entry, prompt);
@@ -128,11 +128,14 @@ export class Replay {
       !this.#added.hasWait &&
       isSameItem(this.#lastName, operation.name) &&
       this.history.ranInSeveralBranches(operation.name);
-    if (!isPoolWork) this.divergence.beganNew();
+    const begunBy = this.history.begunBy(operation.name);
+    // A step that was already running when the overtaken work ended cannot depend on which came first.
+    const isEarlier = begunBy !== undefined && operation.use === 1 && this.divergence.precedesRivals(begunBy);
+    if (!isPoolWork && !isEarlier) this.divergence.beganNew();
     if (!this.isBehind(operation.startedAt)) return;
-    const isCutOff = this.history.begunSteps.has(operation.name);
+    const isCutOff = begunBy !== undefined;
     this.#hasMetCutOff ||= isCutOff;
-    // Records name only the oldest running step, so any step that begins after that one may have been running too.
+    // Records need not list every running step, so any step that begins after a listed one may have been running too.
     if (this.#hasMetCutOff && operation.kind === 'step') this.#repeated.add(operation);
     else {
       operation.isAdded = true;
