@@ -420,6 +420,12 @@ test('fleet.named', async () => {
   expect([isStarted, await nightly.result()]).toEqual([true, { found: 4 }]);
 });
 
+test('fleet.tries', async () => {
+  const task = await fleet.submit(scan, { path: '/etc' });
+  await task.result();
+  expect((await fleet.tries(task.id)).tries).toMatchObject([{ number: 1, status: 'completed', error: null }]);
+});
+
 test('fleet.workflow', async () => {
   const task = await fleet.submit(scan, { path: '/etc' }, { delayMs: 60_000 });
   await task.send({ type: 'hint' });

@@ -77,7 +77,15 @@ const serverFunctions = [
 ];
 
 /** Of `conclave/machines`. Their examples are in the guide. */
-const machineFunctions = ['defineMachine', 'fromTask', 'fromVote', 'named', 'eventTime', 'fromSnapshot'];
+const machineFunctions = [
+  'defineMachine',
+  'fromTask',
+  'fromVote',
+  'named',
+  'eventTime',
+  'tagTask',
+  'fromSnapshot',
+];
 
 /** Tables of fields. Each lists an interface, followed by the interfaces whose fields it inherits. */
 const given: readonly (readonly [heading: string, about: string, ...interfaces: string[]])[] = [

@@ -87,6 +87,8 @@ export type {
   RestartPiece,
   ValuePiece,
 } from './runtime/output/pieces.ts';
+export type { TaskTry } from './domain/workflows/tries.ts';
+export type { TaskTries, TriesOptions } from './sdk/fleet/tries.ts';
 export type { BulkOptions, BulkResult, TaskSelection } from './sdk/fleet/bulk.ts';
 export type {
   CancelOptions,

@@ -21,6 +21,7 @@ import { addLowerVersion } from './commands/lower-version.ts';
 import { addMcp } from './commands/mcp.ts';
 import { addOpen } from './commands/open.ts';
 import { addOutput } from './commands/output.ts';
+import { addTries } from './commands/tries.ts';
 import { addAdminCommands } from './commands/admin.ts';
 import { addProposal, addProposals } from './commands/proposals.ts';
 import { addPropose } from './commands/propose.ts';
@@ -75,7 +76,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   outcomeWaits: { omitted: '`submit --wait` uses it' },
   instanceWaits: { omitted: '`send` and `snapshot` use it' },
   send: ['Tasks:', addSend],
-  workflow: { omitted: '`task` shows the steps and messages' },
+  workflow: ['Tasks:', addTries],
   instancePoll: ['Tasks:', addSnapshot],
   instanceHistory: { omitted: '`history` shows it for an instance' },
   schedule: ['Tasks:', addSchedule],

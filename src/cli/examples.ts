@@ -36,6 +36,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   storage: ['conclave storage'],
   task: ['conclave task 01M8343JPDZWZFWX0000000000'],
   output: ['conclave output 01M8343JPDZWZFWX0000000000 --follow'],
+  tries: ['conclave tries order-17 --step charge'],
   send: [
     'conclave send 01M8343JPDZWZFWX0000000000 --message \'{"type":"closed"}\'',
     'conclave send --type triage --name host-7 --message @alert.json --or-start \'"host-7"\'',

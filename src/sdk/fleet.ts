@@ -59,6 +59,7 @@ import type { TypeSummary } from '../wire/views/type-summary.ts';
 import { summariseStorage, summariseType, type TypeSummaryOptions } from './fleet/summaries.ts';
 import type { TypesView } from '../wire/views/task-types.ts';
 import { listFailures, listTypes, type FailureFilter, type TypeFilter } from './fleet/failures.ts';
+import { readTries, type TaskTries, type TriesOptions } from './fleet/tries.ts';
 import { setLimit } from './fleet/limits.ts';
 import type { ScheduleView } from '../wire/messages/schedules.ts';
 import {
@@ -195,6 +196,11 @@ export class Fleet {
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */
   workflow(id: string, options: WorkflowOptions = {}): Promise<Workflow> {
     return readWorkflow(this.#session, { id }, options);
+  }
+
+  /** Lists the tries of a task's steps, or the attempts of a plain task, each with its error and log lines. Throws `NOT_FOUND`. */
+  tries(id: string, options: TriesOptions = {}): Promise<TaskTries> {
+    return readTries(this.#session, id, options);
   }
 
   /**

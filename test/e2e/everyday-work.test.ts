@@ -78,7 +78,8 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     const { as_of: then } = await call<{ readonly as_of: { readonly sequence: number } }>(`tasks/${id}`);
     gates[1]?.open();
     await output.getByText('The final answer', { exact: true }).waitFor();
-    expect(await page.getByRole('group', { name: 'Log' }).textContent()).toContain('{"attempt":1}');
+    await page.getByRole('group', { name: 'Log of attempt 1' }).getByText('{"attempt":1}').waitFor();
+    await page.getByRole('list', { name: 'Tries' }).getByText('the connection was reset').waitFor();
     expect(await faultsOn(page)).toEqual([]);
     const past = await open(`?at=${then.sequence}#/tasks/${id}`);
     await past.getByText('Output is not shown').waitFor();

@@ -1,10 +1,11 @@
 /** A night in a shop, played on a real fleet: nested workflows, 300 instances of a chart of 40 states, and a job that fails. */
 import { assign, setup } from 'xstate';
-import { connectFleet, joinFleet, type Fleet, type Handler } from '../../src/index.ts';
+import { connectFleet, joinFleet, type Fleet, defineTask, type TryInfo } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { patientSettings } from '../support/patient-settings.ts';
+import type { AnyHandler } from '../../src/sdk/tasks/handler.ts';
 
 const HOUR_MS = 3_600_000;
 export const ORDERS = 300;
@@ -68,17 +69,20 @@ const order = defineMachine(
   }),
 );
 
-function handlersOf(ended: Promise<void>, memo: string): Record<string, Handler> {
+function handlersOf(ended: Promise<void>, memo: string): Record<string, AnyHandler> {
   const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
   return {
     bookCarrier: ({ payload }) => {
       if ((payload as { total: number }).total === 23) throw new Error('no carrier serves this address');
       return { carrier: 'DHL' };
     },
-    payout: async ({ payload }, { step, sleep, ask, log }) => {
+    payout: async ({ payload }, { step, sleep, ask, log, tag }) => {
       await step('load-invoices', () => pause(40).then(() => ({ invoices: 41, memo })));
-      const fetchRates = (info: object) =>
-        'attempt' in info && info.attempt === 3 ? 1.08 : Promise.reject(new Error('503'));
+      if (payload === 'asks') tag('invoice:4711');
+      const fetchRates = ({ attempt }: TryInfo) => {
+        log(`asking mirror ${attempt}`);
+        return attempt === 3 ? 1.08 : Promise.reject(new Error(attempt === 1 ? '503' : 'socket hang up'));
+      };
       await step('fetch-rates', fetchRates, { retries: 2, backoff: { firstMs: 20 } });
       await sleep('cool-off', 2_000);
       await step('convert', () => pause(60).then(() => 4_428));
@@ -120,11 +124,13 @@ export interface Night {
   close(): Promise<void>;
 }
 
-/** Resolves when every run has come to rest. `text` is a memo in a step's value, and the reason for which a payment is declined. */
+/** Resolves when every run has come to rest. `text` is a memo in a step's value, a tag, and the reason for which a payment is declined. */
 export async function playNight(servers: string, text = MARKUP): Promise<Night> {
   let end = (): void => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
-  const handlers = Object.entries(handlersOf(ended, text)).map(([type, handler]) => ({ type, handler }));
+  const handlers = Object.entries(handlersOf(ended, text)).map(([type, handler]) =>
+    defineTask(type).handle(handler),
+  );
   const common = { servers, log: silentLog, timeoutMs: PATIENCE_MS };
   const tasks = [order.handle(), ...handlers];
   const agent = await joinFleet({
@@ -142,8 +148,10 @@ export async function playNight(servers: string, text = MARKUP): Promise<Night> 
     ['payout', 'payout-us', 'hangs'],
     ['settlement', 'settlement-dec', null],
     ['restock', 'restock-1', null],
-  ] as const)
-    ids[name] = (await client.submit({ type, name, payload, maxRetries: 0 })).id;
+  ] as const) {
+    const tags = type === 'settlement' ? ['customer:Müller GmbH', text] : [];
+    ids[name] = (await client.submit({ type, name, payload, tags, maxRetries: 0 })).id;
+  }
   await client.schedule('nightly-report', { cron: '0 2 * * *', task: { type: 'report', maxRetries: 0 } });
   ids['nightly-report'] = (await client.runSchedule('nightly-report')).id;
 

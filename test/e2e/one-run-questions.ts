@@ -17,10 +17,10 @@ const labelsOn = (page: Page): Promise<string[]> => page.locator('.what > b').al
 const namesOn = (page: Page, tone: string): Promise<string[]> =>
   page.locator(`.chart .leaf${tone} .name`).allTextContents();
 
-/** Defines the tests. The last two change the fleet: they retry `payout-eu`, and add a run that fails. */
-export function askAboutOneRun({ open, fleet, join }: Visitor, night: () => Night): void {
+/** Defines the tests. The last three change the fleet: they retry `payout-eu`, and add runs that fail. */
+export function askAboutOneRun({ open, fleet, join, call }: Visitor, night: () => Night): void {
   /** Types the run's name into Find. Choosing it is the first click, and `click` counts the others. */
-  async function ask(name: string) {
+  async function ask(name: string, isRun = true) {
     const page = await open('#/overview');
     await page.locator('main h1').first().waitFor({ state: 'attached' });
     let clicks = 0;
@@ -36,7 +36,7 @@ export function askAboutOneRun({ open, fleet, join }: Visitor, night: () => Nigh
         .getByText(new RegExp(`${name}$`))
         .first(),
     );
-    await page.getByRole('group', { name: 'Timeline' }).waitFor();
+    if (isRun) await page.getByRole('group', { name: 'Timeline' }).waitFor();
     return { page, click };
   }
 
@@ -84,6 +84,42 @@ export function askAboutOneRun({ open, fleet, join }: Visitor, night: () => Nigh
     await page.getByRole('complementary').getByText(MARKUP).waitFor();
     expect(await page.locator('main img').count()).toBe(0);
     expect(await faultsOn(page)).toEqual([]);
+  });
+
+  test('what happened in each try?', async () => {
+    const { page, click } = await ask('payout-eu');
+    await click(rowOf(page, 'fetch-rates').getByText('fetch-rates'));
+    await expect
+      .poll(() => page.getByRole('list', { name: 'Tries' }).getByRole('listitem').allTextContents())
+      .toEqual([
+        expect.stringMatching(/^Try 1 failed.*503asking mirror 1$/),
+        expect.stringMatching(/^Try 2 failed.*socket hang upasking mirror 2$/),
+        expect.stringMatching(/^Try 3 completed.*asking mirror 3$/),
+      ]);
+    await click(page.getByRole('button', { name: 'Rows of fetch-rates' }));
+    await rowOf(page, 'try 2').getByText('socket hang up').waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    expect(await command('tries', 'payout-eu')).toMatch(
+      /^fetch-rates, try 2: failed.*\n {2}log: asking mirror 2\n {2}error: socket hang up$/m,
+    );
+    expect(await call(`tasks/${night().ids['payout-eu']}/tries?step=transfer`)).toMatchObject({
+      tries: [{ status: 'failed', error: 'amount must be positive', log: ['calling the bank'] }],
+    });
+  });
+
+  test('which runs belong to this invoice, and to its customer?', async () => {
+    const { page, click } = await ask('invoice:4711', false);
+    const types = page.locator('td[data-area=type]');
+    await expect.poll(() => types.allTextContents()).toEqual(['payout']);
+    await click(page.locator('td[data-area=status]'));
+    await page.getByRole('link', { name: MARKUP }).waitFor();
+    expect(await page.locator('main img').count()).toBe(0);
+    await click(page.getByRole('link', { name: 'customer:Müller GmbH' }));
+    await expect
+      .poll(async () => (await types.allTextContents()).sort())
+      .toEqual(['payout', 'payout', 'region', 'region', 'settlement']);
+    expect(await page.getByPlaceholder('Any tag').inputValue()).toBe('customer:Müller GmbH');
+    expect(JSON.parse(await command('tasks', '--tag', 'customer:Müller GmbH', '--json')).total).toBe(5);
   });
 
   test('why is it stuck? a grandchild waits for two people', async () => {
@@ -156,11 +192,15 @@ export function askAboutOneRun({ open, fleet, join }: Visitor, night: () => Nigh
     expect(Math.max(...sizes)).toBeLessThan(60_000);
   });
 
-  test('on a phone nothing scrolls sideways', async () => {
+  test('on a phone nothing scrolls sideways, and the time line is folded', async () => {
     const page = await open(`#/tasks/${night().ids['settlement-dec']}`, phone);
     await rowOf(page, 'sum-up').waitFor();
     expect(await page.evaluate('wide()')).toEqual([]);
     expect(await faultsOn(page)).toEqual([]);
+    const track = page.locator('.rail .track');
+    expect(await track.isVisible()).toBe(false);
+    await page.getByRole('button', { name: 'Timeline' }).click();
+    await track.waitFor();
     await rowOf(page, 'close-books').getByText('close-books').click();
     await page.getByRole('complementary').getByRole('button', { name: 'Retry from this step' }).waitFor();
     expect(await faultsOn(page)).toEqual([]);
@@ -173,13 +213,50 @@ export function askAboutOneRun({ open, fleet, join }: Visitor, night: () => Nigh
     const before = await savedAt();
     const { page, click } = await ask('payout-eu');
     await click(page.getByRole('button', { name: 'Retry from this step: cool-off' }));
+    await page.getByRole('alertdialog').getByText('Can run again: cool-off, convert').waitFor();
     await click(page.getByRole('alertdialog').getByRole('button', { name: 'Retry' }));
-    await expect.poll(() => rowOf(page, 'transfer').count()).toBe(2);
+    await rowOf(page, 'try 2').getByText('amount must be positive').waitFor();
     const after = await savedAt();
     expect([...before.keys()].filter((name) => before.get(name) !== after.get(name))).toEqual([
       'cool-off',
       'convert',
     ]);
+  });
+
+  test('no retry books the carrier of a refunded order without naming the refund', async () => {
+    const tasks = {
+      sale: async (_task, { step, start, call: child }) => {
+        await step('charge', () => 'paid');
+        await start('receipt', { type: 'receipt' });
+        await child('ship', { type: 'carrier', maxRetries: 0 }).catch(async (error) => {
+          await step('refund', () => 'refunded');
+          throw error;
+        });
+      },
+      carrier: (_task, { step }) => step('book', () => Promise.reject(new Error('no truck'))),
+    };
+    await join({ id: 'seller', tasks });
+    await (await night().client.submit({ type: 'sale', name: 'sale-5' })).outcome();
+    const { page } = await ask('sale-5');
+    const first = page.locator('.restarts button').first();
+    await expect.poll(() => first.textContent()).toBe('Retry sale-5 from ship');
+    const decline = async (button: Locator): Promise<void> => {
+      await button.click();
+      await page.getByRole('alertdialog').getByText('sale-5 has run refund').waitFor();
+      await page.getByRole('button', { name: 'Leave it' }).click();
+      await page.locator('dialog.ask').waitFor({ state: 'detached' });
+    };
+    await decline(first);
+    await decline(page.getByRole('button', { name: 'Retry from this step: book' }));
+    await page.getByRole('link', { name: 'carrier', exact: true }).click();
+    await decline(page.getByRole('button', { name: 'Retry', exact: true }));
+    expect((await night().client.tasks({ type: 'carrier' })).tasks).toMatchObject([
+      { attempt: 1, status: 'failed' },
+    ]);
+
+    await page.getByRole('link', { name: 'Open the parent' }).click();
+    await page.getByRole('link', { name: 'Open the task of receipt' }).click();
+    await page.getByRole('complementary', { name: 'receipt' }).waitFor();
   });
 
   test('a run of 5,000 steps opens at its failure, and scrolls', async () => {

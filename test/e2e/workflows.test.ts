@@ -70,11 +70,11 @@ describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
     const steps = page.getByRole('group', { name: 'Timeline' });
     await steps.getByText('limit', { exact: true }).waitFor();
     const names = await steps.locator('.what b').allTextContents();
-    expect(names).toEqual(['saga', 'charge', 'ship', 'refund', 'answer', 'limit']);
+    expect(names).toEqual(['saga', 'charge', 'ship', 'try 1', 'try 2', 'try 3', 'refund', 'answer', 'limit']);
     await steps.getByText('3 tries: 503 from the "carrier"').waitFor();
     await steps.getByText('ship', { exact: true }).click();
-    const tries = page.getByRole('complementary').locator('section', { hasText: 'Earlier tries' });
-    await expect.poll(() => tries.getByText('503 from').count()).toBe(2);
+    const tries = page.getByRole('list', { name: 'Tries' });
+    await expect.poll(() => tries.getByText('503 from').count()).toBe(3);
   });
 
   test('names the step that is running', async () => {

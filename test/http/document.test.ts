@@ -94,6 +94,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /coordination/tasks/{task_id}/history',
     'GET /coordination/tasks/{task_id}/output',
     'GET /coordination/tasks/{task_id}/snapshots',
+    'GET /coordination/tasks/{task_id}/tries',
     'GET /coordination/tasks/{task_id}/turns',
     'GET /coordination/tasks/{task_id}/workflow',
     'GET /coordination/types',

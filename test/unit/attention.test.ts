@@ -39,6 +39,25 @@ test('names the types that failed in the last day, the latest first', () => {
   expect(attention()).toEqual([]);
 });
 
+test('counts the tasks of the error that it shows, and puts the failures that a parent has survived last', () => {
+  const { fleet, attention } = stageOf();
+  const fail = (id, message) => {
+    fleet.wait(MINUTE_MS);
+    fleet.report(id, { kind: 'failed', error: { message }, isFinal: true });
+  };
+  for (const message of ['declined', 'declined', 'no address'])
+    fail(fleet.running('a', { type: 'order' }), message);
+  const parent = fleet.running('a', { type: 'order' });
+  fleet.emit({ type: 'task.saved', id: parent, attempt: 1 });
+  for (const key of ['a', 'b', 'c'])
+    fail(fleet.running('a', { type: 'quote', parent: { id: parent, key, level: 1 } }), 'busy');
+  expect(attention()).toMatchObject([
+    { text: '2 tasks of `order` failed', detail: 'declined' },
+    { text: '1 task of `order` failed', detail: 'no address' },
+    { text: '3 tasks of `quote` failed', detail: 'busy' },
+  ]);
+});
+
 test('a run is stuck after an hour without a timer, unless many of its type rest in that state', () => {
   const { fleet, instance, attention } = stageOf();
   const id = instance('order-17', 'paying');

@@ -89,7 +89,7 @@ function stepsText(task: TaskView, { saved }: Workflow, now: number): Printable[
   return [table, ...omitted(steps.length - rows.length, 'earlier')];
 }
 
-function triesText({ saved }: Workflow, now: number): Printable[] {
+function triesText({ id, saved }: Workflow, now: number): Printable[] {
   // A stored failure repeats the errors in the record of its step's tries.
   const all = saved.flatMap(({ name, kind, errors = [] }) =>
     kind === 'failure' ? [] : errors.map((each) => ({ name, ...each })),
@@ -105,6 +105,7 @@ function triesText({ saved }: Workflow, now: number): Printable[] {
   return [
     tableOf(['earlier try of', 'failed', 'error'], rows),
     ...omitted(all.length - rows.length, 'earlier'),
+    `\`conclave tries ${id}\` has their log lines`,
   ];
 }
 

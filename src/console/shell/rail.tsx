@@ -1,5 +1,5 @@
 /** The time rail: notable events, ledger activity and leaders over time. Moving its handle shows the fleet at that moment. */
-import { useMemo, useRef } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { offsetText } from '../../lib/parse/local-time.ts';
 import { Icon } from '../parts/icon.tsx';
 import { clock, count, duration, zone } from '../parts/wording.ts';
@@ -24,13 +24,22 @@ export function Rail() {
   const isLatest = frame.value === null || frame.value.to > ledgerNow.value - spanMs.value / 4;
   const end = frame.value?.to ?? ledgerNow.peek();
   const offset = useMemo(() => offsetText(end, zone), [end]);
+  // Only a phone folds it. The past always shows it, since it has the way back.
+  const [isUnfolded, setUnfolded] = useState(false);
+  const isPresent = at.value === null;
   return (
     <footer
-      class="rail"
+      class={isPresent && !isUnfolded ? 'rail folded' : 'rail'}
       aria-label="Timeline"
       // Prevent native link dragging: "Live" turns into a link under the handle as soon as it moves.
       onDragStart={(event) => event.preventDefault()}
     >
+      {isPresent && (
+        <button class="button plain fold" aria-expanded={isUnfolded} onClick={() => setUnfolded(!isUnfolded)}>
+          <Icon of="on" />
+          <span class={isUnfolded ? 'sr' : undefined}>Timeline</span>
+        </button>
+      )}
       <div class="span">
         <select
           class="button plain"

@@ -16,7 +16,7 @@ interface Valued {
   readonly preview?: { readonly text: string };
 }
 
-interface Saved extends Valued {
+export interface Saved extends Valued {
   readonly name: string;
   readonly kind: string | null;
   readonly at: number;
@@ -221,7 +221,7 @@ function summaryOf(saved: Saved, kind: string, isOpen: boolean): string {
 }
 
 /** A stored error's message comes early in its record, so a preview has its beginning. */
-function failureLine(line: string): string {
+export function failureLine(line: string): string {
   const text = /"message":"((?:[^"\\\p{Cc}]|\\u[\da-f]{4}|\\["\\/bfnrt])*)/u.exec(line)?.[1];
   return text === undefined ? line : (JSON.parse(`"${text}"`) as string);
 }

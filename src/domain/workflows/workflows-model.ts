@@ -65,7 +65,7 @@ export interface JournalEntry {
   /** Why the work has no result. */
   readonly mark?: JournalMark;
   /** The latest tries that failed and were followed by another, oldest first. An event has only the new ones. Format 5. */
-  readonly errors?: readonly { readonly at: number; readonly message: string }[];
+  readonly errors?: readonly FailedTry[];
 }
 
 /**
@@ -236,3 +236,11 @@ export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
     orphans: orderedSet(),
   },
 });
+
+/** A try of a step that another has followed. Its log lines have the same `number` and `startedAt`. Times are ledger times. */
+export interface FailedTry {
+  readonly at: number;
+  readonly message: string;
+  readonly number?: number;
+  readonly startedAt?: number;
+}

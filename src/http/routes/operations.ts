@@ -16,6 +16,7 @@ import { addLowerVersion } from './versions.ts';
 import { addRequests, addSend, addWorkflow } from './workflows.ts';
 import { addScheduleRun, addSchedules, addSetSchedule, addUnschedule } from './schedules.ts';
 import { addInstanceHistory } from './instance-history.ts';
+import { addTries } from './tries.ts';
 import { addStorage, addType } from './summaries.ts';
 
 type AddRoutes = (app: FastifyInstance, backend: Backend) => void;
@@ -37,7 +38,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   retryMany: [addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },
   send: [addSend, addRequests],
-  workflow: [addWorkflow],
+  workflow: [addWorkflow, addTries],
   outcomeWaits: { omitted: 'clients read the task or follow the event stream' },
   instanceWaits: { omitted: 'a request to an instance uses it' },
   instancePoll: { omitted: 'the stream of snapshots follows the replica of this server' },

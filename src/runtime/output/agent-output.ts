@@ -24,6 +24,7 @@ interface AttemptId {
 
 export interface TryToken {
   readonly step?: string;
+  readonly try?: { readonly number: number; readonly startedAt: number } | undefined;
 }
 
 /** Where a piece comes from: the try of a step, by its token, or the code outside steps, which may be replaying. */

@@ -49,8 +49,8 @@ export function encodeLog(given: unknown, fields: unknown): EncodedPiece {
   return { ...logPiece(cut, omitted(`a log line is at most ${PIECE_BYTES_MAX} bytes`)), line };
 }
 
-export function withStep(line: EncodedPiece, step: string): EncodedPiece {
-  const json = JSON.stringify(step);
+export function withStep(line: EncodedPiece, step: string, stepTry: object | undefined): EncodedPiece {
+  const json = JSON.stringify(step) + (stepTry === undefined ? '' : `,"stepTry":${JSON.stringify(stepTry)}`);
   return { ...line, members: `${line.members},"step":${json}`, bytes: line.bytes + Buffer.byteLength(json) };
 }
 

@@ -32,6 +32,8 @@ export interface LogPiece extends OfTask {
   readonly fields?: Readonly<Record<string, unknown>>;
   /** The name of the step that wrote it, if one did. */
   readonly step?: string;
+  /** Which try of that step, and when it began. */
+  readonly try?: { readonly number: number; readonly startedAt: number };
   readonly isRepeat?: true;
   readonly cursor: string;
 }

@@ -323,6 +323,6 @@ export class Sequencer {
 function delivered(piece: WrittenPiece, attempt: number, cursor: string): ValuePiece | LogPiece {
   const { number } = piece;
   if (piece.kind === 'value') return { kind: 'value', attempt, number, value: piece.value, cursor };
-  const { text, fields, step } = piece;
-  return { kind: 'log', attempt, number, text, ...given({ fields, step }), cursor };
+  const { text, fields, step, stepTry } = piece;
+  return { kind: 'log', attempt, number, text, ...given({ fields, step, try: stepTry }), cursor };
 }

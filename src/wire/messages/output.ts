@@ -31,6 +31,8 @@ const pieces = Type.Array(
       fields: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
       /** The step that wrote it. */
       step: Type.Optional(Type.String()),
+      /** The number of that step's try, and the ledger time of its start. */
+      stepTry: Type.Optional(Type.Object({ number: Type.Integer(), startedAt: Type.Number() })),
       /** The line is not the handler's, and announces that a step is tried again. */
       withdraws: Type.Optional(WithdrawalSchema),
     }),

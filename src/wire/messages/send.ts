@@ -112,7 +112,12 @@ const SavedViewSchema = Closed({
   tries: Type.Optional(Count('tries of a step that have ended')),
   errors: Type.Optional(
     Type.Array(
-      Closed({ at: Time('when the try failed'), message: Text('the beginning of its error') }),
+      Closed({
+        at: Time('when the try failed'),
+        message: Text('the beginning of its error'),
+        number: Type.Optional(Count('number of the try')),
+        startedAt: Type.Optional(Time('when it began')),
+      }),
       described('the latest ten tries that failed and were followed by another, oldest first'),
     ),
   ),

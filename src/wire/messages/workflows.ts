@@ -85,7 +85,15 @@ const journalFields = {
 };
 /** Tries of a step that have just failed. The leader appends them to those that it has. Only if the fleet can reach format 5. */
 const errors = Type.Optional(
-  Type.Array(Closed({ at: Elapsed, message: Text(TRY_ERROR_LENGTH_MAX) }), { maxItems: FAILED_TRIES_KEPT }),
+  Type.Array(
+    Closed({
+      at: Elapsed,
+      message: Text(TRY_ERROR_LENGTH_MAX),
+      number: Type.Optional(Count),
+      startedAt: Type.Optional(Elapsed),
+    }),
+    { maxItems: FAILED_TRIES_KEPT },
+  ),
 );
 
 const States = Type.Array(Label, { maxItems: STATES_MAX });

@@ -14,25 +14,34 @@ import { taskHref, titleOf } from '../tasks/task-link.ts';
 import { Repairs } from './repairs.tsx';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow } from './rows.ts';
-import { failedStep, originOf, type RunTree } from './run.ts';
+import { failedStep, originOf, type RunTree, repairableOf } from './run.ts';
 
 export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: readonly RunRow[] }) {
   const origin = originOf(run);
   const { task } = origin;
-  const step = failedStep(task);
-  const row = rows.findLast((each) => each.run === origin && each.label === step && each.state === 'failed');
+  const repaired = repairableOf(run);
+  const step = failedStep(repaired.task);
+  const named =
+    repaired === origin
+      ? {}
+      : { retryText: `Retry ${repaired.task.name ?? repaired.task.task_type} from ${step ?? ''}` };
+  const row = rows.findLast(
+    (each) => each.run === repaired && each.label === step && each.state === 'failed',
+  );
   return (
-    <Failure error={task.error} task={task}>
+    <Failure error={task.error} task={task} hasAdvice={repaired === origin}>
       {origin !== run && (
         <p>
           In its descendant{' '}
           <a class="accent" href={taskHref(task.task_id)}>
             {titleOf(task)}
           </a>
+          {repaired !== origin &&
+            `. ${repaired === run ? 'This run' : titleOf(repaired.task)} has gone on since, so retrying the descendant would not repair it.`}
         </p>
       )}
       <div class="restarts">
-        {(row ?? rows[0]) !== undefined && <RowActions row={row ?? (rows[0] as RunRow)} />}
+        {(row ?? rows[0]) !== undefined && <RowActions row={row ?? (rows[0] as RunRow)} {...named} />}
         <Repairs task={run.task} workflow={run.workflow} />
       </div>
     </Failure>

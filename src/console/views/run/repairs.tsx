@@ -1,33 +1,17 @@
 /** The retries that discard something: everything, a message, or cancelled children. Each asks first. */
-import type { Discards } from '../../../domain/base/events.ts';
-import { change } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
-import { ask } from '../../parts/question.tsx';
+import { useActing } from '../../parts/acting.ts';
 import { plural } from '../../parts/wording.ts';
 import { whyNot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
+import { retryTask, type Retry } from './retrying.tsx';
 
-interface RepairProps {
-  readonly task: Task;
-  readonly request: Discards;
-  readonly name: string;
-  readonly detail: string;
-}
-
-function Repair({ task, request, name, detail }: RepairProps) {
-  const { task_id: id } = task;
-  const question = {
-    title: `${name}?`,
-    detail,
-    yes: name,
-    no: 'Leave it',
-    command: `conclave retry ${id} --${Object.keys(request).join('')}`,
-    act: () => change('POST', `tasks/${id}/retry`, request),
-  };
+function Repair({ task, ...retry }: Retry & { readonly task: Task }) {
+  const { isBusy, act } = useActing();
   return (
-    <ActButton why={whyNot.value} onPress={() => ask(question)}>
-      {name}
+    <ActButton why={whyNot.value} isBusy={isBusy} onPress={() => act(() => retryTask(task, retry))}>
+      {retry.name}
     </ActButton>
   );
 }
@@ -56,7 +40,7 @@ export function Repairs({ task, workflow }: { readonly task: Task; readonly work
 }
 
 /** Null unless `skip` would do more than a plain retry. It never offers to drop a child's result. */
-function skipOf(task: Task, { messages, children }: Workflow): Pick<RepairProps, 'name' | 'detail'> | null {
+function skipOf(task: Task, { messages, children }: Workflow): Pick<Retry, 'name' | 'detail'> | null {
   const blame = task.attempts.at(-1)?.blame;
   if (task.error?.name === 'ChildFailed') {
     const unread = new Set(messages.map(({ key }) => key));

@@ -1,26 +1,27 @@
 /** What can be done from a row: run again from its step, and see the fleet at its moment. */
 import { useState } from 'preact/hooks';
 import { errorMessage } from '../../../lib/error-message.ts';
-import { shellQuoted } from '../../../lib/suggestions.ts';
-import { change, read } from '../../api/request.ts';
+import { read } from '../../api/request.ts';
 import type { Page } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
-import { ask } from '../../parts/question.tsx';
 import { go } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { isRepairable } from './repairs.tsx';
 import type { RunRow } from './rows.ts';
 import { failedStep } from './run.ts';
+import { retryTask } from './retrying.tsx';
+import { titleOf } from '../tasks/task-link.ts';
 
-/** `isBrief`: icons only, for the row itself. */
-export function RowActions({ row, isBrief = false }: { readonly row: RunRow; readonly isBrief?: boolean }) {
+interface Props {
+  readonly row: RunRow;
+  /** Icons only, for the row itself. */
+  readonly isBrief?: boolean;
+  readonly retryText?: string;
+}
+
+export function RowActions({ row, isBrief = false, retryText = 'Retry from this step' }: Props) {
   const [problem, setProblem] = useState<string | null>(null);
-  const button = (
-    glyph: Glyph,
-    text: string,
-    act: () => Promise<unknown> | undefined,
-    why: string | null = null,
-  ) => (
+  const button = (glyph: Glyph, text: string, act: () => Promise<unknown>, why: string | null = null) => (
     <button
       type="button"
       class={isBrief ? 'button plain' : 'button'}
@@ -31,7 +32,7 @@ export function RowActions({ row, isBrief = false }: { readonly row: RunRow; rea
       title={why ?? (isBrief ? text : undefined)}
       onClick={() => {
         setProblem(null);
-        if (why === null) act()?.catch((error: unknown) => setProblem(errorMessage(error)));
+        if (why === null) act().catch((error: unknown) => setProblem(errorMessage(error)));
       }}
     >
       <Icon of={glyph} />
@@ -47,7 +48,7 @@ export function RowActions({ row, isBrief = false }: { readonly row: RunRow; rea
           {isBrief ? <Icon of="attention" label={problem} /> : problem}
         </span>
       )}
-      {from !== null && button('again', 'Retry from this step', () => rerun(row, from), whyNot.value)}
+      {from !== null && button('again', retryText, () => rerun(row, from), whyNot.value)}
       {button('past', 'The fleet at that moment', () => showFleet(row))}
     </div>
   );
@@ -59,21 +60,15 @@ function rerunStep({ run: { task }, subject }: RunRow): string | null {
   return subject.step.name;
 }
 
-/** Asks first, unless the step is the one that failed and nothing that is saved would be lost. */
-function rerun({ run: { task, workflow }, label }: RunRow, from: string): Promise<unknown> | undefined {
-  const id = task.task_id;
-  const act = () => change('POST', `tasks/${id}/retry`, { from });
-  if (failedStep(task) === from && !workflow.saved.some(({ name, kind }) => name === from && kind !== 'try'))
-    return act();
-  ask({
-    title: `Retry from ${label}?`,
-    detail: `${label} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`,
-    yes: 'Retry',
-    no: 'Leave it',
-    command: `conclave retry ${id} --from ${shellQuoted(from)}`,
-    act,
+function rerun({ run: { task, workflow }, label }: RunRow, from: string): Promise<void> {
+  const isUnsaved =
+    failedStep(task) === from && !workflow.saved.some(({ name, kind }) => name === from && kind !== 'try');
+  const detail = `${label} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`;
+  return retryTask(task, {
+    request: { from },
+    name: `Retry ${titleOf(task)} from ${label}`,
+    detail: isUnsaved ? undefined : detail,
   });
-  return undefined;
 }
 
 /** The moment of a failure is its end, and that of anything else its start. */

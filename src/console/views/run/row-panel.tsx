@@ -11,12 +11,12 @@ import { EventData } from '../machines/event-data.tsx';
 import { instanceHref } from '../machines/route-id.ts';
 import { Attempts } from '../tasks/attempts.tsx';
 import { Failure } from '../tasks/failure.tsx';
-import { Output, StoredLogs } from '../tasks/output.tsx';
+import { Output, StepTries, StoredLogs } from '../tasks/output.tsx';
 import { taskHref, titleOf } from '../tasks/task-link.ts';
 import { Values } from '../tasks/task-panel.tsx';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow, Subject } from './rows.ts';
-import { failedStep, type Child } from './run.ts';
+import { failedStep, type Child, startedBy } from './run.ts';
 import { RowIcon } from './waterfall.tsx';
 
 type Fact = readonly [string, ComponentChildren];
@@ -78,6 +78,8 @@ function Contents({ row: { run, subject, key } }: { readonly row: RunRow }) {
       return <Attempts task={task} />;
     case 'step':
       return <Step task={task} workflow={run.workflow} of={subject} />;
+    case 'try':
+      return <Step task={task} workflow={run.workflow} of={{ ...subject, kind: 'step' }} />;
     case 'attempt':
       return <FailedAttempt task={task} number={subject.attempt} />;
     case 'child':
@@ -114,6 +116,8 @@ function Step(props: {
   const { task, workflow } = props;
   const { step, child } = props.of;
   if (child?.kind === 'child') return <ChildTask of={child} />;
+  const started = startedBy(step);
+  if (started !== null) return <OtherTask id={started} />;
   if (props.of.attempt !== undefined) return <FailedAttempt task={task} number={props.of.attempt} />;
   const record = workflow.saved.find(({ name }) => name === step.name);
   const isFailure = record?.kind === 'failure';
@@ -126,9 +130,12 @@ function Step(props: {
       {failedStep(task) === step.name && <Failure error={task.error} />}
       {child !== undefined && <Vote of={child} />}
       {until !== null && <Part title="Sleeps until">{clock(step.startedAt + until, shownAt.value)}</Part>}
-      {!hasValue && step.kind === 'step' && step.state !== 'failed' && step.summary !== '' && (
-        <Part title="Latest try">{step.summary}</Part>
-      )}
+      {step.kind === 'step' && <StepTries task={task} saved={workflow.saved} step={name} />}
+      {/* Before ledger format 5, only the latest error of a step is kept. */}
+      {record?.kind === 'try' &&
+        record.errors === undefined &&
+        step.state !== 'failed' &&
+        step.summary !== '' && <Part title="Latest try">{step.summary}</Part>}
       {hasValue && (
         <Stored
           task={task}
@@ -137,16 +144,6 @@ function Step(props: {
           field={step.kind === 'call' ? 'outcomes' : undefined}
         />
       )}
-      {record?.errors !== undefined && (
-        <Part title="Earlier tries">
-          {record.errors.map(({ at, message }, index) => (
-            <p key={index}>
-              <span class="dim">{clock(at, shownAt.value)}</span> {message}
-            </p>
-          ))}
-        </Part>
-      )}
-      {step.kind === 'step' && <Output key={name} task={task} step={name} />}
     </>
   );
 }
@@ -210,10 +207,15 @@ function Vote({ of: { id, status, details } }: { readonly of: Child }) {
 }
 
 function ChildTask({ of: { id, details } }: { readonly of: Child }) {
-  const { data: task, problem } = useFetched<Task>(details === undefined ? null : `tasks/${id}`, {
-    previews: true,
-  });
-  if (details === undefined) return <p class="region dim">This task is no longer kept.</p>;
+  return details === undefined ? (
+    <p class="region dim">This task is no longer kept.</p>
+  ) : (
+    <OtherTask id={id} />
+  );
+}
+
+function OtherTask({ id }: { readonly id: string }) {
+  const { data: task, problem } = useFetched<Task>(`tasks/${id}`, { previews: true });
   if (task === null) return <p class="region dim">{problem ?? '…'}</p>;
   return (
     <>

@@ -15,14 +15,16 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { InstanceEvent, Task, Workflow } from '../../api/shapes.ts';
 import { clock, count } from '../../parts/wording.ts';
 import { eventName } from '../machines/event-names.ts';
-import { attemptsOf, stepsIn, type Child, type RunTree } from './run.ts';
+import { attemptsOf, stepsIn, type Child, type RunTree, sourcesOf } from './run.ts';
+import { listTries, type TaskTry } from '../../../domain/workflows/tries.ts';
 
 export type RowState = 'done' | 'failed' | 'running' | 'waiting' | 'unfinished' | 'ignored';
 
-/** What a row stands for. A failed try is a step with its attempt. */
+/** What a row stands for. A failed attempt whose step has no row of its own is that step with the attempt. */
 export type Subject =
   | { readonly kind: 'run' }
   | { readonly kind: 'step'; readonly step: WorkflowStep; readonly attempt?: number; readonly child?: Child }
+  | { readonly kind: 'try'; readonly step: WorkflowStep }
   | { readonly kind: 'attempt'; readonly attempt: number }
   | { readonly kind: 'child'; readonly child: Child }
   | { readonly kind: 'message'; readonly message: Workflow['messages'][number] }
@@ -100,7 +102,9 @@ export function rowsOf(run: RunTree, view: View): RunRow[] {
 /** The row that an operator looks for first: the innermost one that has failed, or else one that is still open. */
 export function currentRow(rows: readonly RunRow[]): RunRow | undefined {
   const wanted: readonly RowState[] = rows[0]?.state === 'failed' ? ['failed'] : ['running', 'waiting'];
-  return rows.findLast(({ state, subject }) => wanted.includes(state) && subject.kind !== 'message');
+  return rows.findLast(
+    ({ state, subject }) => wanted.includes(state) && subject.kind !== 'message' && subject.kind !== 'try',
+  );
 }
 
 function branchesOf(run: RunTree, view: View): Branch[] {
@@ -115,23 +119,29 @@ function branchesOf(run: RunTree, view: View): Branch[] {
     const isInner = kind !== recordKinds.failure && outer !== undefined && names.has(outer);
     getOrMake(inner, isInner ? outer : null, () => []).push(step);
   }
+  const labelOf = ({ name }: WorkflowStep): string => {
+    const record = records.get(name);
+    return (record?.kind === recordKinds.failure ? record.step : undefined) ?? name;
+  };
+  const tries = repeatedTries(run, steps, labelOf);
   const branchOf = (step: WorkflowStep): Branch => {
     const record = records.get(step.name);
-    const label = (record?.kind === recordKinds.failure ? record.step : undefined) ?? step.name;
+    const label = labelOf(step);
     const own = { ...stepBranch(run, step), label };
     // The pauses between tries are waits, but when they were is not stored.
     const branch = (record?.tries ?? 1) > 1 && step.state === 'waiting' ? { ...own, workFrom: null } : own;
     const group = groups.get(step.name);
     if (group !== undefined) return withGroup(branch, step, group, view);
-    const below = inner.get(step.name)?.map(branchOf);
-    if (below === undefined) return branch;
-    const isUnfolded = view.choices.get(branch.key) ?? true;
+    const within = inner.get(step.name)?.map(branchOf) ?? [];
+    const below = [...(tries.get(step) ?? []).map((each) => tryBranch(branch, step, each)), ...within];
+    if (below.length === 0) return branch;
+    const isUnfolded = view.choices.get(branch.key) ?? (within.length > 0 || step.state !== 'done');
     return { ...branch, isUnfolded, below: isUnfolded ? below : [] };
   };
   const unclaimed = [...groups.values()].filter(({ name }) => !names.has(name));
   return [
     ...eventBranches(run, view),
-    ...failedAttempts(run, steps),
+    ...failedAttempts(run, steps, new Set([...tries.keys()].map(labelOf))),
     ...(inner.get(null) ?? []).map(branchOf),
     ...unclaimed.flatMap(({ members }) => members.map((child) => childBranch(run, child, view))),
     ...listedMessages(run.workflow).map((message) => messageBranch(run, message)),
@@ -151,6 +161,44 @@ function stepBranch(run: RunTree, step: WorkflowStep): Branch {
     workFrom: isWait ? null : from,
     run,
     subject: { kind: 'step', step },
+  };
+}
+
+/** The tries of the steps that have had several. A name that was used again after a failure has several rows, each with its own tries. */
+function repeatedTries(
+  { task, workflow }: RunTree,
+  steps: readonly WorkflowStep[],
+  labelOf: (step: WorkflowStep) => string,
+): Map<WorkflowStep, TaskTry[]> {
+  const byLabel = new Map<string | null, WorkflowStep[]>();
+  for (const step of steps) if (step.kind === 'step') getOrMake(byLabel, labelOf(step), () => []).push(step);
+  const found = new Map<WorkflowStep, TaskTry[]>();
+  for (const each of listTries(sourcesOf(task, workflow.saved))) {
+    const uses = byLabel.get(each.step)?.toSorted((a, b) => a.startedAt - b.startedAt) ?? [];
+    const at = each.startedAt ?? each.endedAt ?? Infinity;
+    const step = uses.findLast(({ startedAt }) => startedAt <= at) ?? uses[0];
+    if (step !== undefined) getOrMake(found, step, () => []).push(each);
+  }
+  return new Map([...found].filter(([, tries]) => tries.length > 1));
+}
+
+/** A try whose start is not known is a point at its end. */
+function tryBranch(
+  of: Branch,
+  step: WorkflowStep,
+  { number, status, startedAt, endedAt, error }: TaskTry,
+): Branch {
+  return {
+    key: `${of.key}#${number}`,
+    label: `try ${number}`,
+    kind: '',
+    note: error ?? '',
+    state: taskStates[status] ?? 'unfinished',
+    from: startedAt ?? endedAt ?? of.to ?? of.from,
+    to: startedAt === null ? null : endedAt,
+    workFrom: startedAt,
+    run: of.run,
+    subject: { kind: 'try', step },
   };
 }
 
@@ -220,8 +268,12 @@ function voteNote({ status, details }: Child, now: number): string {
 
 const badEnds: Readonly<Record<string, string>> = { failed: 'failed', timedOut: 'timed out', lost: 'lost' };
 
-/** The attempts that went wrong, except one whose failure is among the steps already. */
-function failedAttempts(run: RunTree, steps: readonly WorkflowStep[]): Branch[] {
+/** The attempts that went wrong, except those whose failure is among the steps or their tries already. */
+function failedAttempts(
+  run: RunTree,
+  steps: readonly WorkflowStep[],
+  withTries: ReadonlySet<string>,
+): Branch[] {
   const { task } = run;
   return attemptsOf(task).flatMap((each): Branch | [] => {
     const { attempt, agent, end, error, blame, assignedAt: from, endedAt: to } = each;
@@ -242,6 +294,7 @@ function failedAttempts(run: RunTree, steps: readonly WorkflowStep[]): Branch[] 
       const note = `on ${agent}${error === null ? '' : `: ${error.message}`}`;
       return { ...row, note, run, subject: { kind: 'attempt', attempt } };
     }
+    if (withTries.has(step.name)) return [];
     if (blame?.isStored === true || (task.status === 'failed' && attempt === task.attempt)) return [];
     return {
       ...stepBranch(run, step),

@@ -71,7 +71,11 @@ function unlessRefused(error: unknown): null {
   throw error;
 }
 
-async function readPages(id: string, only: Query, { moment, abort }: Load): Promise<Workflow> {
+export async function readPages(
+  id: string,
+  only: Query = {},
+  { moment, abort }: Partial<Load> = {},
+): Promise<Workflow> {
   const query = { ...moment, ...only, details: true, preview: OUTLINE_PREVIEW_LENGTH };
   const path = `tasks/${encodeURIComponent(id)}/workflow`;
   let last = await read<Workflow>(path, query, abort);

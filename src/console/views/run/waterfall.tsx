@@ -8,6 +8,8 @@ import { shownAt } from '../../state/shown.ts';
 import { axisOf, labelsOn, placeOn, type Axis } from './folded-axis.ts';
 import { RowActions } from './row-actions.tsx';
 import { currentRow, type RunRow, type RowState } from './rows.ts';
+import { startedBy } from './run.ts';
+import { taskHref } from '../tasks/task-link.ts';
 
 interface Props {
   readonly rows: readonly RunRow[];
@@ -74,6 +76,7 @@ export function RowIcon({ row: { state, kind, subject } }: { readonly row: RunRo
 
 function Name({ row, onFold }: Pick<Props, 'onFold'> & { readonly row: RunRow }) {
   const { depth, label, kind, note, state, isUnfolded, subject } = row;
+  const started = subject.kind === 'step' ? startedBy(subject.step) : null;
   return (
     <div class={`what ${state} ${subject.kind === 'run' ? 'whole' : ''}`} style={{ '--depth': depth }}>
       {isUnfolded !== undefined && (
@@ -89,7 +92,15 @@ function Name({ row, onFold }: Pick<Props, 'onFold'> & { readonly row: RunRow })
       <RowIcon row={row} />
       <b title={label}>{label}</b>
       {kind !== '' && <small>{kind}</small>}
-      <span title={note}>{note}</span>
+      <span title={note}>
+        {started === null ? (
+          note
+        ) : (
+          <a class="accent" href={taskHref(started)} aria-label={`Open the task of ${label}`}>
+            Open the task
+          </a>
+        )}
+      </span>
     </div>
   );
 }

@@ -7,12 +7,14 @@ export function Failure({
   error,
   task,
   isExpanded = false,
+  hasAdvice = true,
   children,
 }: {
   readonly error: Task['error'];
   /** Adds the step that threw, and advice on a retry. */
   readonly task?: Task;
   readonly isExpanded?: boolean;
+  readonly hasAdvice?: boolean;
   /** What can be done about it. */
   readonly children?: ComponentChildren;
 }) {
@@ -41,7 +43,7 @@ export function Failure({
           <pre tabIndex={0}>{stack}</pre>
         </details>
       )}
-      {task?.retry_advice !== undefined && (
+      {hasAdvice && task?.retry_advice !== undefined && (
         <p class="dim">
           <b>Retry:</b> <Sentence text={task.retry_advice.text} />
         </p>

@@ -1,17 +1,11 @@
 /** The part of a task's output that the panel keeps, and its text. */
 import { sumOf } from '../../../lib/sum.ts';
+import { TryLogs, type LoggedLine } from '../../../domain/workflows/tries.ts';
 
 /** The data of an event of the output stream. */
 export type StreamedPiece = { readonly attempt: number; readonly cursor: string } & (
   | { readonly kind: 'value'; readonly number: number; readonly value: unknown }
-  | {
-      readonly kind: 'log';
-      readonly number: number;
-      readonly text: string;
-      readonly fields?: object;
-      readonly isRepeat?: true;
-      readonly step?: string;
-    }
+  | (LoggedLine & { readonly kind: 'log'; readonly number: number })
   | { readonly kind: 'gap'; readonly from: number; readonly to: number | null; readonly reason: string }
   | { readonly kind: 'restart'; readonly kept: number }
 );
@@ -80,6 +74,8 @@ class Tail {
 export class OutputLines {
   readonly values = new Tail();
   readonly log = new Tail();
+  readonly byTry = new TryLogs();
+  hasGaps = false;
   /** The attempts whose log has a line here. */
   readonly logged = new Set<number>();
   hasWithdrawn = false;
@@ -104,6 +100,7 @@ export class OutputLines {
       case 'log': {
         const { number, text, fields, isRepeat } = piece;
         if (isRepeat === true) break;
+        this.byTry.add(piece);
         const line = fields === undefined ? text : `${text} ${JSON.stringify(fields)}`;
         if (attempt > 1 && !this.logged.has(attempt) && !this.log.isEmpty)
           this.log.add({ attempt, number, ...note(`Attempt ${attempt}`) });
@@ -113,6 +110,7 @@ export class OutputLines {
       }
       case 'gap': {
         const { from, to, reason } = piece;
+        this.hasGaps = true;
         const what =
           to === null ? 'Output may be' : to === from ? '1 piece is' : `${to - from + 1} pieces are`;
         this.values.add({

@@ -2,9 +2,13 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { sumOf } from '../../../lib/sum.ts';
 import { addressOf } from '../../api/request.ts';
-import type { Task } from '../../api/shapes.ts';
+import type { Task, Workflow } from '../../api/shapes.ts';
 import { at } from '../../state/route.ts';
 import { OutputLines, type StreamedPiece, type TextRun } from './output-lines.ts';
+import { listTries } from '../../../domain/workflows/tries.ts';
+import { sourcesOf } from '../run/run.ts';
+import { isRun } from './task-link.ts';
+import { Tries } from './tries.tsx';
 
 const pieceKinds = ['value', 'log', 'gap', 'restart'] as const;
 const REDRAW_MS = 50;
@@ -12,17 +16,38 @@ const REOPEN_MS = 3_000;
 
 interface Props {
   readonly task: Task;
-  /** Shows only the log of this step, with that of its failed tries. */
-  readonly step?: string | undefined;
 }
 
-export function Output({ task, step }: Props) {
-  if (at.value === null) return <Live task={task} step={step} />;
-  return step === undefined ? <Past task={task} /> : null;
+export function Output({ task }: Props) {
+  return at.value === null ? <Live task={task} /> : <Past task={task} />;
 }
 
-function Live({ task, step }: Props) {
-  const { lines, problem } = useOutput({ task, step });
+/** The tries of one step. `saved` are the task's saved values. */
+export function StepTries({
+  task,
+  saved,
+  step,
+}: Props & { readonly saved: Workflow['saved']; readonly step: string }) {
+  const { lines, problem } = useOutput(task);
+  const isPast = at.value !== null;
+  const tries = listTries(sourcesOf(task, saved), isPast ? undefined : lines.byTry).filter(
+    (each) => each.step === step,
+  );
+  const gaps = lines.hasGaps ? 'Some output is no longer kept, so log lines may be missing.' : null;
+  const unread = problem === null ? gaps : `The log cannot be read: ${problem}`;
+  if (
+    tries.length <= 1 &&
+    (tries[0]?.log.length ?? 0) === 0 &&
+    tries[0]?.status !== 'failed' &&
+    unread === null
+  )
+    return null;
+  return <Tries tries={tries} note={isPast ? 'The log is not shown for a past moment.' : unread} />;
+}
+
+function Live({ task }: Props) {
+  const { lines, problem } = useOutput(task);
+  const isByTry = !isRun(task) && task.attempts.length > 1;
   const { values, log, logged, hasWithdrawn } = lines;
   const state = task.ended_at === null && problem === null ? 'live' : '';
   return (
@@ -38,7 +63,8 @@ function Live({ task, step }: Props) {
           {!values.isEmpty && <Text label="Output" runs={values.runs()} />}
         </section>
       )}
-      {!log.isEmpty && (
+      {isByTry && <Tries tries={listTries(sourcesOf(task, []), lines.byTry)} note={null} />}
+      {!isByTry && !log.isEmpty && (
         <section class="region">
           <header>
             <h2>Log</h2>
@@ -47,11 +73,7 @@ function Live({ task, step }: Props) {
           <Text label="Log" runs={log.runs()} />
         </section>
       )}
-      <StoredLogs
-        attempts={task.attempts.filter(
-          ({ attempt, blame }) => !logged.has(attempt) && (step === undefined || blame?.step === step),
-        )}
-      />
+      {!isByTry && <StoredLogs attempts={task.attempts.filter(({ attempt }) => !logged.has(attempt))} />}
     </>
   );
 }
@@ -110,14 +132,15 @@ function Text({ label, runs }: { readonly label: string; readonly runs: readonly
   );
 }
 
-function useOutput({ task, step }: Props): { readonly lines: OutputLines; readonly problem: string | null } {
+function useOutput(task: Task): { readonly lines: OutputLines; readonly problem: string | null } {
   const lines = useMemo(() => new OutputLines(), []);
   const [, setDraws] = useState(0);
   const [problem, setProblem] = useState<string | null>(null);
   const [openings, setOpenings] = useState(0);
+  const isPast = at.value !== null;
   // A stream ends with its task, so it is opened again for an attempt that follows a manual retry.
   useEffect(() => {
-    if (task.attempt === 0) return undefined;
+    if (task.attempt === 0 || isPast) return undefined;
     const path = `tasks/${encodeURIComponent(task.task_id)}/output`;
     const source = new EventSource(addressOf(path, { after: lines.cursor }));
     let redraw: ReturnType<typeof setTimeout> | undefined;
@@ -128,8 +151,7 @@ function useOutput({ task, step }: Props): { readonly lines: OutputLines; readon
     };
     for (const kind of pieceKinds)
       source.addEventListener(kind, ({ data }: MessageEvent<string>) => {
-        const piece = JSON.parse(data) as StreamedPiece;
-        if (step === undefined || (piece.kind === 'log' && piece.step === step)) lines.add(piece);
+        lines.add(JSON.parse(data) as StreamedPiece);
         redraw ??= setTimeout(draw, REDRAW_MS);
       });
     source.addEventListener('open', () => setProblem(null));
@@ -148,6 +170,6 @@ function useOutput({ task, step }: Props): { readonly lines: OutputLines; readon
       source.close();
       clearTimeout(reopen);
     };
-  }, [task.attempt, openings]);
+  }, [task.attempt, openings, isPast]);
   return { lines, problem };
 }

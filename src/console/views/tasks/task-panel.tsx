@@ -31,6 +31,7 @@ import { snakeCase } from '../../../lib/snake-case.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
 import { Tags, tagsIn } from './tags.tsx';
+import { retryTask } from '../run/retrying.tsx';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
@@ -232,19 +233,7 @@ export function Actions({ task }: { readonly task: Task }) {
     });
   const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
   const advice = task.retry_advice;
-  const retry = (): void => {
-    const send = () => change('POST', `${path}/retry`);
-    if (advice === undefined) act(send);
-    else
-      ask({
-        title: 'Retry anyway?',
-        detail: <Sentence text={`Note that ${advice.text}.`} />,
-        yes: 'Retry',
-        no: 'Leave it',
-        command: `conclave retry ${task.task_id}`,
-        act: send,
-      });
-  };
+  const retry = (): void => act(() => retryTask(task, { request: {}, name: `Retry ${titleOf(task)}` }));
   const button = (how: Change, name: string, press: () => void) =>
     canChange(how, task.status) && (
       <ActButton why={whyNot.value} isBusy={isBusy} onPress={press}>
@@ -257,6 +246,11 @@ export function Actions({ task }: { readonly task: Task }) {
         <span class="bad" role="alert">
           {problem}
         </span>
+      )}
+      {advice?.allows === 'any' && task.parent !== undefined && (
+        <a class="button" href={taskHref(task.parent)}>
+          Open the parent
+        </a>
       )}
       {isStopping ? (
         <ActButton why={whyNot.value} isBusy={isBusy} tone="danger" onPress={force}>

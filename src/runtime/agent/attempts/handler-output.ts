@@ -17,8 +17,8 @@ export function writeLog(output: Output, running: RunningAttempt, text: unknown,
   if (running.isRevoked === true) output.addToLogTail(running, piece);
   else {
     const writer = writerIn(running);
-    const step = typeof writer === 'string' ? undefined : writer.step;
-    output.write(running, step === undefined ? piece : withStep(piece, step), writer);
+    const { step, try: stepTry } = typeof writer === 'string' ? {} : writer;
+    output.write(running, step === undefined ? piece : withStep(piece, step, stepTry), writer);
   }
 }
 

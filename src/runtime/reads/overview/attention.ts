@@ -2,21 +2,19 @@
  * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows and machines. A problem that
  * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, never over tasks.
  */
-import { errorText } from '../../../domain/base/error-text.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import { failedInARow } from '../../../domain/schedules/streaks.ts';
-import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import { DAY_MS, HOUR_MS } from '../../../lib/duration.ts';
+import { HOUR_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
-import { ACTOR_SUFFIX } from '../../../domain/base/actor-tasks.ts';
+import { failureRows } from './failure-rows.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];
@@ -49,12 +47,14 @@ const VOTE_MS_MIN = 60_000;
 const CAPACITY_SHARE = 0.7;
 
 export function attentionRows(sources: Sources): Concern[] {
+  const { unhandled, handled } = failureRows(sources);
   return [
-    ...limited(failingTypes(sources), 'type', { view: 'failures' }),
+    ...limited(unhandled, 'error', { view: 'failures' }),
     ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
     ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
     ...limited(stuckRuns(sources), 'state', { view: 'tasks', filter: { sort: 'entered' } }),
     ...capacity(sources),
+    ...limited(handled, 'handled error', { view: 'failures' }),
   ];
 }
 
@@ -63,30 +63,6 @@ function limited(rows: readonly Concern[], noun: string, link: Pick<Concern, 'vi
   if (first === undefined || rows.length <= EACH_MAX + 1) return [...rows];
   const text = `and ${rows.length - EACH_MAX} more ${noun}s`;
   return [...rows.slice(0, EACH_MAX), { kind: first.kind, text, ...link }];
-}
-
-/** Those that failed last come first. A failure that is retried, or a day old, no longer counts. That of an actor is up to its machine. */
-function failingTypes({ catalog, problems, at }: Sources): Concern[] {
-  const reported = problemWith('failing_tasks', problems)?.subject;
-  const rows = [...catalog.types].flatMap(([type, { failed }]) => {
-    if (failed === 0 || type === reported || type.endsWith(ACTOR_SUFFIX)) return [];
-    const summary = catalog.failures.scope({ type })?.timeline.summary({ since: at - DAY_MS });
-    if (summary === undefined || summary === null) return [];
-    const { count, last } = summary;
-    const name = count === 1 ? last.task.spec.options?.name : undefined;
-    const which = name === undefined ? `${counted(count, 'task')} of \`${type}\`` : `\`${name}\``;
-    const text = `${which} failed`;
-    const link =
-      count === 1 ? { view: 'tasks', id: last.task.spec.id } : { view: 'failures', filter: { type } };
-    return {
-      kind: 'failures',
-      text,
-      detail: truncated(errorText(last.error), TEXT_MAX),
-      since: last.at,
-      ...link,
-    };
-  });
-  return (rows as Concern[]).sort((a, b) => (b.since ?? 0) - (a.since ?? 0));
 }
 
 function failingSchedules({ state, problems }: Sources): Concern[] {

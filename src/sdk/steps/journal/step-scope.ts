@@ -22,6 +22,8 @@ export class StepScope<Operation extends Step> {
   readonly inner: Operation[] = [];
   /** `abandoned`: nobody waits for the function any more, so it may begin nothing. Callbacks left behind by one that has `ended` are not part of it. */
   state: 'running' | 'ended' | 'abandoned' = 'running';
+  /** Identifies it in its log lines and in the record of its error. A scope that only pauses has none. */
+  try: { readonly number: number; readonly startedAt: number } | undefined;
   /** Created lazily, since it costs more than the rest of a short step. */
   #abort: AbortController | null = null;
 

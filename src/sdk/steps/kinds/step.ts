@@ -105,6 +105,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
       return interruptedEnd(operation, journal.cancellation.error());
     if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
     const current = new StepScope(journal.scopes, operation);
+    current.try = { number: tries, startedAt: attempt.now() };
     let error: unknown;
     try {
       return await succeeded(step, current, await called(step, current, tries), tries);
@@ -133,10 +134,8 @@ async function run(step: Step, operation: Operation): Promise<End> {
     attempt.tryEnded(current, 'withdrawn');
     until = attempt.now() + (typeof askedMs === 'number' ? askedMs : pauseMs(step, tries));
     if (askedMs !== undefined) tries -= 1;
-    noteTries(journal, operation, tries, {
-      until,
-      error: firstCharacters(taskErrorOf(error).message, TRY_ERROR_LENGTH_MAX),
-    });
+    const message = firstCharacters(taskErrorOf(error).message, TRY_ERROR_LENGTH_MAX);
+    noteTries(journal, operation, tries, { until, error: message }, current);
   }
 }
 
@@ -262,12 +261,18 @@ function isOuterAborted(operation: Operation): boolean {
   return scope?.isAborted === true && !operation.ignores(scope.signal.reason);
 }
 
-function noteTries(journal: Journal, operation: Operation, tries: number, more: Partial<TryRecord>): void {
+function noteTries(
+  journal: Journal,
+  operation: Operation,
+  tries: number,
+  more: Partial<TryRecord>,
+  failed?: StepTry,
+): void {
   const value: TryRecord = { use: operation.use, generation: journal.attempt.generation, ...more };
   const { attempt } = journal;
   const entry =
     more.error !== undefined && attempt.reachableFormat >= formatFor.failedTries
-      ? { tries, errors: [{ at: attempt.now(), message: more.error }] }
+      ? { tries, errors: [{ at: attempt.now(), message: more.error, ...failed?.try }] }
       : { tries };
   journal.outbox.add({ values: [journal.recorder.open(operation, value, entry)] }, 'beforeEffects');
 }

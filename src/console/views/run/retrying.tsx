@@ -1,0 +1,119 @@
+/** Retries one task. It asks first if that repeats completed work, or if the task or an ancestor has gone on since the failure. */
+import type { RetryPlan } from '../../../domain/tasks/decide-retry.ts';
+import { isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { namesAndRest } from '../../../lib/name-list.ts';
+import { shellQuoted } from '../../../lib/suggestions.ts';
+import { change, read } from '../../api/request.ts';
+import type { Task, Workflow } from '../../api/shapes.ts';
+import { ask, type Question } from '../../parts/question.tsx';
+import { Sentence } from '../../parts/sentence.tsx';
+import { capitalised } from '../../parts/wording.ts';
+import { titleOf } from '../tasks/task-link.ts';
+import { readPages } from './run-loader.ts';
+import { failedStep } from './run.ts';
+
+export interface Retry {
+  readonly request: { readonly from?: string; readonly fresh?: true; readonly skip?: true };
+  /** Such as `Retry from ship`. */
+  readonly name: string;
+  /** What it discards. If that is given, it always asks. */
+  readonly detail?: string | undefined;
+}
+
+type Point = NonNullable<Question['points']>[number];
+
+const STEPS_NAMED = 12;
+
+export async function retryTask(task: Task, { request, name, detail }: Retry): Promise<void> {
+  const id = task.task_id;
+  const act = () => change('POST', `tasks/${id}/retry`, request);
+  const points = await consequencesOf(task, request);
+  if (points.length === 0 && detail === undefined) {
+    await act();
+    return;
+  }
+  const flags = Object.entries(request).map(([flag, value]) =>
+    value === true ? ` --${flag}` : ` --${flag} ${shellQuoted(value)}`,
+  );
+  ask({
+    title: `${name}?`,
+    detail,
+    points,
+    yes: 'Retry',
+    no: 'Leave it',
+    command: `conclave retry ${id}${flags.join('')}`,
+    act,
+  });
+}
+
+/** What cannot be found out, as from an older leader, is said so. That is a reason to ask, and none to prevent a repair. */
+async function consequencesOf(task: Task, request: Retry['request']): Promise<Point[]> {
+  const [repeats, since] = await Promise.all([
+    repeatsOf(task, request).catch(() => null),
+    ranSince(task).catch(() => null),
+  ]);
+  const advice = task.retry_advice?.allows === 'any' ? task.retry_advice.text : null;
+  const points: Point[] = [];
+  if (since !== null && since.length > 0)
+    points.push({
+      glyph: 'attention',
+      tone: 'warn',
+      text: `Since the failure, ${since.join(', and ')}.`,
+      more: 'A retry does not undo that.',
+    });
+  if (repeats !== null && repeats !== '') points.push({ glyph: 'again', text: `Can run again: ${repeats}` });
+  if (advice !== null) points.push({ glyph: 'cancelled', text: <Sentence text={capitalised(advice)} /> });
+  if (repeats === null || since === null)
+    points.push({
+      glyph: 'none',
+      tone: 'warn',
+      text: 'What this repeats, or what has run since, could not be read.',
+    });
+  return points;
+}
+
+/** Empty if it repeats no more than the step that has failed. */
+async function repeatsOf(task: Task, request: Retry['request']): Promise<string> {
+  if (Object.keys(request).length === 0) return '';
+  const dryRun = { ...request, dry_run: true };
+  const { plan } = await change<{ readonly plan: RetryPlan }>('POST', `tasks/${task.task_id}/retry`, dryRun);
+  return plan.repeats.every((step) => step === failedStep(task))
+    ? ''
+    : namesAndRest(plan.repeats, plan.total, STEPS_NAMED);
+}
+
+/** For the task and each ancestor that has begun steps since the failure, a phrase such as `order order-5 has run refund`. */
+async function ranSince(task: Task): Promise<string[]> {
+  if (task.ended_at === null) return [];
+  const own = task.waiting === undefined ? [] : (await readPages(task.task_id)).saved;
+  const step = failedStep(task);
+  const failure = own.findLast(
+    (each) => (each.kind === recordKinds.failure ? each.step : each.name) === step,
+  );
+  const isStored = task.attempts.at(-1)?.blame?.is_stored === true;
+  const phrases = isStored
+    ? phraseOf(
+        task,
+        own.filter((each) => each !== failure),
+        failure?.ended_at ?? Infinity,
+      )
+    : [];
+  for (let id = task.parent; id !== undefined;) {
+    const [ancestor, { saved }] = await Promise.all([
+      read<Task>(`tasks/${id}`, { previews: true }),
+      readPages(id),
+    ]);
+    phrases.push(...phraseOf(ancestor, saved, task.ended_at));
+    id = ancestor.parent;
+  }
+  return phrases;
+}
+
+function phraseOf(task: Task, saved: Workflow['saved'], since: number): string[] {
+  const names = saved
+    .filter(({ kind, at, started_at: startedAt = at }) => isStepKind(kind) && startedAt >= since)
+    .map(({ name }) => name);
+  return names.length === 0
+    ? []
+    : [`${titleOf(task)} has run ${namesAndRest(names, names.length, STEPS_NAMED)}`];
+}
