@@ -17,7 +17,8 @@ const server = defineConfig({
     command: 'src/cli/main.ts',
     // `index` requires it when a program first uses a chart.
     charts: 'src/sdk/protocol-charts.ts',
-    // Runs in a thread of its own.
+    // Each runs in a thread of its own.
+    bodies: 'src/http/requests/body-thread.ts',
     past: 'src/http/past/thread.ts',
   },
   plugins: [...lean.plugins, lazyModules(), apiPage(), licences()],

@@ -21,6 +21,8 @@ import {
   SLOW_REQUEST_POLL_MS,
   URL_LENGTH_MAX,
   RATED_CLIENTS_MAX,
+  BODY_BYTES_PER_SECOND_MIN,
+  SUBMIT_BYTES_MAX,
 } from './requests/limits.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import { entryIn } from './schemas/moment-query.ts';
@@ -53,6 +55,8 @@ import { overviewRoute, type LiveOptions } from './live/overview-socket.ts';
 import { recentRoute } from './live/recent-socket.ts';
 import rateLimit from '@fastify/rate-limit';
 import cors from '@fastify/cors';
+import { watchBodies } from './requests/slow-bodies.ts';
+import { BodyThread } from './requests/body-thread.ts';
 
 /** Security headers for responses that bypass the hooks. */
 const bare = {
@@ -77,13 +81,13 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
     bodyLimit: BODY_BYTES_MAX,
     http: {
       maxHeaderSize: HEADER_BYTES_MAX,
-      // Node swaps this and `requestTimeout` if this one is longer, as its default is.
       headersTimeout: REQUEST_RECEIVED_MS,
       connectionsCheckingInterval: SLOW_REQUEST_POLL_MS,
     },
     // The length of ids is limited by their schemas instead.
     routerOptions: { maxParamLength: URL_LENGTH_MAX },
-    requestTimeout: REQUEST_RECEIVED_MS,
+    // The time of the largest body at the lowest rate. `watchBodies` ends a stalled one much sooner.
+    requestTimeout: REQUEST_RECEIVED_MS + (1_000 * SUBMIT_BYTES_MAX) / BODY_BYTES_PER_SECOND_MIN,
     keepAliveTimeout: KEEP_ALIVE_MS,
     forceCloseConnections: true,
     return503OnClosing: false,
@@ -97,6 +101,7 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
     },
   });
   app.server.maxConnections = CONNECTIONS_MAX;
+  watchBodies(app, (socket) => refuseGarbled(new Error('the body has stalled'), socket));
   app.setValidatorCompiler(compileCheck);
   app.setSerializerCompiler(() => (value) => JSON.stringify(value));
   app.setErrorHandler<FastifyError>((error, request, reply) => {
@@ -105,7 +110,9 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
       log.error({ err: error, request: request.id }, 'unexpected error in a request');
     return sent;
   });
-  readJsonOnly(app);
+  const bodies = new BodyThread(options.clock);
+  app.addHook('onClose', () => bodies.close());
+  readJsonOnly(app, (body) => bodies.parse(body));
   lineUp(app, options);
   await guard(app, options);
   options.shutdown.track(app);

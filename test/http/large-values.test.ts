@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { defineMachine } from '../../src/machines/index.ts';
 import { SUBMIT_BYTES_MAX } from '../../src/http/requests/limits.ts';
@@ -123,4 +123,33 @@ test('a body above the limit is refused unread, and so is one beyond the memory 
   });
   chunked.write(JSON.stringify(json));
   expect((await once(chunked.end(), 'response'))[0].resume().statusCode).toBe(201);
+});
+
+test("a large body is checked like a small one, but never parsed in the server's own thread", async () => {
+  const { call } = await start({ agents });
+  const numbers = Array.from({ length: 200_000 }, (_, i) => i);
+  const parse = vi.spyOn(JSON, 'parse');
+  onTestFinished(() => parse.mockRestore());
+  const tasks = [numbers, 'small'].map((payload) => ({ task_type: 'unhandled', payload }));
+  const ids = (await call(`${root}/tasks`, { json: { tasks } })).body['task_ids'];
+  expect(parse.mock.calls.filter(([text]) => text.length > 1_000_000)).toHaveLength(0);
+  for (const [i, id] of ids.entries())
+    expect(String((await call(`${root}/tasks/${id}`)).body['payload']) === String(tasks[i].payload)).toBe(
+      true,
+    );
+  const wrong = await call(`${root}/tasks`, { json: { task_type: 'echo', payload: [numbers, '\ud800'] } });
+  expect(wrong.body['errors']).toMatchObject([{ field: 'payload.1' }]);
+
+  const grants = { task_id: ids[1], send: ['file'], message_bytes: 2_000_000 };
+  const headers = {
+    Authorization: `Bearer ${(await call(`${root}/task-tokens`, { json: grants })).body['token']}`,
+  };
+  const statuses = [];
+  for (const fields of [{ type: 'file' }, { type: 'other' }, { type: 'file', to: { xstate$$type: 1 } }])
+    statuses.push(
+      (await call(`${root}/tasks/${ids[1]}/messages`, { json: { message: { ...fields, numbers } }, headers }))
+        .status,
+    );
+  expect(statuses).toEqual([201, 403, 403]);
+  expect((await call(`${root}/tasks/${ids[1]}/workflow`)).body['messages']).toMatchObject([{ type: 'file' }]);
 });

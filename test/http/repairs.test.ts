@@ -84,6 +84,24 @@ test("the errors of a step's earlier tries are shown", async () => {
   expect((await run('task', id)).stdout).toMatch(/earlier try of.*\npay .* down/i);
 });
 
+test('the commands that change a task take its name, unless several types have it', async () => {
+  const { fleet, run } = await start();
+  const task = await fleet.submit({ type: 'saga', name: 'order-17' });
+  await task.outcome();
+  expect((await run('retry', 'order-17', '--from', 'charge')).stdout).toContain(task.id);
+  await fleet.handle(task.id).result();
+
+  const other = await fleet.submit({ type: 'unhandled', name: 'order-17' });
+  expect((await run('cancel', 'order-17')).stderr).toContain(
+    `${other.id} (unhandled, pending), ${task.id} (saga, completed)`,
+  );
+  expect(await other.status()).toBe('pending');
+  await fleet.delete(task.id);
+  for (const words of [['send', '--message', '1'], ['cancel'], ['delete']])
+    expect((await run(...words, 'order-17')).stdout).toContain(other.id);
+  expect((await fleet.tasks()).total).toBe(0);
+});
+
 test('a bulk retry skips a child whose parent has ended, and retrying the child alone warns', async () => {
   const { call, fleet, run, ended } = await start();
   await ended('tolerant');

@@ -1,4 +1,5 @@
 /** `conclave doctor` on real servers: no findings on a healthy one, and the cause and the fix on each faulty one. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect, type ConnectionOptions, type NatsConnection, type StreamConfig } from 'nats';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -189,6 +190,22 @@ describe.concurrent('a server', () => {
     expect(one(findings, 'health').found).toMatch(/^unhealthy: the ledger cannot be used: JetStream/);
     for (const { advice } of findings) expect(advice ?? '').not.toMatch(/start (an|some) agent|restart them/);
   });
+
+  test.skipIf(process.platform !== 'linux')(
+    'with a disk that takes no more: points to the disk',
+    async () => {
+      const sick = await raw('jetstream { store_dir: "$FOLDER/js" }');
+      const { fleet } = await join({ servers: sick.url });
+      await fleet.submit({ type: 'first' });
+      // From now on, every write of the server to a file fails.
+      execFileSync('prlimit', ['--pid', String(sick.pid), '--fsize=0:0']);
+      void fleet.submit({ type: 'second' }).catch(() => undefined);
+      await until(async () => /cannot be used/.test((await fleet.status()).reasons.join()));
+      const findings = await examine({ servers: sick.url, listenMs });
+      expect(one(findings, 'health').found).toMatch(/acknowledges no write: .* full or failing disk/);
+      expect(JSON.stringify(findings)).not.toContain('turn it on');
+    },
+  );
 
   test('with a small max_payload: gives the required value', async () => {
     const { url } = await raw('max_payload: 65536\njetstream { store_dir: "$FOLDER/js" }');

@@ -57,13 +57,16 @@ test('a result that is too large fails its task with its size and the limit, and
   });
 });
 
-test('a batch that does not fit into one entry is refused as a whole', async () => {
-  const caller = await fleetOf({ tasks: { echo: () => 1 } });
-  const half = { type: 'echo', payload: 'x'.repeat(defaultSettings.entryBytesMax / 2) };
-  await expect(caller.submitMany([half, half, { type: 'echo' }])).rejects.toMatchObject({
+test('a batch that does not fit into one entry is stored whole, or refused as a whole', async () => {
+  const caller = await fleetOf({ tasks: { echo: ({ payload }) => String(payload).length } });
+  const batchOf = (length: number, bytes: number) =>
+    Array.from({ length }, () => ({ type: 'echo', payload: 'x'.repeat(bytes) }));
+  await expect(caller.submitMany(batchOf(500, defaultSettings.entryBytesMax / 450))).rejects.toMatchObject({
     code: 'TOO_LARGE',
   });
   expect((await caller.tasks()).total).toBe(0);
+  const tasks = await caller.submitMany(batchOf(3, 160_000));
+  expect(await Promise.all(tasks.map((task) => task.result()))).toEqual([160_000, 160_000, 160_000]);
 });
 
 test('a full key store refuses new keys, evicts none, and still resolves existing keys', async () => {

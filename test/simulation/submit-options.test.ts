@@ -66,3 +66,29 @@ test('such a group needs format 5, and none may look like a kind', async () => {
   for (const wrong of ['tenant:*', 'tenant:a:*', 'tenant: a', 'tenant:a\nb'])
     await expect(fleet.submit({ type: 'echo', group: wrong })).rejects.toMatchObject({ code: 'INVALID' });
 });
+
+const lengthy = (count) =>
+  Array.from({ length: count }, (_, i) => ({ type: 'length', payload: 'x'.repeat(7_000 - i) }));
+
+test.each([5, 30])(
+  'a list of %d small payloads that exceeds an entry is stored, and their keys find them alone',
+  async (count) => {
+    const { fleet } = await valueFleet();
+    const tasks = lengthy(count).map((task, i) => ({ ...task, idempotencyKey: `key-${i}` }));
+    const earlier = await fleet.submit(tasks[0]);
+    const handles = await fleet.submitMany([...tasks, { type: 'length', payload: 'x'.repeat(50_000) }]);
+    expect(await Promise.all(handles.map((each) => each.result()))).toEqual([
+      ...tasks.map(({ payload }) => payload.length),
+      50_000,
+    ]);
+    expect([earlier.id, (await fleet.submit(tasks[1])).id]).toEqual([handles[0].id, handles[1].id]);
+  },
+);
+
+test('single submits that travel together upload nothing, and a fleet without a value stream refuses such a list', async () => {
+  const { fleet, state } = await valueFleet();
+  await Promise.all(lengthy(8).map((task) => fleet.submit(task)));
+  expect(state.valueStream).toBeNull();
+  const older = await valueFleet({ settings: { formatMax: 3 } });
+  await expect(older.fleet.submitMany(lengthy(8))).rejects.toMatchObject({ code: 'TOO_LARGE' });
+});

@@ -9,9 +9,10 @@ import { taskStatuses } from '../../domain/base/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { confirm, printWarnings, remark } from '../output/terminal.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
-import { integer, oneOf, recordId } from '../input/values.ts';
+import { integer, oneOf } from '../input/values.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
+import { onTask, taskArgument } from '../input/task-argument.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
@@ -110,7 +111,7 @@ function addChange(
 ): Command {
   return withTaskFilters(program.command(change))
     .description(description)
-    .argument('[id]', 'task id', recordId('id'))
+    .addArgument(taskArgument('[id]'))
     .option('--status <status>', 'tasks with this status', oneOf('status', taskStatuses))
     .option('--all', 'every task')
     .option(
@@ -126,7 +127,7 @@ function addChange(
     .action(async (id: string | undefined, options: Options, command: Command) => {
       checkChoice(change, id, options);
       await withFleet(command, (connected) =>
-        id === undefined ? changeMany(connected, change, options) : changeOne(connected, id, options),
+        id === undefined ? changeMany(connected, change, options) : onTask(changeOne)(connected, id, options),
       );
     });
 }

@@ -10,12 +10,13 @@ import type { DowntimeView, EventHistoryView } from '../../wire/views/history.ts
 import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
-import { integer, list, name, recordId, text } from '../input/values.ts';
+import { integer, list, name, text } from '../input/values.ts';
 import { tableOf } from '../output/output.ts';
 import { colors, paragraphs, type Printable } from '../output/styled.ts';
 import { printAnswer } from '../output/terminal.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import type { InstanceOptions } from './instance-history.ts';
+import { idOrName } from '../input/task-argument.ts';
 
 interface Options extends TypedRange, InstanceOptions {
   readonly timezone?: string;
@@ -54,7 +55,7 @@ export function addHistory(program: Command): void {
       `most rows to list (default: ${EVENTS})`,
       integer('limit', { min: 1, max: EVENTS_MAX }),
     )
-    .option('--task <id>', 'list the events of this instance of a statechart', recordId('task'))
+    .option('--task <id>', 'list the events of this instance of a statechart', idOrName('task'))
     .option('--type <type>', 'with --name, instead of --task: the type of the instance', name('type', 'type'))
     .option(
       '--name <name>',

@@ -32,7 +32,7 @@ export async function printInstanceHistory(
   const foreign = kinds.length > 0 ? 'kinds' : fleetOptions.find((each) => each in options);
   if (foreign !== undefined) throw invalidField(foreign, "does not apply to an instance's events");
   const { limit = HISTORY_PAGE_DEFAULT, before, timezone: zone = systemZone() } = options;
-  const address = addressIn(options);
+  const address = await addressIn(command, options);
   await withInstances(command, async (client, isJson) => {
     const read = (of: InstanceAddress, cursor: string | undefined, count: number): Promise<InstanceHistory> =>
       client.history({ ...of, cursor, limit: Math.min(count, PAGE_ITEMS_MAX) });
@@ -47,9 +47,9 @@ export async function printInstanceHistory(
   });
 }
 
-function addressIn(options: InstanceOptions): InstanceAddress {
+async function addressIn(command: Command, options: InstanceOptions): Promise<InstanceAddress> {
   try {
-    return addressOf(options.task, options);
+    return await addressOf(command, options.task, options);
   } catch (error) {
     throw renamed(error, (field) => (field === 'id' ? 'task' : field));
   }

@@ -5,7 +5,8 @@ import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { LowerVersionOptions } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
 import { withFleet } from '../fleet-connection.ts';
-import { integer, name, recordId } from '../input/values.ts';
+import { integer, name } from '../input/values.ts';
+import { idOrName, idOf } from '../input/task-argument.ts';
 
 const help = `
 It changes the open and failed tasks that need a higher version. Stop the newer agents and clients first, or they raise
@@ -17,14 +18,16 @@ export function addLowerVersion(program: Command): void {
     .description('after a rollback, let an older version of a type continue its tasks')
     .argument('<type>', 'task type', name('type', 'type'))
     .argument('<version>', 'the version that the agents have now', integer('version', { min: FIRST_VERSION }))
-    .option('--task <id>', 'only this task', recordId('task'))
+    .option('--task <id>', 'only this task', idOrName('task'))
     .option('--dry-run', 'only count the tasks')
     .option('--reason <text>', 'reason to record in the ledger')
     .addHelpText('after', help)
     .action(
       (type: string, version: number, { task, dryRun, reason }: LowerVersionOptions, command: Command) =>
-        withFleet(command, async ({ fleet, print, warnOfUnknown }) => {
-          const { count } = await fleet.lowerVersion(type, version, given({ task, dryRun, reason }));
+        withFleet(command, async (connected) => {
+          const { fleet, print, warnOfUnknown } = connected;
+          const id = task === undefined ? undefined : await idOf(connected, task, type);
+          const { count } = await fleet.lowerVersion(type, version, given({ task: id, dryRun, reason }));
           if (count === 0) await warnOfUnknown({ type });
           const done = dryRun === true ? 'would be lowered' : 'lowered';
           print(

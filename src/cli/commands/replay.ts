@@ -17,6 +17,7 @@ import { integer, name, recordId, timestamp, withDate } from '../input/values.ts
 import { statusText } from './status.ts';
 import { taskText } from './tasks.ts';
 import { proposalOf } from '../../domain/fleet/event-table.ts';
+import { isRecordId } from '../../lib/parse/id.ts';
 
 interface Options {
   readonly at?: number;
@@ -129,7 +130,10 @@ function shownOf(replayed: Replayed, subject: Subject | null): Shown {
 }
 
 function missing({ kind, id }: Subject, { sequence }: Replayed): never {
-  const advice = `\`conclave replay --entries .. --${kind} ${id}\` shows its history`;
+  const advice =
+    kind === 'task' && !isRecordId(id)
+      ? 'a replay needs the id, not a name'
+      : `\`conclave replay --entries .. --${kind} ${id}\` shows its history`;
   throw new ConclaveError('NOT_FOUND', `there was no ${kind} ${id} after entry ${sequence}; ${advice}`);
 }
 

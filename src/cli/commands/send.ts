@@ -43,9 +43,9 @@ export function addSend(program: Command): void {
 async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
   const { message, orStart, once, key: idempotencyKey } = options;
   if (once === true && orStart === undefined) throw invalidField('once', 'needs --or-start');
-  const to = addressOf(id, options);
-  if ('id' in to && orStart !== undefined)
+  if (id !== undefined && orStart !== undefined)
     throw invalidField('or-start', 'needs --type and --name instead of a task id');
+  const to = await addressOf(command, id, options);
   const sending = { idempotencyKey, orStart: orStart?.value, once };
   if (options.wait === true) {
     await withInstances(command, async (client, isJson) => {

@@ -8,10 +8,11 @@ import type { InstanceClient } from '../../sdk/client.ts';
 import type { InstanceView } from '../../wire/messages/instances.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
-import { name, recordId, text } from '../input/values.ts';
+import { name, text } from '../input/values.ts';
 import { Interrupt } from '../interrupt.ts';
 import { colors, compose, type Printable } from '../output/styled.ts';
 import { printAnswer, printItem } from '../output/terminal.ts';
+import { lookUpId, taskArgument } from '../input/task-argument.ts';
 
 export interface AddressOptions {
   readonly type?: string;
@@ -34,7 +35,7 @@ export function addSnapshot(program: Command): void {
 /** Adds the ways to address a task. */
 export function withAddress(command: Command): Command {
   return command
-    .argument('[id]', 'task id', recordId('id'))
+    .addArgument(taskArgument('[id]'))
     .option('--type <type>', 'with --name, instead of an id: the type of the task', name('type', 'type'))
     .option(
       '--name <name>',
@@ -43,10 +44,14 @@ export function withAddress(command: Command): Command {
     );
 }
 
-/** Throws `INVALID`. */
-export function addressOf(id: string | undefined, { type, name: taskName }: AddressOptions): InstanceAddress {
+/** `id` may be a name. Throws `INVALID`, and what looking that up throws. */
+export async function addressOf(
+  command: Command,
+  id: string | undefined,
+  { type, name: taskName }: AddressOptions,
+): Promise<InstanceAddress> {
   if (id !== undefined) {
-    if ((type ?? taskName) === undefined) return { id };
+    if ((type ?? taskName) === undefined) return { id: await lookUpId(command, id) };
     throw invalidField('id', 'cannot be combined with --type or --name');
   }
   if (type === undefined && taskName === undefined)
@@ -76,7 +81,7 @@ async function show(
   options: AddressOptions & { readonly follow?: true },
   command: Command,
 ): Promise<void> {
-  const address = addressOf(id, options);
+  const address = await addressOf(command, id, options);
   const isFollowed = options.follow === true;
   await withInstances(command, async (client, isJson) => {
     await client.check(address).catch((error: unknown) => {

@@ -21,7 +21,8 @@ export function checkJetStream({ account, ports, jetstreamDomain }: Diagnostics)
     const where = ports.serverInfo?.jetstream === true ? 'for this account' : 'on this server';
     const advice =
       "on a leaf node, set the key nats.jetstreamDomain to the hub's domain; on any other server, start it with " +
-      '`nats-server -js`, or add `jetstream {}` to its configuration and `jetstream: enabled` to the account';
+      '`nats-server -js`, or add `jetstream {}` to its configuration and `jetstream: enabled` to the account; ' +
+      "if it was on, see the server's log for a full disk";
     return error(check, `is off ${where}`, advice);
   }
   return unknown(

@@ -23,7 +23,7 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
       return [
         await checkSnapshots(archive, diagnostics),
         await checkElections(archive),
-        ...(await checkValues(archive, state, diagnostics)),
+        ...(await checkValues(archive, state, diagnostics, () => requireKnownFormat(archive))),
       ];
     });
   } catch (failure) {

@@ -20,6 +20,7 @@ export async function checkValues(
   archive: LedgerSource,
   state: FleetState,
   diagnostics: Diagnostics,
+  latestState: () => Promise<FleetState>,
 ): Promise<Finding[]> {
   const name = diagnostics.subjects.valueStream;
   const { obstacle, damage } = await probeLeader(diagnostics);
@@ -36,7 +37,7 @@ export async function checkValues(
   if (state.valueStream === null) return checkRoom(diagnostics);
   if (damage !== undefined) return [error(check, damage.text, damage.remedy)];
   try {
-    const { stream, problems } = await archive.inspectValues(state, false);
+    const { stream, problems } = await archive.inspectValues(state, false, latestState);
     if (stream === null || problems.length > 0)
       return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
     const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;

@@ -1,19 +1,23 @@
-/** The argument of the commands that read one task: its id, or its name. */
-import { Argument } from 'commander';
+/** The argument of the commands that read or change one task: its id, or its name. */
+import { Argument, type Command } from 'commander';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import type { TaskView } from '../../index.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
-import { isRecordId } from '../../lib/parse/id.ts';
-import type { Connected } from '../fleet-connection.ts';
-import { recordId, text } from './values.ts';
+import { isRecordId, normalizeId } from '../../lib/parse/id.ts';
+import { withFleet, type Connected } from '../fleet-connection.ts';
+import { text, type Parser } from './values.ts';
 
-/** Tasks of one name that are compared, newest first. */
-const COMPARED_MAX = 100;
-const TYPES_NAMED_MAX = 5;
+const CANDIDATES_NAMED_MAX = 5;
+/** The longest id that a request takes. */
+const ID_LENGTH_MAX = 63;
 
-export function taskArgument(): Argument {
-  const parse = text('id', { min: 1, max: NAME_LENGTH_MAX });
-  return new Argument('<id>', 'task id, or the name of a task').argParser((given) => parse(given.trim()));
+export function idOrName(field: string): Parser<string> {
+  return (given) => text(field, { min: 1, max: NAME_LENGTH_MAX })(given.trim());
+}
+
+export function taskArgument(syntax = '<id>'): Argument {
+  return new Argument(syntax, 'task id, or the name of a task').argParser(idOrName('id'));
 }
 
 /** Calls `action` with the id of the task that the argument means. */
@@ -23,22 +27,65 @@ export function onTask<Rest extends readonly unknown[]>(
   return async (connected, given, ...rest) => action(connected, await idOf(connected, given), ...rest);
 }
 
-/** A name means the latest task that has it. Anything else is taken for an id, so that the fleet says why it has no such task. */
-async function idOf({ fleet }: Connected, given: string): Promise<string> {
-  if (isRecordId(given)) return recordId('id')(given);
-  const filter = { name: given, order: 'newest', limit: COMPARED_MAX } as const;
-  const tasks = await fleet.tasks(filter).then(
-    (page) => page.tasks,
-    (error: unknown) => {
-      // A leader before 0.3.0 has no names.
-      if (error instanceof ConclaveError && error.code === 'INVALID') return [];
-      throw error;
-    },
-  );
-  const types = [...new Set(tasks.map(({ type }) => type))];
-  if (types.length <= 1) return tasks[0]?.id ?? recordId('id')(given);
+/** Like `idOf`, for a command that has no `Fleet`. It connects only for a name. */
+export async function lookUpId(command: Command, given: string): Promise<string> {
+  return isRecordId(given)
+    ? normalizeId(given)
+    : await withFleet(command, (connected) => idOf(connected, given));
+}
+
+/**
+ * A name means the task that holds it, or held it last. Anything else is taken for an id, so that the fleet says why it has no such task.
+ * Throws `CONFLICT` with the candidates if several types have the name, unless `type` chooses among them.
+ */
+export async function idOf({ fleet }: Connected, given: string, type?: string): Promise<string> {
+  if (isRecordId(given)) return normalizeId(given);
+  const candidates = await latestOfEachType(fleet, given, type);
+  const [first, second] = candidates;
+  if (first === undefined) {
+    if (given.length <= ID_LENGTH_MAX) return given;
+    throw new ConclaveError('NOT_FOUND', `no task is named ${given}`);
+  }
+  // The latest task may still be waiting for the name, which it takes from the holder with `replaces`.
+  if (second === undefined) return first.replaces === true ? holderOr(fleet, first) : first.id;
+  const listed = candidates.map(({ id, type, status }) => `${id} (${type}, ${status})`);
   throw new ConclaveError(
     'CONFLICT',
-    `tasks of several types are named ${given} (${namesAndRest(types, types.length, TYPES_NAMED_MAX)}): \`conclave tasks --name\` lists their ids`,
+    `tasks of several types are named ${given}; pass one of their ids: ${namesAndRest(listed, listed.length, CANDIDATES_NAMED_MAX)}`,
   );
+}
+
+async function holderOr(fleet: Connected['fleet'], { id, type, name = '' }: TaskView): Promise<string> {
+  try {
+    return (await fleet.named(type, name).current()).id;
+  } catch (error) {
+    if (error instanceof ConclaveError && error.code === 'NOT_FOUND') return id;
+    throw error;
+  }
+}
+
+/** One type may have used the name thousands of times, so the counts tell whether there is another. */
+async function latestOfEachType(
+  fleet: Connected['fleet'],
+  name: string,
+  type: string | undefined,
+): Promise<TaskView[]> {
+  const latest = (of: string | undefined) => fleet.tasks({ name, type: of, order: 'newest', limit: 1 });
+  const all = await latest(type).catch((error: unknown) => {
+    // A leader before 0.3.0 has no names.
+    if (error instanceof ConclaveError && error.code === 'INVALID') return null;
+    throw error;
+  });
+  const first = all?.tasks[0];
+  if (all === null || first === undefined) return [];
+  if (type !== undefined || all.total === 1) return [first];
+  const found: TaskView[] = [];
+  let counted = 0;
+  for (const each of new Set([first.type, ...Object.keys(all.byType)])) {
+    const { tasks, total } = await latest(each);
+    found.push(...tasks);
+    counted += total ?? 0;
+    if (counted === all.total) break;
+  }
+  return found;
 }

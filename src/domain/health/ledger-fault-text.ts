@@ -2,8 +2,13 @@
 
 /** The reason shown when the NATS server responds but JetStream does not. */
 export const JETSTREAM_SILENT =
-  "JetStream does not answer: turn it on if it is off (`jetstream {}` in the server's configuration), " +
-  'or wait until its servers have elected a leader';
+  "JetStream does not answer: see the server's log for a full disk, turn it on if it is off (`jetstream {}` in the server's " +
+  'configuration), or wait until its servers have elected a leader';
+
+/** The reason shown when the ledger was opened, so JetStream is on, and an append then gets no answer. A full disk has no other symptom. */
+export const WRITES_UNANSWERED =
+  "JetStream acknowledges no write: if the server's log tells of a full or failing disk, make room or repair it, and restart the server; " +
+  'in a cluster, a majority of the servers must be running';
 
 /** The reason that a process shows when it is connected and cannot use the ledger. */
 export function ledgerFaultText(reason: string): string;

@@ -14,7 +14,8 @@ import type { Backend } from '../backend.ts';
 import { ENVELOPE_BYTES_MAX, NEW_TASK_WAIT_MS, TASK_OPEN_REQUESTS_MAX } from '../requests/limits.ts';
 import { bearerOf, scopeOf, unauthenticated } from './auth.ts';
 import type { TaskGrants, TaskToken, TaskTokens } from './task-tokens.ts';
-import { isReference } from './task-views.ts';
+import { hasReference } from './task-views.ts';
+import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
 
 declare module 'fastify' {
   interface FastifyContextConfig {
@@ -168,7 +169,8 @@ export function permittedMessage({ taskToken }: FastifyRequest, outgoing: Messag
     throw forbidden(
       send.length === 0 ? 'send messages' : `send a message whose type is not ${send.join(' or ')}`,
     );
-  if (Buffer.byteLength(JSON.stringify(message)) > messageBytesOf(grants)) throw tooLarge(grants);
+  const text = message instanceof EncodedValue ? message.text : JSON.stringify(message);
+  if (Buffer.byteLength(text) > messageBytesOf(grants)) throw tooLarge(grants);
   // A machine would send its reply to whatever the reference names.
   if (hasReference(message)) throw forbidden('send a reference to a task or actor');
   if (start === undefined || id !== undefined) return outgoing;
@@ -179,11 +181,6 @@ function matches(pattern: string, type: string): boolean {
   // XState's routes skip a machine's transitions, so no wildcard covers them.
   if (pattern.endsWith('*')) return type.startsWith(pattern.slice(0, -1)) && !type.startsWith('xstate.');
   return type === pattern;
-}
-
-function hasReference(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return isReference(value) || Object.values(value).some(hasReference);
 }
 
 function messageBytesOf({ messageBytes = TASK_MESSAGE_BYTES }: TaskGrants): number {

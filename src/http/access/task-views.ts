@@ -5,6 +5,7 @@ import { isRecord } from '../../domain/base/fields.ts';
 import type { OutputPiece } from '../../runtime/reads/index.ts';
 import { ADDRESS_KEY } from '../../wire/messages/send.ts';
 import type { TaskGrants } from './task-tokens.ts';
+import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
 
 /** The fields of a receipt, a snapshot and a task. */
 export const receiptFields = ['task_id', 'number', 'is_started'];
@@ -55,8 +56,14 @@ export function pieceFor({ taskToken }: FastifyRequest, piece: OutputPiece): Out
 }
 
 /** Whether this is how a machine stores the address of a task, or a reference to an actor. */
-export function isReference(value: object): boolean {
+function isReference(value: object): boolean {
   return ADDRESS_KEY in value || 'xstate$$type' in value;
+}
+
+export function hasReference(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  if (value instanceof EncodedValue) return value.hasReference;
+  return isReference(value) || Object.values(value).some(hasReference);
 }
 
 function withoutReferences(value: unknown): unknown {

@@ -3,14 +3,14 @@
  * both the client and the worker's entry point. The worker reads the ledger through the main thread, because credentials may be
  * functions, which cannot cross threads.
  */
-import { parentPort, Worker, workerData } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { Clock } from '../../ports.ts';
-import { Timeout } from '../../runtime/reads/index.ts';
 import { Past } from '../../runtime/reads/past/past.ts';
 import type { PastSource } from '../../runtime/reads/past/source.ts';
 import { PAST_IDLE_MS, PAST_QUESTIONS_MAX } from '../requests/limits.ts';
-import { PortCalls } from './port-calls.ts';
+import { OnDemandThread } from '../threads/on-demand-thread.ts';
+import { PortCalls } from '../threads/port-calls.ts';
 
 /** The `workerData` that identifies this file's worker. */
 interface Role {
@@ -19,10 +19,6 @@ interface Role {
 }
 
 const ROLE = 'conclave-past';
-interface Running {
-  readonly worker: Worker;
-  readonly calls: PortCalls<Past>;
-}
 
 export interface PastThreadOptions {
   readonly source: PastSource;
@@ -31,15 +27,12 @@ export interface PastThreadOptions {
 }
 
 export class PastThread {
-  readonly #source: PastSource;
-  readonly #fleet: string;
-  readonly #idle: Timeout;
-  #running: Running | null = null;
+  readonly #thread: OnDemandThread<Past>;
 
   constructor({ source, fleet, clock }: PastThreadOptions) {
-    this.#source = source;
-    this.#fleet = fleet;
-    this.#idle = new Timeout(clock);
+    const data: Role = { role: ROLE, fleet };
+    const worker = { url: new URL(import.meta.url), data, job: 'rebuild the historical state' };
+    this.#thread = new OnDemandThread({ ...worker, local: source, clock, idleMs: PAST_IDLE_MS });
   }
 
   /**
@@ -47,8 +40,7 @@ export class PastThread {
    * state after that entry is also computed and cached.
    */
   prepare(at: number | null): void {
-    this.#running ??= this.#start();
-    this.#endWhenIdle();
+    this.#thread.prepare();
     // Ignore errors here: the real query will report them.
     if (at !== null) this.look({ at }, 'status', null).catch(() => undefined);
   }
@@ -59,9 +51,8 @@ export class PastThread {
   readonly events = this.#remote('events');
   readonly entries = this.#remote('entries');
 
-  async close(): Promise<void> {
-    await this.#running?.worker.terminate();
-    this.#idle.clear();
+  close(): Promise<void> {
+    return this.#thread.close();
   }
 
   #remote<Name extends keyof Past>(method: Name): Past[Name] {
@@ -69,44 +60,12 @@ export class PastThread {
   }
 
   async #ask(method: keyof Past, args: unknown[]): Promise<unknown> {
-    const { calls } = (this.#running ??= this.#start());
-    if (calls.waiting >= PAST_QUESTIONS_MAX)
+    if (this.#thread.waiting >= PAST_QUESTIONS_MAX)
       throw new ConclaveError(
         'LIMIT_REACHED',
         `${PAST_QUESTIONS_MAX} historical queries are already waiting`,
       );
-    try {
-      return await calls.ask(method, args);
-    } finally {
-      this.#endWhenIdle();
-    }
-  }
-
-  /** Restarts the idle timer that ends the worker. */
-  #endWhenIdle(): void {
-    this.#idle.clear();
-    const running = this.#running;
-    if (running === null) return;
-    this.#idle.set(PAST_IDLE_MS, () => {
-      if (running !== this.#running || running.calls.waiting > 0) return;
-      this.#running = null;
-      void running.worker.terminate();
-    });
-  }
-
-  #start(): Running {
-    const role: Role = { role: ROLE, fleet: this.#fleet };
-    const worker = new Worker(new URL(import.meta.url), { workerData: role });
-    const calls = new PortCalls<Past>(worker, this.#source);
-    const end = (error: Error): void => {
-      if (this.#running?.worker === worker) this.#running = null;
-      calls.end(error);
-    };
-    worker.on('error', (cause) => {
-      end(new ConclaveError('INTERNAL', `cannot rebuild the historical state: ${cause.message}`, { cause }));
-    });
-    worker.on('exit', () => end(new ConclaveError('CLOSED', 'the server is closing')));
-    return { worker, calls };
+    return await this.#thread.ask(method, args);
   }
 }
 

@@ -18,10 +18,12 @@ export const TOKEN_LENGTH_MAX = 1_024;
 export const URL_LENGTH_MAX = 4_096;
 /** Concurrent connections. Further ones are dropped. */
 export const CONNECTIONS_MAX = 10_000;
-/** Deadline for receiving a whole request, which keeps slow senders from holding connections. */
+/** Deadline for receiving the headers, and the longest pause in a body. It keeps idle senders from holding connections. */
 export const REQUEST_RECEIVED_MS = 10_000;
 /** Interval for checking that deadline. */
 export const SLOW_REQUEST_POLL_MS = 2_000;
+/** A body may take as long as it needs, while it arrives at least this fast. */
+export const BODY_BYTES_PER_SECOND_MIN = 8_192;
 /** Idle connection timeout, longer than the usual timeouts of proxies. */
 export const KEEP_ALIVE_MS = 72_000;
 /** Default rate limit per client. */

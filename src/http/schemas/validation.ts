@@ -14,15 +14,17 @@ import { parseBody, parseParameters } from './request-text.ts';
 type Checked = { readonly value: unknown } | { readonly error: Error };
 type Check = (value: unknown) => Checked;
 
-export function readJsonOnly(app: FastifyInstance): void {
+/** `parseLarge` gets the bodies above the usual limit, which only the routes with a payload or message accept. */
+export function readJsonOnly(app: FastifyInstance, parseLarge: (body: Buffer) => Promise<unknown>): void {
   app.removeAllContentTypeParsers();
   const options = { parseAs: 'buffer', bodyLimit: BODY_BYTES_MAX } as const;
-  app.addContentTypeParser(contentTypes.json, options, (request, body, done) => {
+  app.addContentTypeParser<Buffer>(contentTypes.json, options, (request, body, done) => {
     try {
       const { 'content-encoding': coding = 'identity' } = request.headers;
       if (coding !== 'identity')
         throw new HttpError('UNSUPPORTED_MEDIA_TYPE', 'send uncompressed JSON, without Content-Encoding');
-      done(null, parseBody(body as unknown as Buffer));
+      if (body.length <= BODY_BYTES_MAX) done(null, parseBody(body));
+      else parseLarge(body).then((parsed) => done(null, parsed), done);
     } catch (error) {
       done(error as ConclaveError);
     }

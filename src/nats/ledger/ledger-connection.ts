@@ -54,6 +54,7 @@ import type { StreamFault } from '../../domain/health/durability.ts';
 import { placementLike, replicationOf, type Replication } from '../streams/stream-check.ts';
 import type { StreamInspector } from '../streams/stream-inspector.ts';
 import { NatsValueStream } from './value-stream.ts';
+import { ofWrite } from '../streams/dropped-writes.ts';
 
 const rehearsalTimeoutMs = 2_000;
 /** How long the first append waits for a duplicate stream to answer, and how many times it makes that check. */
@@ -205,7 +206,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       timeoutMsMax: entry.timeoutMs,
     };
     this.#send(message, {
-      done: (outcome) => done(this.#appendOutcome(outcome, entry.expectedLast + 1)),
+      done: (outcome) => done(this.#appendOutcome(ofWrite(outcome), entry.expectedLast + 1)),
       failed: (reason) => done({ kind: 'unknown', reason }),
     });
   }
@@ -219,7 +220,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     };
     this.#send(message, {
       done: (outcome) => {
-        const answer = readOutcome(outcome);
+        const answer = readOutcome(ofWrite(outcome));
         if (answer.kind === 'answer')
           done(`the broker accepted an append that it must reject: ${JSON.stringify(answer.body)}`);
         else if (isFault(answer, 'otherStream')) this.#checkAccount(done);

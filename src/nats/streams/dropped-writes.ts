@@ -4,6 +4,7 @@
  */
 import type { Clock, RequestOutcome } from '../../ports.ts';
 import { callApi, type SendRequest } from './jetstream-api.ts';
+import { WRITES_UNANSWERED } from '../../domain/health/ledger-fault-text.ts';
 
 /** The stream is asked about once a write has waited this long. */
 const PROBE_AFTER_MS = 2_000;
@@ -37,4 +38,9 @@ export function endingDroppedWrites(request: SendRequest, stream: string, clock:
     let timer = clock.setTimeout(probe, PROBE_AFTER_MS);
     return stop;
   };
+}
+
+/** Gives the timeout of a write its likely cause, unless the connection knows a better one. */
+export function ofWrite(outcome: RequestOutcome): RequestOutcome {
+  return outcome.kind === 'timeout' ? { ...outcome, why: outcome.why ?? WRITES_UNANSWERED } : outcome;
 }

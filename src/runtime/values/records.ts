@@ -48,33 +48,51 @@ export interface ValuesReport {
   readonly problems: readonly string[];
 }
 
-/** Compares the stream with the state. `isThorough` also reads every live record. Throws `Abandoned`. */
+/**
+ * Compares the stream with the state. `isThorough` also reads every live record. Throws `Abandoned`.
+ *
+ * A running fleet purges the messages that it no longer needs, and with a short grace it does so while this reads. The ledger always
+ * releases a message first. So a message counts as lost only if the state that `catchUp` returns afterwards still needs it.
+ */
 export function* inspectValues(
   stream: ValueStream,
   state: FleetState,
   isThorough: boolean,
+  catchUp?: () => Coroutine<FleetState>,
 ): Coroutine<ValuesReport> {
-  const known = state.valueStream;
-  if (known === null) return { stream: null, problems: [] };
+  if (state.valueStream === null) return { stream: null, problems: [] };
+  const { id, last } = state.valueStream;
   const info = available(yield* answerTo<ValueStreamInfo>((done) => stream.describe(done)));
   const found = info.kind === 'found' ? info : null;
-  const mismatch = mismatchOf(state, found, known.last);
+  let latest = state;
+  if (catchUp !== undefined && mismatchOf(latest, found, last) !== null) latest = yield* catchUp();
+  const mismatch = mismatchOf(latest, found, last);
   if (mismatch !== null) return { stream: found, problems: [`the value stream ${mismatch}`] };
-  return { stream: found, problems: isThorough ? yield* unreadableMessages(stream, known.id, state) : [] };
+  let flaws = isThorough ? yield* unreadableMessages(stream, id, latest) : new Map<number, string>();
+  if (catchUp !== undefined && flaws.size > 0)
+    flaws = yield* unreadableMessages(stream, id, yield* catchUp(), new Set(flaws.keys()));
+  return { stream: found, problems: [...flaws.values()] };
 }
 
-/** Reads each live message once, and reports the tasks that it fails. */
-function* unreadableMessages(stream: ValueStream, id: string, state: FleetState): Coroutine<string[]> {
-  const all = [...needsOfValues(state), ...(yield* needsInPacks(state, new Set(state.packs.keys())))];
-  const problems: string[] = [];
+/** Reads each live message once, or those of them in `only`. Returns, by sequence, a text with the tasks that a message fails. */
+function* unreadableMessages(
+  stream: ValueStream,
+  id: string,
+  state: FleetState,
+  only?: ReadonlySet<number>,
+): Coroutine<Map<number, string>> {
+  const all = [...needsOfValues(state), ...(yield* needsInPacks(state, only ?? new Set(state.packs.keys())))];
+  const problems = new Map<number, string>();
   for (const [sequence, needs] of bySequence(all)) {
+    if (only?.has(sequence) === false) continue;
     const read = available(yield* answerTo<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
     const message = read.kind === 'message' ? read.data : null;
     const failed = needs.filter(({ part }) => typeof partIn(message, part) === 'string');
     const tasks = holdersOf(state, failed);
     const flaw = message === null ? 'missing' : 'damaged';
     const who = tasks.length === 1 ? `task ${tasks.join()} needs` : `tasks ${namesAndRest(tasks)} need`;
-    if (tasks.length > 0) problems.push(`message ${sequence} of the value stream, which ${who}, is ${flaw}`);
+    if (tasks.length > 0)
+      problems.set(sequence, `message ${sequence} of the value stream, which ${who}, is ${flaw}`);
   }
   return problems;
 }

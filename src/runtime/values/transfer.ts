@@ -85,7 +85,7 @@ export function isUnreadableValue({ code, fields }: Problem): boolean {
 /** Ends once the leader has stored all of `text`. */
 export function* upload(
   channel: Channel,
-  to: Pick<UploadMessage, 'upload' | 'attempt' | 'hash'>,
+  to: Pick<UploadMessage, 'upload' | 'attempt' | 'hash' | 'overflow'>,
   text: Uint8Array,
 ): Coroutine<Transferred<null>> {
   const whole = Buffer.from(text.buffer, text.byteOffset, text.length);

@@ -47,9 +47,20 @@ async function check(archive: LedgerSource, { onEntry, onProgress }: VerifyOptio
     return 'more';
   });
   const report = checker.report();
-  const { problems } = await archive.inspectValues(checker.state, true);
+  const { problems } = await archive.inspectValues(checker.state, true, () => catchUp(archive, checker));
   if (problems.length === 0) return report;
   return { ...report, ok: false, problems: [...report.problems, ...problems].slice(0, PROBLEMS_SHOWN) };
+}
+
+/** Adds the entries that were written during the check. */
+async function catchUp(archive: LedgerSource, checker: HistoryChecker): Promise<HistoryChecker['state']> {
+  const { last } = await archive.ends();
+  await archive.requireReadable(last);
+  await archive.read({ from: checker.state.sequence + 1, to: last }, (sequence, data) => {
+    checker.add(recordOf(sequence, data));
+    return 'more';
+  });
+  return checker.state;
 }
 
 /** Decodes payloads and results, which are stored as text. */

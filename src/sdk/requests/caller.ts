@@ -70,6 +70,8 @@ export interface AskOptions {
   readonly headers?: Headers;
   /** Give up after `REFUSALS_MAX` tries even on a retryable refusal, unless an earlier try may have succeeded. Default false. */
   readonly isRefusedSoon?: boolean;
+  /** A list that is too large is refused instead of uploaded, because the sender can split it. Default false. */
+  readonly maySplit?: boolean;
   /** How long the leader may hold the request. Each try waits that much longer. Default 0. */
   readonly heldMs?: number;
 }
@@ -239,6 +241,7 @@ export class Caller {
     return wait(
       askLarge(request, {
         refusal,
+        maySplit: options.maySplit === true,
         channel: this.#channel(operation, options),
         random: this.#options.ports.random,
         keyWindow: () => this.#keyWindow(),

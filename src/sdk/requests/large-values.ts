@@ -20,7 +20,7 @@ import { fromJsonText, jsonTextToSend, receivedValue } from '../../wire/encoding
 import { plain } from '../../wire/encoding/plain.ts';
 import type { InstanceRecord } from '../../wire/messages/instances.ts';
 import type { WorkflowView } from '../../wire/messages/send.ts';
-import type { ReadValueMessage } from '../../wire/messages/values.ts';
+import { OVERFLOW_BYTES_MIN, type ReadValueMessage, type UploadMessage } from '../../wire/messages/values.ts';
 import type { OperationName } from '../../wire/operations.ts';
 import type { PreviewView, TaskView } from '../../wire/views/views.ts';
 import { sumOf } from '../../lib/sum.ts';
@@ -33,6 +33,8 @@ export interface LargeRequest<Answer> {
   readonly random: Pick<Random, 'id'>;
   /** Why the request cannot be sent as it is. Thrown if no value is large. */
   readonly refusal: unknown;
+  /** The sender can split the request instead, so its small payloads are never uploaded. */
+  readonly maySplit: boolean;
   /** Whether the fleet is certain to remember the key of a request that is first sent now. */
   readonly keyWindow: () => () => boolean;
   readonly send: (body: object, isKnown: () => boolean) => Promise<Answer>;
@@ -76,15 +78,65 @@ export function sentIn(data: Uint8Array): object {
   return body;
 }
 
-/** Uploads the values that the leader finds large, and sends the request with the ids of those uploads. */
+type Text = Slot & { readonly text: Uint8Array };
+
+interface Upload {
+  readonly to: Pick<UploadMessage, 'upload' | 'overflow'>;
+  readonly text: Uint8Array;
+}
+
+/** The leader parses the payloads of tasks with idempotency keys in one go, so this bounds how many of their bytes a list may upload. */
+const KEYED_OVERFLOW_BYTES_MAX = 4_194_304;
+
+/**
+ * Uploads the values that the leader finds large, and sends the request with the ids of those uploads. A list of tasks may still be too
+ * large. Only the leader knows its limit, so each refusal moves half of the remaining bytes into uploads.
+ */
 export async function askLarge<Answer>(given: object, how: LargeRequest<Answer>): Promise<Answer> {
   const body = copyOfRequest(given);
-  const large: { readonly upload: string; readonly text: Uint8Array }[] = [];
-  for (const { owner, field, text } of textsOf(body)) {
+  const texts = textsOf(body);
+  const uploads = await uploadAll(texts, how, false);
+  const isList = Array.isArray(body['tasks']) && body['tasks'].length > 1;
+  const movable = isList && !how.maySplit ? movableAmong(texts.slice(uploads.length)) : [];
+  for (let { refusal } = how; ;) {
+    try {
+      if (uploads.length > 0) return await sendWith(body, uploads, how);
+    } catch (error) {
+      if (problemOf(error).code !== 'TOO_LARGE') throw error;
+      refusal = error;
+    }
+    let left = sumOf(movable, ({ text }) => text.length) / 2;
+    const half = movable.splice(0, 1 + movable.findIndex(({ text }) => (left -= text.length) <= 0));
+    const more = await uploadAll(half, how, true);
+    if (more.length === 0) throw refusal;
+    uploads.push(...more);
+  }
+}
+
+/** A task with an approval is left out, since its voters would see only a preview. */
+function movableAmong(texts: readonly Text[]): Text[] {
+  let keyedBytes = 0;
+  return texts.filter(({ owner, text }) => {
+    if (text.length < OVERFLOW_BYTES_MIN || 'approval' in owner) return false;
+    return !('idempotencyKey' in owner) || (keyedBytes += text.length) <= KEYED_OVERFLOW_BYTES_MAX;
+  });
+}
+
+/** Puts the id of an upload in the place of each value, up to the first that the leader wants in the request itself. */
+async function uploadAll(
+  texts: readonly Text[],
+  how: LargeRequest<unknown>,
+  isOverflow: boolean,
+): Promise<Upload[]> {
+  const uploads: Upload[] = [];
+  for (const { owner, field, text } of texts) {
     const id = how.random.id();
-    const outcome = await settled(upload(how.channel, { upload: id }, text));
-    // The leader takes this value as it is, and so all smaller ones. One of an earlier release takes no upload.
-    if (outcome.kind === 'failed' && outcome.problem.code === 'INVALID') break;
+    const overflow = 'idempotencyKey' in owner ? 'keyed' : 'plain';
+    const to: Upload['to'] = isOverflow ? { upload: id, overflow } : { upload: id };
+    const outcome = await settled(upload(how.channel, to, text));
+    const code = outcome.kind === 'failed' ? outcome.problem.code : null;
+    // The leader takes this value as it is, and so all smaller ones. One of an earlier release or format takes no such upload.
+    if (code === 'INVALID' || (isOverflow && (code === 'CONFLICT' || code === 'TOO_LARGE'))) break;
     valueOf(outcome, NOT_DONE);
     const { message } = owner;
     if (field === 'payload') delete Object.assign(owner, { payloadUpload: id })['payload'];
@@ -94,9 +146,16 @@ export async function askLarge<Answer>(given: object, how: LargeRequest<Answer>)
         { message: null },
         uploadedMessage(id, isRecord(message) ? message['type'] : undefined),
       );
-    large.push({ upload: id, text });
+    uploads.push({ to, text });
   }
-  if (large.length === 0) throw how.refusal;
+  return uploads;
+}
+
+async function sendWith<Answer>(
+  body: object,
+  uploads: readonly Upload[],
+  how: LargeRequest<Answer>,
+): Promise<Answer> {
   for (const isKnown = how.keyWindow(); isKnown();) {
     try {
       return await how.send(body, isKnown);
@@ -104,8 +163,7 @@ export async function askLarge<Answer>(given: object, how: LargeRequest<Answer>)
       if (!isUploadGone(problemOf(error))) throw error;
     }
     // The leader has changed. Its predecessor may have applied the request, which the same key then finds.
-    for (const { upload: id, text } of large)
-      valueOf(await settled(upload(how.channel, { upload: id }, text)), IN_DOUBT);
+    for (const { to, text } of uploads) valueOf(await settled(upload(how.channel, to, text)), IN_DOUBT);
   }
   throw new ConclaveError('TIMEOUT', `timed out while uploading large values again${IN_DOUBT}`);
 }
@@ -113,7 +171,7 @@ export async function askLarge<Answer>(given: object, how: LargeRequest<Answer>)
 const IN_DOUBT = '; the request may or may not have been applied';
 
 /** Largest first. */
-function textsOf(body: Record<string, unknown>): (Slot & { readonly text: Uint8Array })[] {
+function textsOf(body: Record<string, unknown>): Text[] {
   return slotsIn(body)
     .map((slot) => {
       const sent = jsonTextToSend(slot.owner[slot.field]);

@@ -18,7 +18,11 @@ export class Submits {
 
   constructor(options: SubmitsOptions) {
     this.#options = options;
-    this.#batcher = new Batcher(options.clock, (tasks, asking) => this.#send(tasks, asking), lineOf);
+    this.#batcher = new Batcher(
+      options.clock,
+      (tasks, asking) => this.#send(tasks, { ...asking, maySplit: true }),
+      lineOf,
+    );
   }
 
   /** Resolves to the task's id once it is stored. Throws what `many` would throw for this task alone. */

@@ -18,14 +18,16 @@ import { hasLoneSurrogate, plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
+import { EncodedValue } from './encoded-value.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 /** Text is stored unparsed only if it cannot exceed this size when forwarded as JSON. */
 const UNREAD_BYTES_MAX = 262_144;
 
-/** `value` must be plain data or undefined. */
+/** `value` must be plain data, encoded already, or undefined. */
 export function toJsonText(value: unknown): JsonText {
+  if (value instanceof EncodedValue) return value.text.toString();
   return value === undefined || value === null ? 'null' : JSON.stringify(value);
 }
 
@@ -34,6 +36,7 @@ export function toJsonText(value: unknown): JsonText {
  * of `writer`, or by default as a copy.
  */
 export function jsonTextToSend(value: unknown, writer?: JsonWriter): string | Uint8Array {
+  if (value instanceof EncodedValue) return value.text;
   if (!hasLongString(value)) return toJsonText(value);
   return writer?.bytesOf(value) ?? Buffer.from(new JsonWriter().bytesOf(value));
 }

@@ -8,6 +8,7 @@ import { truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
+import { EncodedValue } from './encoded-value.ts';
 
 /** Maximum nesting of a user's value. */
 export const VALUE_DEPTH_MAX = 32;
@@ -171,6 +172,10 @@ class Copy {
   }
 
   #instance(given: object): unknown {
+    if (given instanceof EncodedValue) {
+      this.#take(given.text.length);
+      return given;
+    }
     // By its tag: it may come from another realm, and data with a `then` method is still data.
     if (Object.prototype.toString.call(given) === '[object Promise]')
       return this.#refuse('is a Promise: add the missing await, or Promise.all for a list');

@@ -18,6 +18,9 @@ const Base64 = Type.String({ description: 'bytes of the JSON text in UTF-8, as b
 /** An agent names the attempt that needs the value. */
 const attempt = Type.Optional(Closed({ incarnation: Id, id: Id, attempt: Type.Integer({ minimum: 1 }) }));
 
+/** The smallest payload that may be uploaded as `overflow`. The reference to a much smaller one would save nothing. */
+export const OVERFLOW_BYTES_MIN = 4_096;
+
 /** The first request has no `data`. A repeated or misplaced part is ignored, and the reply says where to continue. */
 export const UploadSchema = Closed({
   upload: UploadId,
@@ -27,6 +30,11 @@ export const UploadSchema = Closed({
   attempt,
   /** If the attempt's task holds a value with this hash, the upload is complete at once. */
   hash: Type.Optional(Hash),
+  /**
+   * A client's payload that is small enough for a request, but not together with the others of its list. `keyed`: its task has an
+   * idempotency key. A leader before 0.5.0 refuses the field.
+   */
+  overflow: Type.Optional(Type.Enum(['plain', 'keyed'])),
 });
 export type UploadMessage = Static<typeof UploadSchema>;
 

@@ -67,6 +67,7 @@ const ConcernSchema = Closed({
       status: Type.Optional(Text('a task status')),
       state: Type.Optional(Text('a state')),
       sort: Type.Optional(Text('the order of the list')),
+      since: Type.Optional(Type.String()),
     }),
   ),
 });

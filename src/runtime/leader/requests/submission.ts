@@ -40,6 +40,7 @@ import { largePreview } from '../../../domain/values/references.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from './request-bytes.ts';
 import { distinctTags } from '../../../domain/tags/tags.ts';
+import { uploadedTexts } from './uploaded-texts.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
@@ -201,11 +202,13 @@ export function digestOfBatch(tasks: readonly TaskRequest[]): string {
 
 /** A form that is equal for equal tasks, regardless of encoding, trace context and `runAt`. A digest ignores undefined fields. */
 function comparable({ digest: _, traceparent: __, approval, options, ...request }: TaskRequest): object {
+  const payload =
+    (isUploaded(request.payload) ? uploadedTexts.get(request.payload) : undefined) ?? request.payload;
   return {
     ...request,
     runAt: undefined,
-    payload: isUploaded(request.payload) ? undefined : fromJsonText(request.payload satisfies JsonText),
-    payloadHash: isUploaded(request.payload) ? request.payload.hash : undefined,
+    payload: isUploaded(payload) ? undefined : fromJsonText(payload satisfies JsonText),
+    payloadHash: isUploaded(payload) ? payload.hash : undefined,
     approval: approval === null ? null : { ...approval, proposer: '' },
     options: options === undefined ? undefined : identifyingOptions(options),
   };

@@ -12,11 +12,12 @@ import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming, Unavailable } from '../../../ports.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
-import type { UploadMessage, UploadReply } from '../../../wire/messages/values.ts';
+import { OVERFLOW_BYTES_MIN, type UploadMessage, type UploadReply } from '../../../wire/messages/values.ts';
 import { partBytesWithin } from '../../values/transfer.ts';
 import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { uploadedValue, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
+import { uploadedTexts } from '../requests/uploaded-texts.ts';
 
 export interface Uploader {
   readonly role: 'client' | 'agent';
@@ -36,6 +37,8 @@ interface Upload {
   /** Received, and not yet acknowledged by the stream. */
   pending: Buffer;
   preview: string;
+  /** Only if `uploadedTexts` is to have its text: the parts so far. */
+  readonly parts: Buffer[] | null;
   /** The requests that wait for the write in flight. */
   readonly waiting: Incoming[];
   /** Set once all of it is stored. */
@@ -49,6 +52,8 @@ interface Upload {
 /** Unfinished uploads of clients, and as many of agents. Each holds at most a record and a part. */
 const UNFINISHED_MAX = 64;
 const UPLOADS_MAX = 10_000;
+/** The texts that all uploads keep in memory. */
+const TEXTS_BYTES_MAX = 67_108_864;
 const WAITING_MAX = 4;
 /** How long an upload is kept without a part, or after its use, for a retry. */
 const IDLE_MS = 15_000;
@@ -100,14 +105,13 @@ export class Uploads {
   receive(from: Uploader, body: UploadMessage, message: Incoming, held: UploadedValue | null = null): void {
     const { requestQueue } = this.#leader;
     const key = keyOf(from, body.upload);
-    const tooLarge = this.#refusalOfSize(from, body.bytes);
+    const tooLarge = this.#refusalOfSize(from, body);
     if (tooLarge !== null) {
       requestQueue.refuseAsLeader(message, tooLarge);
       return;
     }
     this.#keeper.open((closed) => {
-      const refusal =
-        closed ?? (this.#find(key) === undefined ? this.#begin(key, from, body.bytes, held) : null);
+      const refusal = closed ?? (this.#find(key) === undefined ? this.#begin(key, from, body, held) : null);
       const upload = this.#uploads.get(key);
       if (refusal !== null || upload === undefined) requestQueue.refuseAsLeader(message, refusal ?? busy);
       else this.#add(upload, body, message);
@@ -138,9 +142,11 @@ export class Uploads {
     return [...this.#uploads.keys()].flatMap((key) => this.#find(key) ?? []);
   }
 
-  #refusalOfSize({ role }: Uploader, bytes: number): Problem | null {
+  #refusalOfSize({ role }: Uploader, { bytes, overflow }: UploadMessage): Problem | null {
     const { valueBytesMax, payloadBytesMax, entryBytesMax } = this.#leader.options.settings;
-    if (role === 'client' && bytes <= payloadBytesMax)
+    const isOverflow =
+      overflow !== undefined && bytes >= OVERFLOW_BYTES_MIN && valueBytesMax > payloadBytesMax;
+    if (role === 'client' && bytes <= payloadBytesMax && !isOverflow)
       return invalid([
         { field: 'bytes', message: `must be above ${payloadBytesMax}: send a smaller value itself` },
       ]);
@@ -154,8 +160,19 @@ export class Uploads {
     );
   }
 
-  #begin(key: string, from: Uploader, bytes: number, held: UploadedValue | null): Problem | null {
+  #begin(
+    key: string,
+    from: Uploader,
+    { bytes, overflow }: UploadMessage,
+    held: UploadedValue | null,
+  ): Problem | null {
     const { facts } = this.#keeper;
+    const keepsText = overflow === 'keyed' && bytes <= this.#leader.options.settings.payloadBytesMax;
+    if (
+      keepsText &&
+      sumOf(this.#current(), (each) => (each.parts === null ? 0 : each.bytes)) > TEXTS_BYTES_MAX
+    )
+      return busy;
     if (this.#uploads.size >= UPLOADS_MAX) this.#current();
     const refusal = held === null ? this.#refusalOfRoom(from, bytes) : null;
     if (refusal !== null || facts === null || this.#uploads.size >= UPLOADS_MAX) return refusal ?? busy;
@@ -168,6 +185,7 @@ export class Uploads {
       received: held?.bytes ?? 0,
       pending: NOTHING,
       preview: '',
+      parts: keepsText ? [] : null,
       waiting: [],
       value: held,
       isUsed: false,
@@ -241,6 +259,7 @@ export class Uploads {
     if (upload.waiting.push(message) > 1) return;
     if (offset === upload.received && upload.pending.length < this.#keeper.recordBytes) {
       upload.hash.update(part);
+      upload.parts?.push(part);
       upload.received += part.length;
       upload.pending = upload.pending.length === 0 ? part : Buffer.concat([upload.pending, part]);
     }
@@ -288,6 +307,8 @@ export class Uploads {
       stream,
       records,
     });
+    if (upload.parts !== null)
+      uploadedTexts.set(upload.value, Buffer.concat(upload.parts.splice(0)).toString());
     upload.expiresAt = this.#now + UNUSED_MS;
   }
 }

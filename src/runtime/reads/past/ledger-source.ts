@@ -10,7 +10,7 @@ import type {
 } from '../../../ports.ts';
 import { silentLog, type Log } from '../../messaging/log.ts';
 import { Shortened, type Ends, type PastSource, type Sequences } from './source.ts';
-import { attempt, run } from '../../../coroutine.ts';
+import { attempt, run, answerTo } from '../../../coroutine.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { inspectValues, type ValuesReport } from '../../values/records.ts';
 
@@ -78,12 +78,17 @@ export class LedgerSource implements PastSource {
   }
 
   /** Compares the value stream with this state. `isThorough` also reads every live record. */
-  async inspectValues(state: FleetState, isThorough: boolean): Promise<ValuesReport> {
+  async inspectValues(
+    state: FleetState,
+    isThorough: boolean,
+    catchUp: () => Promise<FleetState>,
+  ): Promise<ValuesReport> {
     const stream = (await this.#open())?.values;
     if (stream === undefined) return { stream: null, problems: [] };
-    const report = await answerOf<ValuesReport | Unavailable>((done) =>
-      run(attempt(inspectValues(stream, state, isThorough)), done),
-    );
+    const report = await new Promise<ValuesReport | Unavailable>((resolve, reject) => {
+      const latest = () => answerTo<FleetState>((done) => void catchUp().then(done).catch(reject));
+      run(attempt(inspectValues(stream, state, isThorough, latest)), resolve);
+    });
     if ('problems' in report) return report;
     throw new ConclaveError('NO_NATS', `the value stream cannot be read: ${report.reason}`);
   }

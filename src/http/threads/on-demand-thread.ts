@@ -1,0 +1,89 @@
+/** A worker thread that starts with its first call, and ends when it has been idle. One that has failed is started again by the next call. */
+import { Worker } from 'node:worker_threads';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { Clock, TimerHandle } from '../../ports.ts';
+import { PortCalls } from './port-calls.ts';
+
+interface Options {
+  /** Its entry point, and its `workerData`. */
+  readonly url: URL;
+  readonly data: object;
+  /** Completes "cannot …". */
+  readonly job: string;
+  /** Serves the worker's calls. */
+  readonly local: object;
+  readonly clock: Clock;
+  readonly idleMs: number;
+}
+
+interface Running<Remote> {
+  readonly worker: Worker;
+  readonly calls: PortCalls<Remote>;
+}
+
+export class OnDemandThread<Remote> {
+  readonly #options: Options;
+  #running: Running<Remote> | null = null;
+  #idle: TimerHandle | null = null;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Number of pending calls. */
+  get waiting(): number {
+    return this.#running?.calls.waiting ?? 0;
+  }
+
+  /** Starts the worker ahead of an expected call. */
+  prepare(): void {
+    this.#running ??= this.#start();
+    this.#endWhenIdle();
+  }
+
+  async ask(method: keyof Remote & string, args: unknown[]): Promise<unknown> {
+    try {
+      return await (this.#running ??= this.#start()).calls.ask(method, args);
+    } finally {
+      this.#endWhenIdle();
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#running?.worker.terminate();
+    this.#clearTimer();
+  }
+
+  #clearTimer(): void {
+    if (this.#idle !== null) this.#options.clock.clearTimeout(this.#idle);
+    this.#idle = null;
+  }
+
+  /** Restarts the idle timer that ends the worker. */
+  #endWhenIdle(): void {
+    this.#clearTimer();
+    const running = this.#running;
+    if (running === null) return;
+    this.#idle = this.#options.clock.setTimeout(() => {
+      this.#idle = null;
+      if (running !== this.#running || running.calls.waiting > 0) return;
+      this.#running = null;
+      void running.worker.terminate();
+    }, this.#options.idleMs);
+  }
+
+  #start(): Running<Remote> {
+    const { url, data, job, local } = this.#options;
+    const worker = new Worker(url, { workerData: data });
+    const calls = new PortCalls<Remote>(worker, local);
+    const end = (error: Error): void => {
+      if (this.#running?.worker === worker) this.#running = null;
+      calls.end(error);
+    };
+    worker.on('error', (cause) =>
+      end(new ConclaveError('INTERNAL', `cannot ${job}: ${cause.message}`, { cause })),
+    );
+    worker.on('exit', () => end(new ConclaveError('CLOSED', 'the server is closing')));
+    return { worker, calls };
+  }
+}
