@@ -51,6 +51,8 @@ export interface BusRequest extends Outgoing {
   readonly timeoutMsMax?: number;
   /** May be called once after a `timeout`, if the reply arrives late and the request has not been abandoned. */
   readonly onLateReply?: (reply: Extract<RequestOutcome, { readonly kind: 'reply' }>) => void;
+  /** A permission violation ends it at once, as a `timeout` with `why`. For a sender that does not then try again. Default false. */
+  readonly endsIfForbidden?: boolean;
   /** The request may bypass the broker if this process leads and is its receiver (`src/runtime/messaging/local-bus.ts`). Default false. */
   readonly mayStayLocal?: boolean;
 }

@@ -17,17 +17,7 @@ import type { EventPlace, Item } from './requests/event-subscription.ts';
 import { listAgents, sendAdminCommand, triggerElection } from './fleet/admin.ts';
 import { FleetSession, type FleetOptions } from './fleet/session.ts';
 import { submitMany, submitOne, submitToEach } from './fleet/submit.ts';
-import {
-  planRetry,
-  cancelTask,
-  deleteTask,
-  changeTasks,
-  listTasks,
-  retryTask,
-  sendToTask,
-  taskHandle,
-  readTask,
-} from './fleet/tasks.ts';
+import * as taskCalls from './fleet/tasks.ts';
 import { awaitDecision, castBallot, listProposals, openProposal } from './fleet/votes.ts';
 import { metricsFrom, summaryOf, type FleetMetrics } from './fleet/metrics.ts';
 import { duration } from './options/option-values.ts';
@@ -170,7 +160,7 @@ export class Fleet {
     id: string,
     type?: TaskType<unknown, unknown, unknown, Result, Message, unknown> | null,
   ): TaskHandle<Result, Message> {
-    return taskHandle(this.#session, id, type);
+    return taskCalls.taskHandle(this.#session, id, type);
   }
 
   /** Returns a handle for whichever task of this type has the name. Throws `INVALID`. The name is not looked up until the first call. */
@@ -190,7 +180,7 @@ export class Fleet {
    * and `LIMIT_REACHED` if the task has 1,000 unread messages or 1 MiB of them.
    */
   send(id: string, message: unknown, options: SendOptions = {}): Promise<Receipt> {
-    return sendToTask(this.#session, { id }, message, options);
+    return taskCalls.sendToTask(this.#session, { id }, message, options);
   }
 
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */
@@ -208,7 +198,7 @@ export class Fleet {
    * retention has dropped it.
    */
   async task(id: string, options?: TaskViewOptions): Promise<TaskView> {
-    return await readTask(this.#session, id, options);
+    return await taskCalls.readTask(this.#session, id, options);
   }
 
   /** Explains why the task is waiting, and why each agent is not taking it. Throws `NOT_FOUND`. */
@@ -218,7 +208,7 @@ export class Fleet {
 
   /** Returns a page of tasks, oldest first by default. Pass its `next` as `cursor` to get the following page. */
   tasks(filter: TaskFilter = {}): Promise<TaskPage> {
-    return listTasks(this.#session, filter);
+    return taskCalls.listTasks(this.#session, filter);
   }
 
   /**
@@ -254,12 +244,12 @@ export class Fleet {
    * or `ALREADY_ENDED`.
    */
   cancel(id: string, options: CancelOptions = {}): Promise<'cancelled' | 'cancelling'> {
-    return cancelTask(this.#session, id, options);
+    return taskCalls.cancelTask(this.#session, id, options);
   }
 
   /** Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. */
   cancelMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
-    return changeTasks(this.#session, 'cancel', tasks, options);
+    return taskCalls.changeTasks(this.#session, 'cancel', tasks, options);
   }
 
   /**
@@ -268,12 +258,12 @@ export class Fleet {
    */
   delete(id: string): Promise<void>;
   delete(id: string, options?: unknown): Promise<void> {
-    return deleteTask(this.#session, id, options);
+    return taskCalls.deleteTask(this.#session, id, options);
   }
 
   /** Deletes the selected ended tasks, in batches like `cancelMany`. A chain of tasks is selected by its latest task. */
   deleteMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
-    return changeTasks(this.#session, 'delete', tasks, options);
+    return taskCalls.changeTasks(this.#session, 'delete', tasks, options);
   }
 
   /**
@@ -282,17 +272,17 @@ export class Fleet {
    * if the task has not failed, was not approved, has lost its name, or was ended by a stored failure, which needs `only`, `from` or `fresh`.
    */
   retry(id: string, options: RetryOptions = {}): Promise<void> {
-    return retryTask(this.#session, id, options);
+    return taskCalls.retryTask(this.#session, id, options);
   }
 
   /** The dry run of `retry`: lists the saved steps that it would repeat, and changes nothing. Throws as `retry` does. */
   planRetry(id: string, options: RetryOptions = {}): Promise<RetryPlan> {
-    return planRetry(this.#session, id, options);
+    return taskCalls.planRetry(this.#session, id, options);
   }
 
   /** Runs the selected failed tasks again, in batches like `cancelMany`. Skips and counts those that `retry` refuses, and children whose parent no longer waits for them. */
   retryMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
-    return changeTasks(this.#session, 'retry', tasks, options);
+    return taskCalls.changeTasks(this.#session, 'retry', tasks, options);
   }
 
   /**

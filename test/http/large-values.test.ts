@@ -153,3 +153,39 @@ test("a large body is checked like a small one, but never parsed in the server's
   expect(statuses).toEqual([201, 403, 403]);
   expect((await call(`${root}/tasks/${ids[1]}/workflow`)).body['messages']).toMatchObject([{ type: 'file' }]);
 });
+
+test('100 subscribers all get a state of 1 MB, and one whose token lacks the context does not', async () => {
+  const growing = createMachine({
+    context: { text: '' },
+    on: { grow: { actions: assign({ text: () => 'x'.repeat(1_000_000) }) } },
+  });
+  const board = defineMachine('board', growing);
+  const {
+    http,
+    call,
+    agents: [{ fleet }],
+  } = await start({ agents: [{ id: 'ada', tasks: [board.handle()] }] });
+  const task = await fleet.submit(board, undefined);
+  await call(`${root}/tasks/${task.id}?consistent=true`);
+  const { token } = (await call(`${root}/task-tokens`, { json: { task_id: task.id } })).body;
+  const subscribe = async (headers) => {
+    const [response] = await once(
+      request(`${http.url}${root}/tasks/${task.id}/snapshots`, { headers, agent: false }).end(),
+      'response',
+    );
+    const seen = { bytes: 0, end: '' };
+    response.on('data', (chunk) => {
+      seen.bytes += chunk.length;
+      seen.end = (seen.end + chunk.subarray(-1_000)).slice(-1_000);
+    });
+    await until(() => seen.end.includes('event: snapshot'));
+    return seen;
+  };
+  const readers = await Promise.all(Array.from({ length: 100 }, () => subscribe({})));
+  const page = await subscribe({ Authorization: `Bearer ${token}` });
+  await task.send({ type: 'grow' });
+  await until(() => readers.every(({ bytes, end }) => bytes > 1_000_000 || end.includes('event: problem')));
+  expect(readers.filter(({ bytes }) => bytes > 1_000_000)).toHaveLength(100);
+  await until(() => page.bytes > 1_000 || page.end.split('event: snapshot').length > 2);
+  expect(page.end).not.toContain('xxx');
+});

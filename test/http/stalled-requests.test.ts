@@ -40,7 +40,7 @@ function upload(url, bytes) {
 
 /** What each connection received until the server closed it. */
 const answers = open.shared(async () => {
-  const { http } = await open();
+  const { http } = await open({ agents: [{ id: 'ada' }] });
   const [steady, trickle] = [upload(http.url, 16_384), upload(http.url, 1)];
   await Promise.all([steady.connected, trickle.connected]);
   const ended = Object.entries(beginnings).map(async ([sent, text]) => [

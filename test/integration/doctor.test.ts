@@ -195,12 +195,18 @@ describe.concurrent('a server', () => {
     'with a disk that takes no more: points to the disk',
     async () => {
       const sick = await raw('jetstream { store_dir: "$FOLDER/js" }');
-      const { fleet } = await join({ servers: sick.url });
+      const { fleet } = await join({ servers: sick.url, settings: { appendTimeoutMs: 2_000 } });
       await fleet.submit({ type: 'first' });
       // From now on, every write of the server to a file fails.
       execFileSync('prlimit', ['--pid', String(sick.pid), '--fsize=0:0']);
       void fleet.submit({ type: 'second' }).catch(() => undefined);
-      await until(async () => /cannot be used/.test((await fleet.status()).reasons.join()));
+      // Until the leader gives up its term, a status waits behind the write.
+      const reasons = () =>
+        fleet.status().then(
+          (status) => status.reasons.join(),
+          () => '',
+        );
+      await until(async () => /cannot be used/.test(await reasons()));
       const findings = await examine({ servers: sick.url, listenMs });
       expect(one(findings, 'health').found).toMatch(/acknowledges no write: .* full or failing disk/);
       expect(JSON.stringify(findings)).not.toContain('turn it on');

@@ -1,11 +1,15 @@
 /** Requests to an instance and subscriptions to it under the shipped roles. */
 import { connect } from 'nats';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { createMachine } from 'xstate';
 import { connectFleet, joinFleet, startHttpServer, type ConclaveError } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { startPermittedServer } from '../support/permitted-server.ts';
+import { startRawServer } from '../support/raw-server.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+import { patientSettings } from '../support/patient-settings.ts';
+import { RequestMux } from '../../src/nats/bus/request-mux.ts';
 
 const fleet = 'roles';
 const door = defineMachine(
@@ -66,10 +70,43 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
   expect(reply.json()).toMatchObject({ number: 3 });
   expect(reply.string()).not.toMatch(/open|shut/);
 
-  // Each refusal shows only when its try has timed out.
   const [refusal] = await Promise.all([
     new Promise<ConclaveError>((error) => bob.subscribe({ error })),
     expect(grace.request(push)).rejects.toMatchObject({ code: 'FORBIDDEN' }),
   ]);
   expect(refusal).toMatchObject({ code: 'FORBIDDEN', message: expect.stringContaining('api.workflow') });
 });
+
+test.each(['send', 'workflow'])(
+  'without the permission for api.%s, a request fails before any timer does',
+  async (subject) => {
+    const server = await startRawServer(`
+    jetstream { store_dir: "$FOLDER/js" }
+    authorization { users: [
+      { user: ada, password: a }
+      { user: shop, password: s, permissions: { publish: { deny: "conclave.default.api.${subject}" } } }
+    ] }`);
+    onTestFinished(() => server.stop());
+    const common = { servers: server.url, log: silentLog, timeoutMs: PATIENCE_MS };
+    const agent = { id: 'ada', handleSignals: false, settings: patientSettings, tasks: [door.handle()] };
+    const ada = await joinFleet({ ...common, ...agent, user: 'ada', pass: 'a' });
+    onTestFinished(() => ada.leave());
+    await ada.fleet.named(door, 'front').request(push, { orStart: null });
+    const shop = await connectFleet({ ...common, user: 'shop', pass: 's' });
+    onTestFinished(() => shop.close());
+    // No request of this client times out by itself, so only the broker's refusal can end the call before its own limit.
+    const request = RequestMux.prototype.request;
+    const patient = vi.spyOn(RequestMux.prototype, 'request').mockImplementation(function (
+      message,
+      ...others
+    ) {
+      const timeoutMs = message.subject.endsWith(`.api.${subject}`) ? 10 * PATIENCE_MS : message.timeoutMs;
+      return request.call(this, { ...message, timeoutMs }, ...others);
+    });
+    onTestFinished(() => patient.mockRestore());
+    await expect(shop.named(door, 'front').request(push, { timeoutMs: PATIENCE_MS })).rejects.toMatchObject({
+      code: 'FORBIDDEN',
+      message: expect.stringContaining(`api.${subject}`),
+    });
+  },
+);

@@ -5,6 +5,17 @@ const file = 'simulation/task-timing';
 
 export const taskOptions: readonly Mutant[] = [
   {
+    rule: 'tasks, keys',
+    breaks: 'a key does not find its task if a long list has uploaded the payload',
+    file: 'src/runtime/leader/values/uploads.ts',
+    find: 'parts: keepsText ? [] : null',
+    replace: 'parts: null',
+    tests: of(
+      'simulation/submit-options',
+      'a list of %d small payloads that exceeds an entry is stored, and their keys find them alone',
+    ),
+  },
+  {
     rule: 'tasks, tags',
     breaks: 'a bulk change selects a task that was tagged after its dry run',
     file: 'src/domain/tags/tags-feature.ts',

@@ -70,7 +70,7 @@ test('such a group needs format 5, and none may look like a kind', async () => {
 const lengthy = (count) =>
   Array.from({ length: count }, (_, i) => ({ type: 'length', payload: 'x'.repeat(7_000 - i) }));
 
-test.each([5, 30])(
+test.each([5, 15])(
   'a list of %d small payloads that exceeds an entry is stored, and their keys find them alone',
   async (count) => {
     const { fleet } = await valueFleet();

@@ -1,25 +1,65 @@
-/** Bounds the memory that large values take in one server. A request over the budget is refused, and may be repeated. */
+/** Bounds the memory that large values take in one server. A request over the budget is refused, and may be repeated. A stream waits. */
+import { EventEmitter, once } from 'node:events';
 import { Transform, type Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { BODY_BYTES_MAX, LARGE_BYTES_MAX, SUBMIT_BYTES_MAX } from './limits.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+
+/** Bytes that several streams send. */
+interface Shared {
+  readonly data: Promise<Buffer | null>;
+  readonly release: () => void;
+  users: number;
+}
 
 export class LargeBodies {
   #bytes = 0;
+  readonly #shared = new Map<string, Shared>();
+  readonly #releases = new EventEmitter().setMaxListeners(0);
 
   /** Counts these bytes until the response has ended. Throws `LIMIT_REACHED`. */
   take({ raw }: FastifyReply, bytes: number): void {
-    if (!raw.destroyed) raw.once('close', this.hold(bytes));
+    if (!raw.destroyed) raw.once('close', this.#hold(bytes));
   }
 
   /** Counts these bytes until the returned function is called. Throws `LIMIT_REACHED`. */
-  hold(bytes: number): () => void {
+  #hold(bytes: number): () => void {
     if (this.#bytes + bytes > LARGE_BYTES_MAX)
       throw new ConclaveError('LIMIT_REACHED', 'this server is moving too many large values; retry later');
     this.#bytes += bytes;
     return () => {
       this.#bytes -= bytes;
+      this.#releases.emit('release');
     };
+  }
+
+  /**
+   * Yields what `make` gives, unless that is null. Streams that want the same `key` at the same time get one buffer, which is made once and
+   * counts once, until the last of them asks for its next item. Waits while there is no room.
+   */
+  async *share(
+    { key, bytes, signal }: { readonly key: string; readonly bytes: number; readonly signal: AbortSignal },
+    make: () => Promise<Buffer | null>,
+  ): AsyncGenerator<Buffer> {
+    while (!this.#shared.has(key) && this.#bytes > 0 && this.#bytes + bytes > LARGE_BYTES_MAX)
+      await once(this.#releases, 'release', { signal });
+    const shared = getOrMake(this.#shared, key, () => ({
+      release: this.#hold(bytes),
+      data: make(),
+      users: 0,
+    }));
+    shared.users += 1;
+    try {
+      const data = await shared.data;
+      if (data !== null) yield data;
+    } finally {
+      shared.users -= 1;
+      if (shared.users === 0) {
+        this.#shared.delete(key);
+        shared.release();
+      }
+    }
   }
 
   /** The options of a route whose body may have a large value. */

@@ -16,7 +16,11 @@ export function eventStream(description: string): object {
 }
 
 /** Sends the texts of `eventOf` as fast as the client takes them. It aborts `stop` when the response closes or the server shuts down. */
-type Streamer = (exchange: Exchange, events: AsyncIterable<string>, stop: AbortController) => FastifyReply;
+type Streamer = (
+  exchange: Exchange,
+  events: AsyncIterable<string | Buffer>,
+  stop: AbortController,
+) => FastifyReply;
 
 /** The streamer throws `LIMIT_REACHED` while `max` of its responses are open. `what` names them. */
 export function streamerOf(shutdown: Shutdown, max: number, what: string): Streamer {
@@ -47,7 +51,7 @@ export function streamerOf(shutdown: Shutdown, max: number, what: string): Strea
 async function send(
   request: FastifyRequest,
   body: PassThrough,
-  events: AsyncIterable<string>,
+  events: AsyncIterable<string | Buffer>,
   signal: AbortSignal,
 ): Promise<void> {
   // A comment, which also makes the headers leave before the first event.

@@ -4,7 +4,12 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { encodedSnapshot, type InstanceAddress } from '../../runtime/reads/index.ts';
 import { decoded, withLargeState } from '../../sdk/client.ts';
-import { InstancePollSchema, instanceView, isLast } from '../../wire/messages/instances.ts';
+import {
+  InstancePollSchema,
+  instanceView,
+  isLast,
+  type InstanceRecord,
+} from '../../wire/messages/instances.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { snapshotFields } from '../access/task-views.ts';
 import { visibleTo } from '../access/write-only.ts';
@@ -111,7 +116,7 @@ async function* snapshotEvents(
   request: FastifyRequest,
   address: InstanceAddress,
   signal: AbortSignal,
-): AsyncGenerator<string> {
+): AsyncGenerator<string | Buffer> {
   const changes = new EventEmitter();
   const watch = instances.watch(address, () => changes.emit('change'));
   try {
@@ -129,14 +134,14 @@ async function* snapshotEvents(
         await queries.cold.completed(() => queries.instance(snapshot)),
       );
       const bytes = (shown.largeState?.bytes ?? 0) + (shown.largeResult?.bytes ?? 0);
-      const release = largeBodies.hold(bytes);
-      try {
-        const whole = bytes === 0 ? shown : await withLargeState(values, shown).catch(unlessReplaced);
-        const view = whole === null ? null : instanceView(decoded(whole));
-        if (view !== null)
-          yield eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence);
-      } finally {
-        release();
+      if (bytes === 0) yield* eventsFor(request, shown);
+      else {
+        // What a subscriber sees depends only on whether it has a task token, and on that token's grant for the context.
+        const key = JSON.stringify([shown, request.taskToken && [request.taskToken.grants.context]]);
+        yield* largeBodies.share({ key, bytes, signal }, async () => {
+          const whole = await withLargeState(values, shown).catch(unlessReplaced);
+          return whole === null ? null : Buffer.from(eventsFor(request, whole).join(''));
+        });
       }
       if (!isLast(snapshot)) continue;
       yield eventOf('end', { kind: 'end', status: snapshot.status });
@@ -145,6 +150,14 @@ async function* snapshotEvents(
   } finally {
     watch.close();
   }
+}
+
+/** None if the instance has no state yet. */
+function eventsFor(request: FastifyRequest, snapshot: InstanceRecord): string[] {
+  const view = instanceView(decoded(snapshot));
+  return view === null
+    ? []
+    : [eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence)];
 }
 
 /** A later snapshot follows one whose large state can no longer be read. */

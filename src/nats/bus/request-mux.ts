@@ -21,6 +21,7 @@ interface PendingRequest {
   readonly isEnough: (outcome: RequestOutcome) => boolean;
   readonly timing: RequestTiming;
   readonly onLateReply: BusRequest['onLateReply'];
+  readonly endsIfForbidden: boolean;
   timer: NodeJS.Timeout;
   /** The reason that no reply will come, if the broker has reported one. */
   why?: string;
@@ -84,6 +85,7 @@ export class RequestMux {
       isEnough,
       timer,
       onLateReply,
+      endsIfForbidden: message.endsIfForbidden === true,
       timing: this.timings.start(message),
     });
     return () => {
@@ -92,11 +94,19 @@ export class RequestMux {
     };
   }
 
-  /** Records a publish permission violation. Pending requests on the subject report it when they time out. */
+  /**
+   * Records a publish permission violation. Pending requests on the subject report it when they time out. The broker does not say which
+   * one it means, and an earlier one may have passed before the permissions changed. So only the latest ends at once, if it wants to.
+   */
   refused(subject: string): void {
-    for (const waiting of this.#waiting.values())
-      if (waiting.subject === subject)
-        waiting.why = `these credentials may not publish to ${subject}; allow it for this user`;
+    const why = `these credentials may not publish to ${subject}; allow it for this user`;
+    let latest: string | undefined;
+    for (const [token, waiting] of this.#waiting) {
+      if (waiting.subject !== subject) continue;
+      waiting.why = why;
+      latest = waiting.endsIfForbidden ? token : undefined;
+    }
+    if (latest !== undefined) this.#end(latest, { kind: 'timeout', why });
   }
 
   /** Like `refused`, but ends the requests on this subject now, as if they had timed out. */

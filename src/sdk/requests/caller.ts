@@ -340,26 +340,29 @@ export class Caller {
     };
     call.triesInDoubt += 1;
     const { subject, data, headers } = call.message;
-    const forget = bus.request({ subject, data, headers, timeoutMs, timeoutMsMax, onLateReply }, (heard) => {
-      this.#tries.delete(again);
-      if (!this.#calls.has(call)) return;
-      const outcome = this.#read(operation, heard);
-      if (outcome.kind === 'answer') {
-        this.#calls.delete(call);
-        call.resolve(outcome.value);
-        return;
-      }
-      if (outcome.kind !== 'timeout' && outcome.kind !== 'unusable') call.triesInDoubt -= 1;
-      const spreadMs = outcome.kind === 'refused' ? Math.max(0, this.#calls.size - CROWD) * CROWD_MS : 0;
-      const randomness = random.next();
-      const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, randomness }) + randomness * spreadMs;
-      const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
-      const mayEnd = call.isRefusedSoon && call.triesInDoubt === 0 && failures >= REFUSALS_MAX;
-      const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
-      if (isFinal) this.#fail(call, outcome);
-      else if (isOver) this.#giveUp(call, outcome, failures);
-      else clock.setTimeout(() => this.#try(call, failures + 1), delay);
-    });
+    const forget = bus.request(
+      { subject, data, headers, timeoutMs, timeoutMsMax, endsIfForbidden: true, onLateReply },
+      (heard) => {
+        this.#tries.delete(again);
+        if (!this.#calls.has(call)) return;
+        const outcome = this.#read(operation, heard);
+        if (outcome.kind === 'answer') {
+          this.#calls.delete(call);
+          call.resolve(outcome.value);
+          return;
+        }
+        if (outcome.kind !== 'timeout' && outcome.kind !== 'unusable') call.triesInDoubt -= 1;
+        const spreadMs = outcome.kind === 'refused' ? Math.max(0, this.#calls.size - CROWD) * CROWD_MS : 0;
+        const randomness = random.next();
+        const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, randomness }) + randomness * spreadMs;
+        const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
+        const mayEnd = call.isRefusedSoon && call.triesInDoubt === 0 && failures >= REFUSALS_MAX;
+        const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
+        if (isFinal) this.#fail(call, outcome);
+        else if (isOver) this.#giveUp(call, outcome, failures);
+        else clock.setTimeout(() => this.#try(call, failures + 1), delay);
+      },
+    );
     const again = (): void => {
       forget();
       this.#tries.delete(again);

@@ -16,7 +16,7 @@ import {
 } from '../../domain/base/stored-value.ts';
 import { hasLoneSurrogate, plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
-import { hasLongString, JsonWriter } from './json-bytes.ts';
+import { hasLongString, JsonWriter, LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
 import { EncodedValue } from './encoded-value.ts';
 
@@ -36,7 +36,7 @@ export function toJsonText(value: unknown): JsonText {
  * of `writer`, or by default as a copy.
  */
 export function jsonTextToSend(value: unknown, writer?: JsonWriter): string | Uint8Array {
-  if (value instanceof EncodedValue) return value.text;
+  if (value instanceof EncodedValue && value.text.length >= LONG_STRING_LENGTH_MIN) return value.text;
   if (!hasLongString(value)) return toJsonText(value);
   return writer?.bytesOf(value) ?? Buffer.from(new JsonWriter().bytesOf(value));
 }

@@ -67,7 +67,7 @@ const ConcernSchema = Closed({
       status: Type.Optional(Text('a task status')),
       state: Type.Optional(Text('a state')),
       sort: Type.Optional(Text('the order of the list')),
-      since: Type.Optional(Type.String()),
+      since: Type.Optional(Text('how far back it looks')),
     }),
   ),
 });
