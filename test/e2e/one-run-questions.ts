@@ -118,7 +118,9 @@ export function askAboutOneRun({ open, fleet, join, call }: Visitor, night: () =
     await expect
       .poll(async () => (await types.allTextContents()).sort())
       .toEqual(['payout', 'payout', 'region', 'region', 'settlement']);
-    expect(await page.getByPlaceholder('Any tag').inputValue()).toBe('customer:Müller GmbH');
+    expect(await page.getByRole('combobox', { name: 'Tag', exact: true }).inputValue()).toBe(
+      'customer:Müller GmbH',
+    );
     expect(JSON.parse(await command('tasks', '--tag', 'customer:Müller GmbH', '--json')).total).toBe(5);
   });
 

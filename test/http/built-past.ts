@@ -1,4 +1,4 @@
-/** The thread in which an HTTP server computes past states. */
+/** The thread in which an HTTP server computes past states. The same goes for the one that parses large bodies. */
 import { afterAll, beforeAll, vi } from 'vitest';
 
 /**

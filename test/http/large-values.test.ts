@@ -142,7 +142,7 @@ test("a large body is checked like a small one, but never parsed in the server's
 
   const grants = { task_id: ids[1], send: ['file'], message_bytes: 2_000_000 };
   const headers = {
-    Authorization: `Bearer ${(await call(`${root}/task-tokens`, { json: grants })).body['token']}`,
+    Authorization: `Bearer ${String((await call(`${root}/task-tokens`, { json: grants })).body['token'])}`,
   };
   const statuses = [];
   for (const fields of [{ type: 'file' }, { type: 'other' }, { type: 'file', to: { xstate$$type: 1 } }])
@@ -182,7 +182,7 @@ test('100 subscribers all get a state of 1 MB, and one whose token lacks the con
     return seen;
   };
   const readers = await Promise.all(Array.from({ length: 100 }, () => subscribe({})));
-  const page = await subscribe({ Authorization: `Bearer ${token}` });
+  const page = await subscribe({ Authorization: `Bearer ${String(token)}` });
   await task.send({ type: 'grow' });
   await until(() => readers.every(({ bytes, end }) => bytes > 1_000_000 || end.includes('event: problem')));
   expect(readers.filter(({ bytes }) => bytes > 1_000_000)).toHaveLength(100);

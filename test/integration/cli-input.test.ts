@@ -79,7 +79,7 @@ const bad: readonly (readonly [readonly string[], string])[] = [
   [['cancel', 'x', '--all'], 'all selects many tasks'],
   [['cancel', '--all', '--force'], 'force applies to one task'],
   [['send', 'x', '--message', '1', '--once'], 'once needs --or-start'],
-  [['retry', ''], 'id must have 1 to 63 characters'],
+  [['retry', ''], 'id must have 1 to 255 characters'],
   [['propose'], "missing required argument 'type'"],
   [['propose', '§'], 'type must be 1–63'],
   [['propose', 'x', '--quorum', '0'], 'quorum must be a fraction above 0 and at most 1'],

@@ -95,7 +95,7 @@ test.each(['send', 'workflow'])(
     const shop = await connectFleet({ ...common, user: 'shop', pass: 's' });
     onTestFinished(() => shop.close());
     // No request of this client times out by itself, so only the broker's refusal can end the call before its own limit.
-    const request = RequestMux.prototype.request;
+    const request = Reflect.get(RequestMux.prototype, 'request');
     const patient = vi.spyOn(RequestMux.prototype, 'request').mockImplementation(function (
       message,
       ...others

@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from '../parts/icon.tsx';
 import { Nothing } from '../parts/nothing.tsx';
+import { outage } from '../state/live.ts';
 import { go } from '../state/route.ts';
 import { Dialog } from './dialog.tsx';
 import { opened } from './dialogs.ts';
@@ -86,6 +87,8 @@ function useFindings(text: string): { readonly findings: readonly Finding[]; rea
   });
   const latest = useRef(text);
   latest.current = text;
+  // A lost connection ends the requests of a search, so it is repeated afterwards.
+  const isConnected = outage.value === null;
   useEffect(() => {
     const timer = setTimeout(() => {
       void search(text.trim(), (findings) => {
@@ -93,6 +96,6 @@ function useFindings(text: string): { readonly findings: readonly Finding[]; rea
       });
     }, REST_MS);
     return () => clearTimeout(timer);
-  }, [text]);
+  }, [text, isConnected]);
   return { findings: found.findings, isKnown: found.by === text };
 }

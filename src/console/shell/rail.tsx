@@ -27,19 +27,23 @@ export function Rail() {
   // Only a phone folds it. The past always shows it, since it has the way back.
   const [isUnfolded, setUnfolded] = useState(false);
   const isPresent = at.value === null;
+  const isFolded = isPresent && !isUnfolded;
   return (
     <footer
-      class={isPresent && !isUnfolded ? 'rail folded' : 'rail'}
+      class={isFolded ? 'rail folded' : 'rail'}
       aria-label="Timeline"
       // Prevent native link dragging: "Live" turns into a link under the handle as soon as it moves.
       onDragStart={(event) => event.preventDefault()}
     >
-      {isPresent && (
-        <button class="button plain fold" aria-expanded={isUnfolded} onClick={() => setUnfolded(!isUnfolded)}>
-          <Icon of="on" />
-          <span class={isUnfolded ? 'sr' : undefined}>Timeline</span>
-        </button>
-      )}
+      <button
+        class="button plain fold"
+        aria-expanded={!isFolded}
+        disabled={!isPresent}
+        onClick={() => setUnfolded(isFolded)}
+      >
+        <Icon of="on" />
+        <span class={isFolded ? undefined : 'sr'}>Timeline</span>
+      </button>
       <div class="span">
         <select
           class="button plain"

@@ -60,4 +60,4 @@ function replacingValues(body: unknown, replace: (value: unknown) => unknown): u
 }
 
 if (parentPort !== null && isRecord(workerData) && workerData['role'] === ROLE)
-  void new PortCalls(parentPort, parser);
+  new PortCalls(parentPort, parser);

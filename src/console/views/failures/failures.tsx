@@ -27,6 +27,7 @@ const linked = {
   schedule: 'Schedule',
   text: 'Target text',
   name: 'Name',
+  tag: 'Tag',
   parent: 'Parent',
   state: 'State',
   step: 'Step',

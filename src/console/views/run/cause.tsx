@@ -10,7 +10,7 @@ import { shownAt, time } from '../../state/shown.ts';
 import { Chances } from '../tasks/chances.tsx';
 import { Failure } from '../tasks/failure.tsx';
 import { sentenceOf } from '../tasks/standing.ts';
-import { taskHref, titleOf } from '../tasks/task-link.ts';
+import { taskHref, titleOf, shortTitleOf } from '../tasks/task-link.ts';
 import { Repairs } from './repairs.tsx';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow } from './rows.ts';
@@ -22,9 +22,7 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
   const repaired = repairableOf(run);
   const step = failedStep(repaired.task);
   const named =
-    repaired === origin
-      ? {}
-      : { retryText: `Retry ${repaired.task.name ?? repaired.task.task_type} from ${step ?? ''}` };
+    repaired === origin ? {} : { retryText: `Retry ${shortTitleOf(repaired.task)} from ${step ?? ''}` };
   const row = rows.findLast(
     (each) => each.run === repaired && each.label === step && each.state === 'failed',
   );

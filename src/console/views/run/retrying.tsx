@@ -8,7 +8,7 @@ import type { Task, Workflow } from '../../api/shapes.ts';
 import { ask, type Question } from '../../parts/question.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { capitalised } from '../../parts/wording.ts';
-import { titleOf } from '../tasks/task-link.ts';
+import { shortTitleOf } from '../tasks/task-link.ts';
 import { readPages } from './run-loader.ts';
 import { failedStep } from './run.ts';
 
@@ -82,7 +82,7 @@ async function repeatsOf(task: Task, request: Retry['request']): Promise<string>
     : namesAndRest(plan.repeats, plan.total, STEPS_NAMED);
 }
 
-/** For the task and each ancestor that has begun steps since the failure, a phrase such as `order order-5 has run refund`. */
+/** For the task and each ancestor that has begun steps since the failure, a phrase such as `order-5 has run refund`. */
 async function ranSince(task: Task): Promise<string[]> {
   if (task.ended_at === null) return [];
   const own = task.waiting === undefined ? [] : (await readPages(task.task_id)).saved;
@@ -115,5 +115,5 @@ function phraseOf(task: Task, saved: Workflow['saved'], since: number): string[]
     .map(({ name }) => name);
   return names.length === 0
     ? []
-    : [`${titleOf(task)} has run ${namesAndRest(names, names.length, STEPS_NAMED)}`];
+    : [`${shortTitleOf(task)} has run ${namesAndRest(names, names.length, STEPS_NAMED)}`];
 }

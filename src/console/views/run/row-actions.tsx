@@ -10,7 +10,7 @@ import { isRepairable } from './repairs.tsx';
 import type { RunRow } from './rows.ts';
 import { failedStep } from './run.ts';
 import { retryTask } from './retrying.tsx';
-import { titleOf } from '../tasks/task-link.ts';
+import { shortTitleOf } from '../tasks/task-link.ts';
 
 interface Props {
   readonly row: RunRow;
@@ -66,7 +66,7 @@ function rerun({ run: { task, workflow }, label }: RunRow, from: string): Promis
   const detail = `${label} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`;
   return retryTask(task, {
     request: { from },
-    name: `Retry ${titleOf(task)} from ${label}`,
+    name: `Retry ${shortTitleOf(task)} from ${label}`,
     detail: isUnsaved ? undefined : detail,
   });
 }

@@ -60,7 +60,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
           values={groups}
           hint="A group such as tenant:acme, or a kind such as tenant:*"
         />
-        {(tags.length > 0 || filter['tag'] !== undefined) && (
+        {tags.length > 0 && filter['tag'] === undefined && (
           <TextFilter name="Tag" of="tag" values={tags} hint="A whole tag, such as customer:42" />
         )}
         {(filter['status'] === 'failed' || filter['code'] !== undefined) && <CodeFilter values={codes} />}
@@ -69,6 +69,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
             schedule: 'Schedule',
             parent: 'Parent',
             name: 'Name',
+            tag: 'Tag',
             startVersion: 'Start version',
             cause: 'Cause',
             error: 'Error text',

@@ -7,6 +7,11 @@ export function titleOf({ task_type: type, name, target }: Task): string {
   return `${type} ${name ?? target ?? ''}`.trim();
 }
 
+/** For a sentence: `order-17`, `scan web-02` */
+export function shortTitleOf(task: Task): string {
+  return task.name ?? titleOf(task);
+}
+
 /** Keeps the list's filter. Null leads to the list. */
 export function taskHref(id: string | null): string {
   return hrefOf({ view: 'tasks', id, filter: { ...route.value.filter, row: '' } });

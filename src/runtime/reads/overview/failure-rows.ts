@@ -1,9 +1,9 @@
 /** The failures that need attention. A row is one type and one cause, so that its count belongs to the error that it shows. */
 import { ACTOR_SUFFIX } from '../../../domain/base/actor-tasks.ts';
-import { errorText } from '../../../domain/base/error-text.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
+import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { DAY_MS } from '../../../lib/duration.ts';
@@ -74,7 +74,7 @@ function rowOf({ count, last }: { readonly count: number; readonly last: Failure
   const row = {
     kind: 'failures',
     text: `${which} failed`,
-    detail: truncated(errorText(last.error), TEXT_MAX),
+    detail: truncated(rootCauseOf(last.error).message, TEXT_MAX),
     since: last.at,
   } as const;
   return count === 1
