@@ -338,7 +338,8 @@ const ofFields: readonly Excess[] = [
     ...large,
     names: /bytes/,
     exceed: ({ fleet, times }) =>
-      fleet.submitMany(many(times * 10, () => ({ type: 'job', payload: text(103 * KIB) }))),
+      // Without an approval, the payloads would be uploaded.
+      fleet.submitMany(many(times * 10, () => ({ type: 'job', payload: text(103 * KIB), approval: {} }))),
   },
   {
     limit: 'fleet, agent id',
