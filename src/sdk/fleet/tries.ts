@@ -1,6 +1,6 @@
 /** `fleet.tries`. It is put together from three reads, so it needs nothing new of the leader. */
 import { invalidField } from '../../domain/base/errors.ts';
-import { listTries, TryLogs, type TaskTry, type TrySources } from '../../domain/workflows/tries.ts';
+import type { TaskTry, TrySources } from '../../domain/workflows/tries.ts';
 import type { OutputPiece } from '../../runtime/output/pieces.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import { readWorkflow } from './named.ts';
@@ -39,6 +39,8 @@ export async function triesFrom(
   output: AsyncIterable<OutputPiece>,
   { step }: TriesOptions,
 ): Promise<TaskTries> {
+  // Every client loads this file, and few of them ever ask for tries.
+  const { listTries, TryLogs } = await import('../../domain/workflows/tries.ts');
   const logs = new TryLogs();
   let isLogComplete = true;
   for await (const piece of output) {
