@@ -28,6 +28,7 @@ const tools = {
     inputSchema: z.object({ order: z.number() }),
     needsApproval: true,
     execute: ({ order }, options) => {
+      // The key covers a crash. A regenerated answer has a new one, so the shop must also refuse a second refund.
       console.log(`refunding order ${order} with the idempotency key ${stepOf(options).key}`);
       return { refunded: order };
     },

@@ -7,6 +7,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
+import { misuse } from '../sdk/steps/journal/names.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
 import { ChatHistory } from './chat-history.ts';
@@ -24,7 +25,7 @@ import {
   type ChatQuestion,
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
-import { TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
+import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
 
 export interface ChatOptions {
   /** What the page shows for the error of a model or a tool. The error itself goes to the log. Default `An error occurred.` */
@@ -51,6 +52,8 @@ export interface ChatSession {
 
 /** What `chatSession` returns. */
 export interface Conversation extends ChatSession {
+  /** Also takes a text, which is then the whole answer, without a model. */
+  answer(result: object | string): Promise<ModelMessage[]>;
   /** What to give the model: the turns that no edit has replaced, ending with the open question. */
   readonly messages: ModelMessage[];
   /** What to give the next task's session. Unlike `messages`, it has the ids of the questions, and those that failed. */
@@ -79,6 +82,7 @@ type Failure = { readonly error: unknown } | null;
 
 /** What a turn that did not end normally saves, because a replay could not tell. */
 interface EarlyEnd {
+  /** It has failed, and its own messages may be the cause. */
   readonly isFailed: boolean;
   readonly messages: ModelMessage[];
 }
@@ -120,6 +124,7 @@ export class Chat implements Conversation {
   readonly #history: ChatHistory;
   readonly #stoppedIds = new Set<unknown>();
   #received = 0;
+  #isInAnswer = false;
   #latest: Turn | null = null;
 
   constructor(context: WorkflowContext, options: ChatOptions) {
@@ -147,6 +152,10 @@ export class Chat implements Conversation {
   question(): Promise<UserModelMessage>;
   question(options: { readonly timeoutMs: number }): Promise<UserModelMessage | null>;
   async question(options: { readonly timeoutMs?: number } = {}): Promise<UserModelMessage | null> {
+    if (this.#isInAnswer && this.#latest?.isOpen === true)
+      this.#context.log(
+        'chat.question() ends an answer that is still under way; is an await missing before chat.answer()?',
+      );
     if (this.#latest?.isOpen === true) await this.#finish(null);
     const type = [...Object.keys(triggers), STOP];
     for (;;) {
@@ -174,7 +183,36 @@ export class Chat implements Conversation {
     }
   }
 
-  async answer(given: object): Promise<ModelMessage[]> {
+  async answer(given: object | string): Promise<ModelMessage[]> {
+    if (given instanceof Response || given instanceof ReadableStream)
+      throw misuse(
+        'chat.answer takes the result of the call itself, and not a response or stream that is made from it',
+      );
+    this.#isInAnswer = true;
+    try {
+      // A text after a generation is that call's own, which the pages already have.
+      const isFixed = typeof given === 'string' && this.#turn.isOpen && this.#turn.interrupted === null;
+      return await (isFixed ? this.#say(given) : this.#follow(given));
+    } finally {
+      this.#isInAnswer = false;
+    }
+  }
+
+  async #say(given: string): Promise<ModelMessage[]> {
+    const turn = this.#turn;
+    const part = await this.#context.step(`${turn.name}/text`, () => {
+      const said = asJson({ type: 'text', text: given } as const);
+      // A deployment may reach this in a turn that has ended, and its chunks would land in the open one.
+      for (const type of this.wasAnswered ? [] : ['text-start', 'text-delta', 'text-end'])
+        for (const chunk of chunksOf({ ...said, type, id: 'text' }, String)) this.#context.write(chunk);
+      return said;
+    });
+    turn.messages = part.text === '' ? [] : [{ role: 'assistant', content: [part] }];
+    turn.finishReason = 'stop';
+    return this.#finish(null);
+  }
+
+  async #follow(given: unknown): Promise<ModelMessage[]> {
     let failure: Failure = null;
     try {
       const { fullStream = [] } = (await Promise.resolve(given)) as Result;
@@ -187,7 +225,7 @@ export class Chat implements Conversation {
     }
     const turn = this.#latest;
     if (turn?.isOpen !== true || turn.interrupted === null)
-      throw invalidField('result', 'must come from durable(context, streamText, { chat })');
+      throw misuse('the result for chat.answer must come from durable(context, streamText, { chat })');
     turn.stop.close();
     turn.interrupted.throwIfAborted();
     if (failure !== null && isCondition(failure.error, this.#context)) throw failure.error;
@@ -311,8 +349,18 @@ export class Chat implements Conversation {
     } else if (failure === null) this.write({ type: 'finish', finishReason });
     else this.write({ type: 'error', errorText: this.errorText(failure.error) });
     if (!isStopped && failure === null) return null;
-    return { isFailed: !isStopped, messages: asJson([...messages, ...(await round.messages(isStopped))]) };
+    return {
+      isFailed: !isStopped && !isOutage(failure?.error),
+      messages: asJson([...messages, ...(await round.messages(isStopped))]),
+    };
   }
+}
+
+/** Whether the provider was unreachable, overloaded or too slow, which says nothing against the prompt. */
+function isOutage(error: unknown): boolean {
+  if (!isRecord(error)) return false;
+  const { isRetryable, name, lastError } = error;
+  return isRetryable === true || name === 'AbortError' || name === 'TimeoutError' || isOutage(lastError);
 }
 
 function noQuestion(): Error {

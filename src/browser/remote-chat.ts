@@ -178,7 +178,13 @@ class ChatActions {
 
   async #decide(response: ApprovalResponse): Promise<void> {
     const { id: type, approved, reason } = response;
-    await this.#send({ type, approved, reason }, type);
+    try {
+      await this.#send({ type, approved, reason }, type);
+    } catch (error) {
+      // Another page has decided first, or the task has failed. The output shows either.
+      if (error instanceof RemoteError && error.code === 'CONFLICT') return;
+      throw error;
+    }
     await this.#view.current?.answer?.decided(response);
     this.#view.show();
   }

@@ -430,3 +430,26 @@ test('a refused question, an overlong result or a broken errorText ends only its
   expect((await say(question('c', text('Hi')))).at(-1)).toEqual(normalEnd);
   expect((await say(edit('b2', 'b', text('Allowed')))).at(-1)).toEqual(normalEnd);
 });
+
+test('the model remembers a question that failed in an outage', async () => {
+  const { model, prompts } = scriptedModel((_, request) => {
+    if (request === 1) throw apiError(500);
+    return [text('Fine.')];
+  });
+  const { say } = await remembering(ways.streamText, () => ({ model, maxRetries: 0 }));
+  await say(question('a', text('Refund order 7')));
+  await say(question('b', text('Try again')));
+  expect(linesOf(prompts[1])).toEqual(['Refund order 7', 'Try again']);
+});
+
+test('a fixed answer reaches the page and the history, and a response in its place fails at once', async () => {
+  const { model, prompts } = scriptedModel(() => [text('Fine.')]);
+  const generate = (context, options, call) =>
+    ({ a: 'We are closed.', c: new Response() })[options.chat.request.messageId] ??
+    ways.streamText(context, options, call);
+  const { say, task } = await remembering(generate, () => ({ model }));
+  expect(await partsOf(await say(question('a', text('A'))))).toMatchObject([{ text: 'We are closed.' }]);
+  await say(question('b', text('B')), question('c', text('C')));
+  expect(prompts.map(linesOf)).toEqual([['A', 'We are closed.', 'B']]);
+  await expect(task.result()).rejects.toThrow('the result of the call itself');
+});

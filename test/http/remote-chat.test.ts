@@ -218,6 +218,14 @@ test('a question during an approval stays visible, also after a reload, and Stop
   }
 });
 
+test('of two decisions on one approval, the first counts', async () => {
+  const chat = (await start()).open();
+  void chat.sendMessage({ text: 'pay' });
+  const { id } = (await partIn(chat, 'approval-requested')).approval;
+  await Promise.all([true, false].map(async (approved) => chat.addToolApprovalResponse({ id, approved })));
+  expect((await partIn(chat, 'output-available')).output).toBe('paid');
+});
+
 test('a page runs a tool once, also one that was called before it was loaded', async () => {
   const { open } = await start();
   const first = open();
