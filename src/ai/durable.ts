@@ -48,7 +48,9 @@ export function durable<Target extends object>(
     const kind = modelKinds.get((target as Call).name.replace(/^experimental_|\d+$/g, ''));
     return ((given: SdkOptions) => {
       const generation = begin({ ...withoutCallbacks(given), ...callbacksIn(given) });
-      return replayOrRun(generation, () => (target as Call)(loopOptions(generation, kind)));
+      return replayOrRun(generation, (target as Call).name, () =>
+        (target as Call)(loopOptions(generation, kind)),
+      );
     }) as Target;
   }
   if (!isAgent(target))
@@ -74,8 +76,13 @@ export function durable<Target extends object>(
   });
 }
 
-function replayOrRun(generation: Generation, run: () => unknown): unknown {
+function replayOrRun(generation: Generation, functionName: string, run: () => unknown): unknown {
   const { operations = [], seen } = generation.record ?? {};
+  // The name of an application's wrapper says nothing, and a bundler may change it.
+  const madeBy = /^(generate|stream)(Text|Object)$/.test(functionName) ? functionName : undefined;
+  generation.recorder.madeBy = madeBy;
+  if (madeBy !== undefined && (seen?.madeBy ?? madeBy) !== madeBy)
+    void generation.refuse(`${generation.name} was a call of ${seen?.madeBy}, and is now one of ${madeBy}`);
   return seen === undefined ? recordCall(generation, run()) : replayCall(generation, { operations, seen });
 }
 
@@ -119,7 +126,7 @@ function callAgent(
   };
   const settings = { ...agent.settings, prepareCall };
   const own = Object.create(agent, { settings: { value: settings } }) as Agent;
-  return replayOrRun(generation, () =>
+  return replayOrRun(generation, `${method}Text`, () =>
     own[method]({ ...withoutCallbacks(given), timeout: undefined, abortSignal: generation.signal }),
   );
 }

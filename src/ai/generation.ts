@@ -1,4 +1,5 @@
 /** One call of a function of the AI SDK: its name and rounds, its steps, and what ends it early. */
+import { ConclaveError } from '../domain/base/errors.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
@@ -197,6 +198,13 @@ export class Generation {
   /** After an abort, the SDK may end before its tools have. Their effects belong to the call's record. */
   async settled(): Promise<void> {
     while (this.#running.size > 0) await Promise.allSettled(this.#running);
+  }
+
+  /** Ends the attempt, because a deployment has given this call the name of another. */
+  refuse(what: string): Promise<never> {
+    const remedy =
+      'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
+    return this.work.journal.fail(new ConclaveError('CONFLICT', `${what}; ${remedy}`));
   }
 
   release(): void {

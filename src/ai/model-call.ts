@@ -9,7 +9,7 @@ import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
 import { anyOf, untilAborted, type Generation } from './generation.ts';
 import { retryAfter } from './retry-after.ts';
-import { isStandIn } from './saved-rounds.ts';
+import { formerName, isStandIn } from './saved-rounds.ts';
 import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
 import { storedLeniently, withMarks } from './stored.ts';
 
@@ -53,19 +53,29 @@ export function durableModel(generation: Generation, given: object | string, kin
     if (typeof member !== 'function' || key === 'constructor') return member;
     const method = member.bind(model) as Method;
     return /^do[A-Z]/.test(String(key))
-      ? (request: Request) => callModel(generation, method, request)
+      ? (request: Request) => callModel(generation, method, request, key === 'doStream')
       : method;
   };
   // The target is not the model, which may be frozen. Its getters may use private fields, so it stays their receiver.
   return new Proxy({}, { get, has: (_, key) => key in model });
 }
 
-function callModel(generation: Generation, method: Method, request: Request): PromiseLike<Answer> {
+function callModel(
+  generation: Generation,
+  method: Method,
+  request: Request,
+  isStreamed: boolean,
+): PromiseLike<Answer> {
   const { context, options, call, work, output, chat } = generation;
   const { scopes, records } = work.journal;
   // A middleware from `prepareStep` has wrapped this model, and the step around that middleware is running.
   if (scopes.current?.step === generation.round) return method(request);
   return generation.guarded(async () => {
+    const former = formerName(generation);
+    if (former !== undefined)
+      return generation.refuse(
+        `the call ${former} has answered this question, and is now named ${generation.name}`,
+      );
     // For example, the SDK had refused the prompt of an old question, and now accepts it.
     if (generation.hasEnded && !generation.hasNextRound)
       throw new ConclaveError(
@@ -95,6 +105,8 @@ function callModel(generation: Generation, method: Method, request: Request): Pr
       .catch((error: unknown) => {
         throw withMarks(error);
       })) as Answer;
+    if (isStreamed !== (parts !== undefined))
+      return generation.refuse(`the saved answer of ${name} is that of another kind of call`);
     // Release 0.4.0 made a second, inner step for a wrapped model, and named the round's tools after that.
     while (records.ownerOf(`${generation.name}/${generation.rounds + 1}`) === name) generation.rounds += 1;
     const said = parts?.flatMap(separated) ?? answer.content;

@@ -19,6 +19,8 @@ export function retryAfter(
   const { statusCode, responseHeaders, responseBody } =
     isRecord(error['cause']) && 'responseHeaders' in error['cause'] ? error['cause'] : error;
   if (statusCode !== 429) {
+    // Providers report a stream that ends early, as at a proxy's timeout, in this way.
+    if (error['name'] === 'AI_InvalidResponseDataError') return undefined;
     const isRetryable = error['isRetryable'] ?? !String(error['name']).startsWith('AI_');
     return isRetryable === true ? undefined : false;
   }

@@ -87,6 +87,18 @@ export function endedHere(generation: Generation): boolean | null {
   return null;
 }
 
+/** For the answer of an ended turn that has no steps: the name of a call that began in its place, and that the replay has not made. */
+export function formerName({ rounds, hasNextRound, chat, work }: Generation): string | undefined {
+  if (rounds > 0 || hasNextRound || chat?.wasAnswered !== true) return undefined;
+  const { attempt, scopes, names } = work.journal;
+  for (const [name, { journal }] of attempt.saved) {
+    const call = /^(.+)\/1(\/permit)?$/s.exec(name)?.[1];
+    if (call !== undefined && journal?.after === scopes.handler.delivered && names.usesOf(name) === 0)
+      return call;
+  }
+  return undefined;
+}
+
 /** Release 0.4.0 saved an answer without its duration. */
 export function isOfRelease4({ work, round }: Generation): boolean {
   const answer = work.resultOf(round);

@@ -1,10 +1,10 @@
 /** A call that has ended stays as it was, and so do the saved rounds of one in progress. `version-7.test.ts` also runs this file. */
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { durable, stepOf } from '../../src/ai/index.ts';
+import { chatSession, durable, stepOf } from '../../src/ai/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { ai, apiError, scriptedModel, text, toolCall } from './support/scripted-model.ts';
-import { toolOf, valuesOf, ways } from './support/ways.ts';
+import { question, toolOf, valuesOf, ways } from './support/ways.ts';
 
 /** Runs the handler until it waits, and replaces its agent by one on which `isNew` is true. */
 async function deployed(handler: (context, isNew: boolean) => unknown) {
@@ -287,4 +287,45 @@ test('a call gets its record although the handler waits while onFinish still run
   });
   expect(await simulation.outcome('work')).toMatchObject({ status: 'completed' });
   expect(prepared).toBe(1);
+});
+
+test('a denial stays when a deployment removes needsApproval', async () => {
+  const { model } = scriptedModel((round) => [[toolCall('pay')], [toolCall('rest')]][round] ?? []);
+  let paid = 0;
+  const { task } = await deployed(async (context, isNew) => {
+    const tools = {
+      pay: toolOf(() => (paid += 1), { needsApproval: !isNew }),
+      rest: toolOf(() => context.sleep('rest', HOUR)),
+    };
+    const approve = ({ name }) => context.step(name, () => ({ approved: false }));
+    await ways.streamText(context, { model, tools }, { approve, tools: { rest: { workflow: true } } });
+  });
+  await task.result();
+  expect(paid).toBe(0);
+});
+
+test.each([
+  ['renames', 'the call ai has answered this question'],
+  ['adds', 'ai was a call of streamText'],
+])("a deployment that %s a chat's call fails with advice, before any model call", async (change, message) => {
+  const { model, prompts } = scriptedModel(() => [text('ok')]);
+  const { fleet } = await stage({
+    work: async (_, context) => {
+      const chat = chatSession(context);
+      const call = { model, messages: [await chat.question()] };
+      const now = prompts.length > 0 && change;
+      if (now === 'adds') await durable(context, ai.generateText)(call);
+      await chat.answer(
+        durable(context, ai.streamText, { chat, name: now === 'renames' ? 'support' : undefined })(call),
+      );
+      await context.sleep('later', HOUR);
+    },
+  });
+  const task = await fleet.submit({ type: 'work', maxRetries: 0 });
+  await task.send(question('one'));
+  expect((await task.outcome()).error).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringContaining(message),
+  });
+  expect(prompts).toHaveLength(1);
 });

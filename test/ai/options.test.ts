@@ -400,3 +400,14 @@ test('messagesOf keeps the tool calls of all rounds, as a prompt that the SDK ac
   expect(await outcome('work')).toMatchObject({ result: ['assistant', 'tool', 'assistant'] });
   expect(toolResults()).toEqual([{ type: 'json', value: { at: '1970-01-01T00:00:00.000Z' } }]);
 });
+
+test('a stream that ends early is tried again', async () => {
+  const error = new ai.InvalidResponseDataError({ data: undefined });
+  const { model } = scriptedModel((_, request) =>
+    request === 1 ? [text('Half'), { type: 'error', error }] : [text('Whole')],
+  );
+  const { outcome } = await stage({
+    work: async (_, context) => (await ways.streamText(context, { model })).text,
+  });
+  expect(await outcome('work', { maxRetries: 0 })).toMatchObject({ result: 'Whole' });
+});

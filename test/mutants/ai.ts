@@ -18,7 +18,10 @@ export const ai: readonly Mutant[] = [
     file: 'src/ai/history/call-work.ts',
     find: 'if (rerun.onBlocked !== null) return work.block();',
     replace: '',
-    tests: of('ai/history', 'has no new effect'),
+    tests: of(
+      'ai/history',
+      "workflow code in an ended call restores the handler's variables, and has no new effect",
+    ),
   },
   {
     rule,
@@ -26,7 +29,7 @@ export const ai: readonly Mutant[] = [
     file: 'src/ai/approvals.ts',
     find: 'this.#firstInput(given)',
     replace: 'given.input',
-    tests: of('ai/history', 'pays the amount that was approved'),
+    tests: of('ai/history', 'pays the amount that was approved, if it came from a %s'),
   },
   {
     rule,

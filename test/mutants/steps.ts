@@ -51,7 +51,7 @@ export const steps: readonly Mutant[] = [
     rule: 'waiting, suspending',
     breaks: 'a task suspends before the steps beside its wait are saved',
     file: 'src/sdk/steps/journal/sequencer.ts',
-    find: 'if (this.#isBusy || !this',
+    find: 'if (isBusy || !this',
     replace: 'if (!this',
     tests: of(
       'simulation/steps',

@@ -30,6 +30,7 @@ export interface EndedCall {
   /** Missing if the values could not be saved. A replay then runs the loop over the saved steps, and lets it add none. */
   readonly seen?: {
     readonly kind: ResultKind;
+    readonly madeBy?: string | undefined;
     readonly events: readonly CallEvent[];
     /** A `StepOutcome` for each promise of a stream's result. */
     readonly fields: Readonly<Record<string, Ref>>;
@@ -60,6 +61,8 @@ export function recordName(call: string): string {
 export class CallRecorder {
   /** Why the values cannot be saved, or null. */
   obstacle: string | null = null;
+  /** The function of the SDK, if it is known. */
+  madeBy: string | undefined;
   readonly #work: CallWork;
   readonly #name: string;
   /** Null if the call needs no record, or has one. */
@@ -135,7 +138,14 @@ export class CallRecorder {
     const work = this.#work;
     const operations = work.ended;
     const events = this.#events.map((event) => event()).filter((event) => event !== null);
-    const seen = { kind, events, fields: this.#fields, outcome: this.#add(outcome), rows: this.#table.rows };
+    const seen = {
+      kind,
+      madeBy: this.madeBy,
+      events,
+      fields: this.#fields,
+      outcome: this.#add(outcome),
+      rows: this.#table.rows,
+    };
     let json = JSON.stringify({ operations, seen } satisfies EndedCall);
     if (!fits(json)) this.obstacle ??= 'it is too large';
     if (this.obstacle !== null) {
