@@ -54,7 +54,7 @@ async function cpuMsOf(ours: DurableConclave, turn: number, turnsInTask: number)
   // The earlier questions come at once, which saves their replays.
   for (let i = 0; i < first; i += 1) await ask();
   let [answers, before] = [0, 0];
-  for await (const piece of chat.output()) {
+  for await (const piece of chat.output({ chain: true })) {
     const { type } = (piece.kind === 'value' ? piece.value : {}) as { readonly type?: string };
     if (type === 'error') break;
     if (type !== 'finish' || (answers += 1) < first) continue;
