@@ -106,13 +106,14 @@ export async function listTasks({ caller }: FleetSession, filter: TaskFilter): P
 }
 
 export async function cancelTask(
-  { caller, random }: FleetSession,
+  { caller, random, sends }: FleetSession,
   id: string,
   options: CancelOptions,
 ): Promise<'cancelled' | 'cancelling'> {
   checkNames<CancelOptions>(options, { force: flag });
   // A 0.3.0 leader does not know the field.
   const { force } = options;
+  sends.flushRequests();
   const answer = await caller.call('cancel', { id, key: random.id(), ...(force === true && { force }) });
   return answer.status;
 }

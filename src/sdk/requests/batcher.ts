@@ -73,6 +73,11 @@ export class Batcher<Item, Result> {
     if (this.#waiting.length > 0) void this.#ask(this.#waiting.splice(0));
   }
 
+  /** Like `flush`, if any waiting item passes the test. */
+  flushIf(test: (item: Item) => boolean): void {
+    if (this.#waiting.some(({ item }) => test(item))) this.flush();
+  }
+
   /** Rejects unsent and future items with this problem. */
   close(why: Problem): void {
     this.#end = why;

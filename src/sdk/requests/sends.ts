@@ -88,6 +88,11 @@ export class Sends {
     return stored?.turn === this.#turn ? (this.#latestOf(stored.id) ?? null) : null;
   }
 
+  /** A `request` leaves before a cancellation or a `close` that follows it in the same turn, as it does in release 0.4.0. */
+  flushRequests(): void {
+    this.#batcher.flushIf(({ isFollowed }) => isFollowed === true);
+  }
+
   close(why: Problem): void {
     this.#batcher.close(why);
   }
