@@ -136,7 +136,7 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, order',
     breaks: 'the loser of a decided race has its effect',
     file: 'src/sdk/steps/journal/replay.ts',
-    find: 'if (!isPoolWork) this.divergence.beganNew();',
+    find: 'if (!isPoolWork && !isEarlier) this.divergence.beganNew();',
     replace: '',
     tests: of('workflows/decisions', 'is refused with %s, and goes on with the earlier code'),
   },
