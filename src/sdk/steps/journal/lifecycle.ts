@@ -298,7 +298,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
     this.#phase = 'finishing';
     attempt.settleWithheld(true);
     attempt.isReplaying = false;
-    const refusal = this.#refusalToEnd();
+    const ofLibrary = this.#continued === undefined ? null : work.refusalToContinue?.();
+    const refusal = ofLibrary ?? this.#refusalToEnd();
     if (refusal !== null) void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
     this.#handler.replay?.release();
