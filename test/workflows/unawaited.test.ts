@@ -82,6 +82,22 @@ test.each([
   expect(await outcome('work', { maxRetries: 1 })).toMatchObject({ attempt: 2, error: { message: '503' } });
 });
 
+test('an error is still taken after execa has replaced process.emit', () => {
+  const program = `
+    const { execa } = await import('execa');
+    const { ownRejections } = await import('./src/sdk/steps/journal/unhandled.ts');
+    ownRejections(new Error('earlier'), () => undefined);
+    await execa('true');
+    const own = new Error('own');
+    ownRejections(own, () => console.log('taken'));
+    void Promise.reject(own).finally(() => void execa('true'));`;
+  const flags = ['--import', './test/support/typescript.mjs', '--input-type=module', '-e', program];
+  expect(spawnSync(process.execPath, flags, { encoding: 'utf8' })).toMatchObject({
+    status: 0,
+    stdout: 'taken\n',
+  });
+});
+
 test('other unhandled rejections still end the process', () => {
   const program = `
     const { ownRejections } = await import('./src/sdk/steps/journal/unhandled.ts');

@@ -12,21 +12,29 @@ type Owner = (reason: unknown) => void;
 const owners = new WeakMap<object, Owner>();
 /** The promises whose events were taken out. Node.js would warn if one of them is handled later. */
 const taken = new WeakSet<object>();
-let isInstalled = false;
+/** An event that only the wrapper takes. */
+const probe = Symbol('conclave.probe');
 
 /** Has `owner` called instead of the process's listeners if this error, or one that it has caused, is never handled. */
 export function ownRejections(error: unknown, owner: Owner): void {
   if (typeof error !== 'object' || error === null) return;
   owners.set(error, owner);
-  if (isInstalled) return;
-  isInstalled = true;
+  wrapEmit();
+  // This runs after the handler has reacted to the error, and before Node.js looks for unhandled rejections.
+  queueMicrotask(() => process.nextTick(wrapEmit));
+}
+
+/** Other libraries replace `process.emit` too. signal-exit, which execa uses, removes this wrapper whenever a subprocess starts or ends. */
+function wrapEmit(): void {
   const emit = Reflect.get(process, 'emit') as (...args: unknown[]) => boolean;
+  if (emit.call(process, probe)) return;
   Reflect.set(process, 'emit', function (this: unknown, ...args: unknown[]): boolean {
     return takes(args) || emit.apply(this, args);
   });
 }
 
 function takes([event, first, second]: readonly unknown[]): boolean {
+  if (event === probe) return true;
   if (event === 'rejectionHandled') return taken.has(first as object);
   if (event !== 'unhandledRejection') return false;
   for (const each of chainOf(first)) {
