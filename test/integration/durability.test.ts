@@ -102,9 +102,12 @@ test('the status and log name a stream field changed at runtime, until it is fix
       }),
     PATIENCE_MS,
   );
+  // The status and this warning come from separate requests to the server.
+  const warnings = () => said.filter((line) => !line.startsWith('the fleet is degraded'));
+  await vi.waitFor(() => expect(warnings()).not.toEqual([]), PATIENCE_MS);
   await streams.update(subjectsOf(fleet).stream, { max_age: 0 });
   await vi.waitFor(async () => expect((await asking.status()).durability.word).toBe('durable'), PATIENCE_MS);
   await nc.close();
   expect(said).toContainEqual(expect.stringContaining(wrong));
-  expect(said.filter((line) => !line.startsWith('the fleet is degraded'))).toHaveLength(1);
+  expect(warnings()).toHaveLength(1);
 });

@@ -40,7 +40,10 @@ function stage() {
     standing: () => ({ isLeading: false, sequence: 0, replica: agentHas.replica }),
     term: () => term,
     onTerm: none,
-    assignedWork: { askAgain: none, take: ({ assign }) => void taken.push(...assign.map((each) => each.payload)) },
+    assignedWork: {
+      askAgain: none,
+      take: ({ assign }) => void taken.push(...assign.map((each) => each.payload)),
+    },
   });
   inbox.open();
   const sent: string[] = [];
