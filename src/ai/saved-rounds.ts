@@ -58,11 +58,9 @@ export function toolsForSavedRounds(generation: Generation): Tools | undefined {
 function roundsWithResults({ name, work }: Generation): Map<string, Set<number>> {
   const rounds = new Map<string, Set<number>>();
   for (let round = 1; work.hasRecord(`${name}/${round}`); round += 1) {
-    const answer = valueAt(work.resultOf(`${name}/${round}`), ['value']);
-    const parts = (valueAt(answer, ['parts']) ?? valueAt(answer, ['content']) ?? []) as readonly Part[];
     const names = new Numbering();
     const isComplete = new Map<string, boolean>();
-    for (const { type, toolName = '' } of parts) {
+    for (const { type, toolName = '' } of savedParts(work, `${name}/${round}`)) {
       if (type !== 'tool-call') continue;
       const result = work.resultOf(names.next(`${name}/${round}/${shortName(toolName)}`));
       isComplete.set(toolName, result !== undefined && isComplete.get(toolName) !== false);
@@ -71,6 +69,12 @@ function roundsWithResults({ name, work }: Generation): Map<string, Set<number>>
       if (is) getOrMake(rounds, toolName, () => new Set<number>()).add(round);
   }
   return rounds;
+}
+
+function savedParts(work: Generation['work'], round: string): readonly Part[] {
+  const answer = valueAt(work.resultOf(round), ['value']);
+  const parts = valueAt(answer, ['parts']) ?? valueAt(answer, ['content']);
+  return Array.isArray(parts) ? (parts as readonly Part[]) : [];
 }
 
 /** Whether the loop ended after the current round in an earlier attempt. Null if the records do not say. */
@@ -87,13 +91,17 @@ export function endedHere(generation: Generation): boolean | null {
   return null;
 }
 
-/** For the answer of an ended turn that has no steps: the name of a call that began in its place, and that the replay has not made. */
+/**
+ * For a chat's answer that has no steps: the name of a call that began in its place, and that the replay has not made. In an open turn,
+ * only a call that has asked for a tool counts, since repeating any other costs no more than a crash.
+ */
 export function formerName({ rounds, hasNextRound, chat, work }: Generation): string | undefined {
-  if (rounds > 0 || hasNextRound || chat?.wasAnswered !== true) return undefined;
+  if (rounds > 0 || hasNextRound || chat === undefined) return undefined;
   const { attempt, scopes, names } = work.journal;
   for (const [name, { journal }] of attempt.saved) {
     const call = /^(.+)\/1(\/permit)?$/s.exec(name)?.[1];
-    if (call !== undefined && journal?.after === scopes.handler.delivered && names.usesOf(name) === 0)
+    if (call === undefined || journal?.after !== scopes.handler.delivered || names.usesOf(name) > 0) continue;
+    if (chat.wasAnswered || savedParts(work, `${call}/1`).some(({ type }) => type === 'tool-call'))
       return call;
   }
   return undefined;

@@ -474,3 +474,25 @@ test('a deployment that continues sooner is refused, instead of losing turns', a
   await fleet.retry(task.id);
   expect(await fleet.handle(task.id).result()).toBe(8);
 });
+
+test('a call that is renamed during its first turn is refused before its tool runs again', async () => {
+  const options = { name: 'first', tools: { wait: { workflow: true } } };
+  let payments = 0;
+  const { model } = scriptedModel((round) => [toolCall(round === 0 ? 'pay' : 'wait')]);
+  const toolsIn = ({ sleep }) => ({
+    pay: toolOf(() => (payments += 1)),
+    wait: toolOf(() => sleep('pause', HOUR)),
+  });
+  const { task, pass } = await converse(
+    ways.streamText,
+    (context) => ({ model, tools: toolsIn(context) }),
+    options,
+  );
+  await task.send(question('a', { type: 'text', text: 'Pay.' }));
+  await pass(MINUTE);
+  options.name = 'second';
+  expect([(await task.outcome()).error.message, payments]).toEqual([
+    expect.stringContaining('is now named second'),
+    1,
+  ]);
+});
