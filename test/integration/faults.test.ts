@@ -136,6 +136,8 @@ test.concurrent('a frozen leader disrupts nothing when it thaws after being repl
   ]);
   const { client } = running;
   const first = running.agents.get('first');
+  // Until it is named a standby it is dormant, and with these settings would sleep on for minutes.
+  await expect.poll(async () => (await running.agents.get('second')?.copy())?.sequence).toBeGreaterThan(0);
   first?.signal('SIGSTOP');
   expect(await untilLeaderIsNot(client, 'first')).toBe('second');
   const handles = await submitMany(client, 12, held, 'slow');

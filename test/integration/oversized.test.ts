@@ -30,7 +30,7 @@ console.log(JSON.stringify({
   socket: (await once(socket, 'close'))[0],
   sdk: [await sdk('x'.repeat(4e7)), await sdk(new Array(1e9)), await sdk(JSON.parse(deep))],
   nats: [await nats(deep), await nats(Buffer.alloc(800000, 0x91)), await nats(Buffer.from('dd000f0000'.repeat(2000).padEnd(2e6, '0'), 'hex'))],
-  http: [await post('{"payload":' + deep + '}'), await post(JSON.stringify({ tasks: Array(5).fill({ task_type: 'echo', payload: 'x'.repeat(2e5) }) }))],
+  http: [await post('{"payload":' + deep + '}'), await post(JSON.stringify({ tasks: Array(500).fill({ task_type: 'echo', payload: 'x'.repeat(2e3) }) }))],
   after: await (await fleet.submit({ type: 'echo', payload: 7 })).result(),
 }));
 process.exit(0);

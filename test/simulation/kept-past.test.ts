@@ -56,8 +56,11 @@ test('a ledger above half of its size limit is compacted regardless of age', asy
   const { stage, ledger, asked } = await played({ endedTasksMax: 10 }, { ledgerBytesMax: 200_000 });
   let most = 0;
   for (let i = 0; i < 30; i += 1) {
+    const nextAt = stage.world.now + 50;
     await work(stage, 5, { filler: 'x'.repeat(1_000) });
     most = Math.max(most, ledger.bytes);
+    // The peak depends on what is written between two checks, so the rate must not depend on how quick a task is.
+    await stage.run(Math.max(0, nextAt - stage.world.now));
   }
   expect(ledger.first).toBeGreaterThan(1);
   expect(most).toBeGreaterThan(100_000);
@@ -87,7 +90,7 @@ test('a full snapshot store drops historical snapshots', async () => {
 
 test('an agent starts from a snapshot when the ledger is long', async () => {
   const { stage, ledger } = await played({});
-  await work(stage, 60);
+  await work(stage, 90);
   await stage.run(1_000);
   expect(ledger.first).toBe(1);
   expect(await entriesRead(stage, often)).toBeLessThan(100);

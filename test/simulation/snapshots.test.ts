@@ -110,14 +110,16 @@ test('an agent that was cut off during compaction resumes from a snapshot', asyn
 
 test('a leader without standbys compacts the ledger itself', async () => {
   const stage = await played(often, ['a']);
+  await workUntilPurged(stage);
   await work(stage, 60);
   await stage.run(3_000);
+  const { completed } = stage.ledger.counts.outcomes;
   expect(ledgerOf(stage).first).toBeGreaterThan(50);
   stage.fleet.kill('a');
   stage.fleet.revive('a');
   await stage.led('a', 20_000);
   await work(stage, 1);
-  expect(stage.ledger.counts.outcomes.completed).toBe(61);
+  expect(stage.ledger.counts.outcomes.completed).toBe(completed + 1);
 });
 
 test('a nearly full ledger refuses new work until it is compacted, and loses nothing', async () => {
@@ -324,8 +326,7 @@ test.each([
 /** A stopped fleet with a compacted ledger. */
 async function ended(): Promise<{ stage: Stage; old: readonly string[] }> {
   const stage = await played(often, ['a']);
-  await work(stage, 40);
-  await stage.run(1_000);
+  await workUntilPurged(stage);
   stage.fleet.kill('a');
   const old = ledgerOf(stage).snapshots.complete.map(({ name }) => name);
   expect(old).toHaveLength(2);

@@ -248,6 +248,7 @@ test('the views read no more tasks when far more are retained', () => {
     for (let i = fleet.state.tasksCreated; i % 1_024 > 0; i += 1) fleet.submit({ type: 'other' });
     fleet.wait(2 * MINUTE);
     for (let i = 0; i < 5; i += 1) run(stage, 'mail', { error: { message: 'no mailbox', code: 'EBOX' } });
+    while (!queries.prepareSomeDetails());
     queries.overview();
     let reads = 0;
     for (const task of fleet.state.tasks.values())
