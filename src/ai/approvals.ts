@@ -1,9 +1,10 @@
 /** Approvals of tool calls. The SDK is told that a call needs none, or it would end its loop. The tool waits for the decision instead. */
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import { untilAborted } from '../sdk/requests/awaiter.ts';
 import { digestOf } from '../wire/encoding/digest.ts';
 import { anyMessage } from './conditions.ts';
-import { untilAborted, type Generation } from './generation.ts';
+import type { Generation } from './generation.ts';
 import type { ToolCall } from './live-output.ts';
 import type { ApprovalRequest } from './options.ts';
 import { isOfRelease4, shortName } from './saved-rounds.ts';
@@ -63,7 +64,7 @@ export class Approvals {
       ? this.#receive(call, request)
       : recorder.invoke(invocation, async ({ operations }) => {
           try {
-            return await untilAborted(approve(request), aborted);
+            return await untilAborted(Promise.resolve(approve(request)), aborted);
           } finally {
             if (aborted.aborted) await Promise.allSettled(operations.map(({ promise }) => promise));
           }

@@ -5,9 +5,10 @@
 import { gateway } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import { untilAborted } from '../sdk/requests/awaiter.ts';
 import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
-import { anyOf, untilAborted, type Generation } from './generation.ts';
+import { anyOf, type Generation } from './generation.ts';
 import { retryAfter } from './retry-after.ts';
 import { formerName, isStandIn } from './saved-rounds.ts';
 import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
@@ -123,7 +124,7 @@ function callModel(
 /** One try. */
 async function ask(generation: Generation, method: Method, request: Request): Promise<Answer> {
   const { output, call } = generation;
-  const given = await untilAborted(method(request), request.abortSignal);
+  const given = await untilAborted(Promise.resolve(method(request)), request.abortSignal);
   const { stream, ...answer } = withoutBodies(given, call['include'] ?? call['experimental_include']);
   if (stream !== undefined) return { ...answer, parts: await partsOf(generation, stream, request) };
   if (answer.content === undefined) return withEncodedMedia(answer);

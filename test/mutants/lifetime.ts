@@ -32,7 +32,7 @@ export const lifetime: readonly Mutant[] = [
     rule: 'cleanup',
     breaks: 'an assignment shows a cleanup that is not committed',
     file: 'src/runtime/leader/dispatch/work-message.ts',
-    find: '(needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||',
+    find: '(needsNotice(task) && !box.cleanup.has(taskId)) ||',
     replace: '',
     tests: of('simulation/dispatch', 'an assignment waits until the start of a cleanup is committed'),
   },

@@ -34,17 +34,14 @@ export function tailOf({ logs }: Pick<Task, 'logs'>, kind: LogKind): Tail {
 export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: string): void {
   const before = logBytes(task);
   const tail = tailOf(task, kind);
-  const items = tail.items.concat(text);
+  const items = [...tail.items, text];
   let bytes = tail.bytes + valueBytes(text);
   let lost = 0;
   const { tailBytes, tailItems } = logLimits[kind];
   for (; (bytes > tailBytes || items.length - lost > tailItems) && lost < items.length - 1; lost += 1)
     bytes -= valueBytes(items[lost]);
   const kept = lost === 0 ? items : items.slice(lost);
-  // A literal with a computed key takes several times as long.
-  const logs = { ...task.logs };
-  logs[kind] = { first: tail.first + lost, items: kept, bytes };
-  task.logs = logs;
+  task.logs = { ...task.logs, [kind]: { first: tail.first + lost, items: kept, bytes } };
   addGrowth(state, task, logBytes(task) - before);
 }
 

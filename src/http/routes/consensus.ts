@@ -12,7 +12,7 @@ import { answers, problems, ref, writing, written } from '../schemas/openapi.ts'
 import { byId, pages, queries } from '../schemas/pages.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
 import { addItem, addView } from '../requests/read-route.ts';
-import { asOf, exactly, examples, shapes, someOf } from '../schemas/schemas.ts';
+import { asOf, exactly, examples, orNull, shapes, someOf } from '../schemas/schemas.ts';
 import { keysOf } from '../requests/writes.ts';
 
 const path = '/coordination/consensus';
@@ -100,7 +100,7 @@ const cast = exactly({
   proposal_id: { type: 'string', description: 'the proposal' },
   voter: { type: 'string', description: 'who' },
   decision: { type: 'string', description: 'what' },
-  reason: { anyOf: [{ type: 'string' }, { type: 'null' }], description: 'why' },
+  reason: orNull('string', 'why'),
   as_of: asOf,
 });
 

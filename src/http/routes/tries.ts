@@ -11,9 +11,7 @@ import type { Backend } from '../backend.ts';
 import { reading } from '../requests/read-route.ts';
 import { answers } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
-import { asOf, exactly, someOf } from '../schemas/schemas.ts';
-
-const orNull = (type: string, description: string) => ({ anyOf: [{ type }, { type: 'null' }], description });
+import { asOf, exactly, orNull, someOf } from '../schemas/schemas.ts';
 
 const oneTry = exactly({
   step: orNull('string', 'null for an attempt of the handler itself'),

@@ -22,7 +22,7 @@ import type { Backend } from '../backend.ts';
 import { reading } from '../requests/read-route.ts';
 import { answers } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
-import { asOf, exactly, someOf } from '../schemas/schemas.ts';
+import { asOf, exactly, orNull, someOf } from '../schemas/schemas.ts';
 import { nameParameters } from './snapshots.ts';
 
 interface TurnsRequest {
@@ -41,9 +41,8 @@ const objects = (description: string) => ({
   description,
   items: { type: 'object', additionalProperties: true },
 });
-const textOrNull = (description: string) => ({ anyOf: [{ type: 'string' }, { type: 'null' }], description });
 const fields = {
-  task_id: textOrNull('the task of the chain that these turns belong to; null if no task has the name'),
+  task_id: orNull('string', 'the task of the chain that these turns belong to; null if no task has the name'),
   turns: objects(
     "ended turns, oldest first, each with its `task` and the `chunks` of the AI SDK's UI message stream",
   ),
@@ -51,8 +50,8 @@ const fields = {
     'on the first page: the latest turn, as pieces of output that a `restart` may still withdraw',
   ),
   queued: objects('on the first page: the questions that wait behind an open turn, as UI messages'),
-  after: textOrNull('on the first page: the cursor from which to follow the output with `chain`'),
-  next_cursor: textOrNull('the cursor of the page with earlier turns, or null'),
+  after: orNull('string', 'on the first page: the cursor from which to follow the output with `chain`'),
+  next_cursor: orNull('string', 'the cursor of the page with earlier turns, or null'),
 };
 const parameters = {
   consistent: querySchemas.one.properties?.['consistent'] ?? {},

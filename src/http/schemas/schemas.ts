@@ -255,6 +255,10 @@ export function someOf(properties: Readonly<Record<string, JsonSchema>>): JsonSc
   return { type: 'object', properties, additionalProperties: false };
 }
 
+export function orNull(type: 'string' | 'number', description: string): JsonSchema {
+  return { anyOf: [{ type }, { type: 'null' }], description };
+}
+
 export const asOf = AsOfSchema as object as JsonSchema;
 
 export const examples = {

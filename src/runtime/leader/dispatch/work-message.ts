@@ -116,15 +116,17 @@ function compose(
   const { id } = member;
   const later = waitingAloneOn(state, member)?.spec.id;
   const maxPayload = maxPayloadOf(member);
-  const mustWait = (task: TaskId): boolean =>
-    task === later ||
-    // A retried child's result can arrive with the assignment itself.
-    (state.tasks.get(task)?.durable?.large !== undefined &&
-      featuresOf(member)?.includes('largeValues') !== true) ||
-    // The assignment would show a cleanup whose start is not committed yet.
-    (needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||
-    maxPayloadFor(state.tasks.get(task)?.spec ?? {}, state.tasks.get(task)?.addedTags) >
-      (maxPayload ?? RECEIVABLE_BYTES);
+  const mustWait = (taskId: TaskId): boolean => {
+    const task = state.tasks.get(taskId);
+    return (
+      taskId === later ||
+      // A retried child's result can arrive with the assignment itself.
+      (task?.durable?.large !== undefined && featuresOf(member)?.includes('largeValues') !== true) ||
+      // The assignment would show a cleanup whose start is not committed yet.
+      (needsNotice(task) && !box.cleanup.has(taskId)) ||
+      maxPayloadFor(task?.spec ?? {}, task?.addedTags) > (maxPayload ?? RECEIVABLE_BYTES)
+    );
+  };
   const vote = take(box.vote, itemsMax, ([each]) =>
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );

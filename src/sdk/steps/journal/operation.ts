@@ -47,8 +47,7 @@ export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mar
 
 /** What an operation waits for while it runs no code. */
 export interface OpenWait {
-  /** Completes "the task …". */
-  /** Lists find the step's name in it, by the wordings in `src/domain/workflows/current-steps.ts`. */
+  /** Completes "the task …". Lists find the step's name in it, by the wordings in `src/domain/workflows/current-steps.ts`. */
   readonly note: string;
   /** Ledger time at which it ends if nothing else has ended it. */
   readonly until?: number | undefined;
