@@ -128,6 +128,13 @@ const cutOffs: ReadonlySet<string> = new Set(['EPIPE', 'ECONNRESET']);
 /** The connection was reset right after the TLS handshake, before any alert from the server could be read. */
 export const tlsCutOff = 'ERR_TLS_CUT_OFF';
 
+const loginTimeouts: ReadonlySet<string> = new Set([...cutOffs, tlsCutOff, ErrorCode.AuthenticationTimeout]);
+
+/** A server closes a connection that does not log in in time. The client may see the reset before it has read the reason. */
+export function mayBeLoginTimeout(error: unknown): boolean {
+  return loginTimeouts.has(codeOf(error));
+}
+
 const tlsFailures: ReadonlySet<string> = new Set([ErrorCode.Tls, ErrorCode.ServerOptionNotAvailable]);
 
 /** Matches Node's certificate verification errors (X509_V_ERR_… in its `tls` documentation) and other TLS errors. */

@@ -15,6 +15,7 @@ import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { binary } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
 
+// These tests run one at a time. Keys are made and logins are signed in JavaScript, so ten tests at once stall the process for seconds.
 cleanUpAfterAll();
 
 const tasks = { echo: ({ payload }: { payload: unknown }) => payload };
@@ -44,7 +45,7 @@ async function works(agent: Agent): Promise<void> {
   expect(await (await agent.fleet.submit({ type: 'echo', payload: 7 })).result()).toBe(7);
 }
 
-describe.concurrent('a new fleet', () => {
+describe('a new fleet', () => {
   test.each([
     ['no limits', {}, '', 1024],
     ['exactly enough storage', { disk_storage: 2048 * MIB }, '', 1024],
@@ -156,7 +157,7 @@ describe.concurrent('a new fleet', () => {
   });
 });
 
-describe.concurrent('a small ledger', () => {
+describe('a small ledger', () => {
   test('that an operator made is accepted, and gets a snapshot stream that fits', async () => {
     const access = await limitedAccount({}, 'max_file_store: 200MB');
     await (await join(access)).leave();
@@ -175,7 +176,7 @@ describe.concurrent('a small ledger', () => {
   });
 });
 
-describe.concurrent('on a cluster', () => {
+describe('on a cluster', () => {
   test('an account without tiers is charged for each replica', () => {
     const account = { limits: { max_storage: 3072 * MIB } };
     const plan = planStreams({ desired: { replicas: 3 }, account, snapshots: null });

@@ -92,6 +92,16 @@ test('a token works as an option and in the address', async () => {
   expect(await refusal({ servers: url, token: 'other' })).toMatchObject({ code: 'FORBIDDEN' });
 });
 
+test('a process that stalls until the server has ended its login dials again', async () => {
+  const { url } = await serverWith('authorization { token: "t0ken", timeout: 2 }');
+  let logins = 0;
+  const authenticator = () => {
+    if (++logins === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_500);
+    return { auth_token: 't0ken' };
+  };
+  expect(await work({ servers: url, authenticator })).toBe('done!');
+});
+
 test('an nkey works as a seed and as a seed file', async () => {
   const pair = createUser();
   const { url } = await serverWith(`authorization { users: [ { nkey: ${pair.getPublicKey()} } ] }`);

@@ -10,7 +10,7 @@ import { warnOfOlderPermissions } from './refusal-log.ts';
 import { serverErrorOf, type ServerError, type PermissionViolation } from './server-errors.ts';
 import { subscriptionsExceeded } from './connection-limits.ts';
 import { libraryAuth, type LibraryAuth, type NatsAuth } from './credentials.ts';
-import { codeOf, connectError } from '../errors.ts';
+import { codeOf, connectError, mayBeLoginTimeout } from '../errors.ts';
 import { dialTimeoutMs, linkOf } from './link-monitor.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { delayBefore, type Redial } from './redial.ts';
@@ -54,6 +54,8 @@ const pingsOutMax = 2;
 /** A dial timeout that fires at least this late indicates that this process was stalled. */
 const lateMsMin = 50;
 const dialsMax = 10;
+/** Servers allow a second or more for the login, so a connection that was closed much sooner was refused for another reason. */
+const slowLoginMs = 500;
 /**
  * A busy machine or a long round trip slows the handshake. The first connection of a process is retried once with the timeout
  * multiplied by this factor before the server is considered unresponsive.
@@ -130,7 +132,10 @@ export async function connectNats(
   throw problem;
 }
 
-/** Dials with each timeout in turn. A timeout while this process was stalled says nothing about the server and is not counted. */
+/**
+ * Dials with each timeout in turn. Either side may time out the handshake. A timeout while this process was stalled says nothing
+ * about the server and is not counted.
+ */
 async function inTime(
   dial: (timeoutMs: number) => Promise<NatsConnection>,
   timeoutsMs: readonly number[],
@@ -145,9 +150,11 @@ async function inTime(
       linkOf(nc, { handshakeMs: performance.now() - begunAt, uplink });
       return nc;
     } catch (error) {
-      const lateMs = performance.now() - begunAt - timeoutMs;
-      if (codeOf(error) !== timeoutCode || dials >= dialsMax) throw error;
-      if (lateMs < lateMsMin) silent += 1;
+      const tookMs = performance.now() - begunAt;
+      const hasTimedOut =
+        codeOf(error) === timeoutCode || (tookMs >= slowLoginMs && mayBeLoginTimeout(error));
+      if (!hasTimedOut || dials >= dialsMax) throw error;
+      if (tookMs - timeoutMs < lateMsMin) silent += 1;
       if (silent >= timeoutsMs.length) throw error;
     }
   }
