@@ -17,10 +17,10 @@ import { Copy, patternOf, root, type Outcome } from './mutation.ts';
 /** Copies in which tests run at the same time. */
 const COPIES = 2;
 /** The run without a mutant has the tests of all mutants. */
-const UNCHANGED_MS = 1_200_000;
+const UNCHANGED_MS = 2_400_000;
 
 interface Fate {
-  readonly kind: 'noticed' | 'SURVIVED' | 'DOES NOT FIT' | 'DOES NOT RUN';
+  readonly kind: 'noticed' | 'SURVIVED' | 'UNPROVEN' | 'DOES NOT FIT' | 'DOES NOT RUN';
   /** The first test that failed. */
   readonly by: string;
 }
@@ -77,21 +77,22 @@ async function runAll(wanted: readonly Mutant[]): Promise<number> {
   while (copies.length < COPIES) copies.push(new Copy());
   // A test that fails without the mutant proves nothing.
   const unchanged = await inCopies(groupsOf(wanted), (copy, { files, names }) =>
-    copy.test({ files, names, isFirstFailureEnough: true, withinMs: UNCHANGED_MS }),
+    copy.test({ files, names, withinMs: UNCHANGED_MS }),
   );
   const broken = unchanged.filter(({ isGreen }) => !isGreen);
-  for (const outcome of broken)
-    console.log(`fails without any mutant: ${outcome.failed[0] ?? outcome.trouble ?? ''}`);
-  if (broken.length > 0) return 1;
+  const unreliable = broken.flatMap(({ failed, trouble }) => trouble ?? failed);
+  for (const each of unreliable) console.log(`fails without any mutant: ${each}`);
+  if (broken.some(({ trouble }) => trouble !== null)) return 1;
   const fates = await inCopies(wanted, async (copy, mutant) => {
-    const fate = await run(copy, mutant);
+    const found = await run(copy, mutant);
+    const fate: Fate = unreliable.includes(found.by) ? { ...found, kind: 'UNPROVEN' } : found;
     console.log(`${fate.kind.padEnd(12)} ${mutant.rule.padEnd(14)} ${mutant.breaks} → ${fate.by}`);
     if (fate.kind === 'SURVIVED') for (const rule of rulesOf(mutant)) console.log(`  unguarded: ${rule}`);
     return fate;
   });
   const noticed = fates.filter(({ kind }) => kind === 'noticed').length;
   console.log(`${noticed} of ${wanted.length} mutants noticed`);
-  return noticed < wanted.length ? 1 : 0;
+  return noticed < wanted.length || broken.length > 0 ? 1 : 0;
 }
 
 function rulesOf({ rule, breaksAlso = [] }: Mutant): string[] {

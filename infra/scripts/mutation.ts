@@ -91,7 +91,8 @@ export class Copy {
     const report = join(this.#folder, 'report.json');
     rmSync(report, { force: true });
     const vitest = join(this.#folder, 'node_modules', '.bin', 'vitest');
-    const flags = ['run', '--reporter', 'json', '--outputFile', report];
+    // Two copies run at once, and more processes would only starve each other.
+    const flags = ['run', '--maxWorkers', '2', '--reporter', 'json', '--outputFile', report];
     if (isFirstFailureEnough) flags.push('--bail', '1');
     if (names.length > 0) flags.push('--testNamePattern', names.map(patternOf).join('|'));
     const { exitCode, timedOut } = await execa(vitest, [...flags, ...files], {
