@@ -24,6 +24,7 @@ app.post<{ Params: { chat: string } }>('/token/:chat', async ({ headers, params 
     name: `${user}-${params.chat}`,
     start: { payload: [] },
     send: ['question', 'stop-answer', 'edit-question', 'regenerate-answer', 'approval:*', 'tool-output:*'],
+    queued: true,
     messageBytes: 8_000_000,
   });
   return token;

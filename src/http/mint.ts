@@ -27,6 +27,8 @@ export interface TaskTokenOptions {
   readonly context?: boolean | readonly string[] | undefined;
   /** Whether it may read the output of the task's descendants. Default false. */
   readonly descendants?: boolean | undefined;
+  /** Whether it may read the questions that wait for their turn in a chat. Default false. */
+  readonly queued?: boolean | undefined;
   /** A message to the name starts the task with this payload and these options. The token's holder can read them, but not change them. */
   readonly start?:
     | Omit<TaskInput, 'type' | 'name' | 'once' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
@@ -54,6 +56,7 @@ const names: NamesOf<TaskTokenOptions> = {
   messageBytes: true,
   context: true,
   descendants: true,
+  queued: true,
   start: true,
   once: true,
 };

@@ -197,7 +197,7 @@ test('edits and regenerations reach every page, and the handler gets body and me
 });
 
 test('a question during an approval stays visible, also after a reload, and Stop lets it through', async () => {
-  const { open, named, url } = await start();
+  const { open, named, url } = await start({ queued: true });
   const chat = open();
   void chat.sendMessage({ text: 'pay' });
   await partIn(chat, 'approval-requested');
@@ -216,6 +216,19 @@ test('a question during an approval stays visible, also after a reload, and Stop
     await shows(each, 'ready', 'pay', 'why', 'You said why');
     expect(turnOf(each, each.messages[1])).toEqual({ status: 'stopped' });
   }
+});
+
+test.each([oldGrants, { send: ['*'] }, {}])('a token with only %j reads no queued question', async (grants) => {
+  const { open, url } = await start();
+  const chat = open();
+  void chat.sendMessage({ text: 'pay' });
+  await partIn(chat, 'approval-requested');
+  void chat.sendMessage({ text: 'why' });
+  const queued = async (headers = {}) =>
+    (await (await fetch(`${url}/coordination/tasks/turns?task_type=chat&name=one`, { headers })).json()).queued;
+  await expect.poll(queued).toHaveLength(1);
+  const { token } = await mintTaskToken({ url, type: 'chat', name: 'one', ...grants });
+  expect(await queued({ authorization: `Bearer ${token}` })).toEqual([]);
 });
 
 test('of two decisions on one approval, the first counts', async () => {

@@ -152,9 +152,14 @@ async function isOwnId(
   return (await backend.until(request, NEW_TASK_WAIT_MS, look)) === true;
 }
 
+/** Grants restrict only task tokens, so every other caller has them all. */
+export function hasGrant({ taskToken }: FastifyRequest, grant: 'descendants' | 'queued'): boolean {
+  return taskToken === null || taskToken.grants[grant] === true;
+}
+
 /** Throws `FORBIDDEN` for a task token without the grant. */
-export function checkGrant({ taskToken }: FastifyRequest, grant: 'descendants'): void {
-  if (taskToken !== null && taskToken.grants[grant] !== true) throw forbidden(`read the output of ${grant}`);
+export function checkGrant(request: FastifyRequest, grant: 'descendants'): void {
+  if (!hasGrant(request, grant)) throw forbidden(`read the output of ${grant}`);
 }
 
 /** The message as it may be sent: with a task token, checked against its grants and with its `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */

@@ -18,6 +18,7 @@ import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { chainOf } from '../../domain/base/ids.ts';
 import { chainCursorOf } from '../../runtime/reads/index.ts';
+import { hasGrant } from '../access/task-access.ts';
 import type { Backend } from '../backend.ts';
 import { reading } from '../requests/read-route.ts';
 import { answers } from '../schemas/openapi.ts';
@@ -49,7 +50,7 @@ const fields = {
   pieces: objects(
     'on the first page: the latest turn, as pieces of output that a `restart` may still withdraw',
   ),
-  queued: objects('on the first page: the questions that wait behind an open turn, as UI messages'),
+  queued: objects('on the first page: the questions that wait behind an open turn, as UI messages; a task token needs the grant `queued`'),
   after: orNull('string', 'on the first page: the cursor from which to follow the output with `chain`'),
   next_cursor: orNull('string', 'the cursor of the page with earlier turns, or null'),
 };
@@ -82,7 +83,7 @@ export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
     if (id === undefined) return reads.answer(reply, empty);
     const gone = new AbortController();
     reply.raw.once('close', () => gone.abort(new ConclaveError('CLOSED', 'the client has gone')));
-    const reader = { backend, signal: gone.signal };
+    const reader = { backend, signal: gone.signal, mayReadQueued: hasGrant(request, 'queued') };
     return reads.answer(
       reply,
       await (query.cursor === undefined ? firstPage(reader, id) : laterPage(reader, id, query.cursor)),
@@ -108,6 +109,8 @@ export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
 interface Reader {
   readonly backend: Backend;
   readonly signal: AbortSignal;
+  /** Queued questions are unread messages, which the right to read the output does not cover. */
+  readonly mayReadQueued: boolean;
 }
 
 async function firstPage(reader: Reader, id: string): Promise<TurnsPage> {
@@ -116,7 +119,7 @@ async function firstPage(reader: Reader, id: string): Promise<TurnsPage> {
   return {
     ...pageOf(reader, id, turns, PAGE_BYTES.first),
     pieces: latest === undefined ? [] : piecesIn(latest),
-    queued: latest?.isDone === false ? await queuedIn(reader, id) : [],
+    queued: reader.mayReadQueued && latest?.isDone === false ? await queuedIn(reader, id) : [],
     after: chainCursorOf(id, cursor),
   };
 }

@@ -22,6 +22,7 @@ export const TaskTokenSchema = Closed({
   messageBytes: Type.Optional(Type.Integer({ minimum: 1, maximum: VALUE_BYTES_MAX })),
   context: Type.Optional(Type.Union([Type.Boolean(), Labels])),
   descendants: Type.Optional(Type.Boolean()),
+  queued: Type.Optional(Type.Boolean()),
   start: Type.Optional(StartSchema),
   once: Type.Optional(Type.Boolean()),
 });
