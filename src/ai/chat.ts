@@ -3,11 +3,10 @@
  * Every chunk is written inside a step, so a reader gets it exactly once, or a `restart` withdraws it.
  */
 import type { ModelMessage, UserModelMessage } from 'ai';
-import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
-import { journalKey, type Journal } from '../sdk/steps/journal/journal.ts';
 import { misuse } from '../sdk/steps/journal/names.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
@@ -132,9 +131,6 @@ export class Chat implements Conversation {
     this.#context = context;
     this.#options = options;
     this.#history = new ChatHistory(options.history ?? []);
-    const journal = Reflect.get(context, journalKey) as (() => Journal) | undefined;
-    if (options.history !== undefined && journal !== undefined)
-      journal().work.refusalToContinue = () => this.#refusalOfLostTurns();
   }
 
   get messages(): ModelMessage[] {
@@ -306,18 +302,6 @@ export class Chat implements Conversation {
   get #turn(): Turn {
     if (this.#latest === null) throw noQuestion();
     return this.#latest;
-  }
-
-  /** A deployment may end the handler's loop before turns that this task has already had. */
-  #refusalOfLostTurns(): Error | null {
-    const { saved } = workflowOf(this.#context);
-    for (let number = this.#received + 1; saved.has(`question-${number}`); number += 1)
-      if (saved.has(`question-${number}/shown`))
-        return new ConclaveError(
-          'CONFLICT',
-          `the handler continues as new before question-${number}, so the conversation would lose its later turns; keep the earlier number of turns for tasks that have begun, as with startVersion, and retry the task`,
-        );
-    return null;
   }
 
   #completed(question: ChatQuestion): ChatQuestion {

@@ -85,6 +85,13 @@ export class History {
     return listed === undefined ? named : Math.min(listed, named ?? listed);
   }
 
+  /** The entries that were not given up, in the order of their beginnings. */
+  get entries(): RecordedWork[] {
+    return [...this.#byName.values()]
+      .filter(({ order, saved }) => order < Infinity || saved.journal?.mark === undefined)
+      .sort((a, b) => a.after - b.after);
+  }
+
   /** The highest order that has yet to be delivered, or null. */
   get pendingOrder(): number | null {
     while (this.#ends.at(-1)?.state === 'done') this.#ends.pop();

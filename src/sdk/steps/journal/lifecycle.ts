@@ -6,6 +6,7 @@ import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Continuation } from '../continuation.ts';
 import { isCancellation } from './ends.ts';
+import { refusalOfLostRounds } from './lost-rounds.ts';
 import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
 import { Saves } from './saves.ts';
@@ -284,6 +285,12 @@ export class Lifecycle implements Supervisor, ScopeListener {
     return replay?.divergence.refusal() ?? null;
   }
 
+  #refusalToContinue(): Error | null {
+    const { replay } = this.#handler;
+    if (replay === null || !(this.#result instanceof Continuation)) return null;
+    return refusalOfLostRounds(replay.history, this.#result.payload);
+  }
+
   /** A handler may prepare a continuation and then return something else, but then it does not await it. */
   #hasForgottenReturn(result: unknown): boolean {
     if (this.#continued === undefined || result instanceof Continuation) return false;
@@ -298,8 +305,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     this.#phase = 'finishing';
     attempt.settleWithheld(true);
     attempt.isReplaying = false;
-    const ofLibrary = this.#continued === undefined ? null : work.refusalToContinue?.();
-    const refusal = ofLibrary ?? this.#refusalToEnd();
+    const refusal = this.#refusalToEnd() ?? this.#refusalToContinue();
     if (refusal !== null) void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
     this.#handler.replay?.release();

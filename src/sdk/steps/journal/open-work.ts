@@ -17,8 +17,6 @@ export class OpenWork {
   isExpected: (() => boolean) | null = null;
   /** Called when nothing more of the attempt can be stored. */
   onOver: (() => void) | null = null;
-  /** Why a library's state must not pass to a successor now, or null. */
-  refusalToContinue: (() => Error | null) | null = null;
   readonly #attempt: WorkflowAttempt;
 
   constructor(attempt: WorkflowAttempt) {
