@@ -25,6 +25,7 @@ import {
   type ChatQuestion,
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
+import { loaded, storedLeniently } from './stored.ts';
 import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
 
 export interface ChatOptions {
@@ -330,13 +331,15 @@ export class Chat implements Conversation {
   async #finish(failure: Failure): Promise<ModelMessage[]> {
     const turn = this.#turn;
     turn.stop.close();
-    const saved = await this.#context.step(`${turn.name}/answered`, (): unknown => this.#end(turn, failure));
-    const { messages, isFailed } = (saved as EarlyEnd | null) ?? {
-      messages: turn.messages.map((each) => (each.role === 'tool' ? asJson(each) : each)),
-      isFailed: failure !== null,
-    };
+    const saved = await this.#context.step(`${turn.name}/answered`, async (): Promise<unknown> => {
+      const end = await this.#end(turn, failure);
+      return end && storedLeniently(end, 'answer');
+    });
+    const { messages, isFailed } = isRecord(saved)
+      ? (loaded(saved, 'answer') as EarlyEnd)
+      : { messages: turn.messages, isFailed: failure !== null };
     turn.isOpen = false;
-    this.#history.answered(messages, isFailed);
+    this.#history.answered(messages.map((each) => (each.role === 'tool' || isFailed ? asJson(each) : each)), isFailed);
     return messages;
   }
 
@@ -351,7 +354,7 @@ export class Chat implements Conversation {
     if (!isStopped && failure === null) return null;
     return {
       isFailed: !isStopped && !isOutage(failure?.error),
-      messages: asJson([...messages, ...(await round.messages(isStopped))]),
+      messages: [...messages, ...(await round.messages(isStopped))],
     };
   }
 }

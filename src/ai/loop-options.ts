@@ -1,4 +1,5 @@
 /** The options that the SDK's loop gets in place of the application's. */
+import { toolModelMessageSchema } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { Approvals } from './approvals.ts';
 import type { Round } from './chat.ts';
@@ -6,6 +7,7 @@ import type { Generation } from './generation.ts';
 import type { Repetition } from './history/call-record.ts';
 import { outcomeOf, valueOf } from './history/call-work.ts';
 import { durableModel } from './model-call.ts';
+import { asJson } from './recent-turns.ts';
 import { endedHere, shortName, toolsForSavedRounds } from './saved-rounds.ts';
 import {
   callbacksIn,
@@ -34,6 +36,7 @@ export function loopOptions(generation: Generation, modelKind?: string): SdkOpti
   if (call['experimental_steering'] !== undefined) recorder.obstacle = 'experimental_steering needs the loop';
   return {
     ...call,
+    ...promptOptions(generation),
     ...toolOptions(generation),
     ...roundOptions(generation),
     ...callbacks(generation),
@@ -44,6 +47,19 @@ export function loopOptions(generation: Generation, modelKind?: string): SdkOpti
     // The step retries instead: it counts across crashes, and pauses without a slot.
     maxRetries: 0,
   };
+}
+
+/**
+ * `chat.answer` returns tool results as the SDK gave them, and the SDK refuses a prompt in which one is not JSON, such as a `Date`. In a
+ * handler that keeps its own list of messages, that would fail every later turn.
+ */
+function promptOptions({ call, chat }: Generation): SdkObject {
+  const option = call['messages'] === undefined ? 'prompt' : 'messages';
+  const messages = call[option];
+  if (chat === undefined || !Array.isArray(messages)) return {};
+  const isRefused = (message: object): boolean =>
+    valueAt(message, ['role']) === 'tool' && !toolModelMessageSchema.safeParse(message).success;
+  return { [option]: messages.map((each: object) => (isRefused(each) ? asJson(each) : each)) };
 }
 
 /** A function of the application, with its calls and their steps noted for the call's record. */
