@@ -329,3 +329,20 @@ test.each([
   });
   expect(prompts).toHaveLength(1);
 });
+
+test("the results of calls take none of the handler's 10,000 saved values", async () => {
+  const { model } = scriptedModel(() => [text('ok')]);
+  let prepared = 0;
+  const call = { model, prepareStep: () => void (prepared += 1) };
+  const { outcome } = await stage({
+    work: async (_, context) => {
+      await Promise.all(Array.from({ length: 9_995 }, (_, i) => context.save(`value-${i}`, i)));
+      for (let i = 0; i < 3; i += 1) await ways.generateText(context, call);
+      await context.sleep('later', HOUR);
+      await ways.generateText(context, call);
+      return context.save('one more', 1).catch(({ code }) => code);
+    },
+  });
+  expect(await outcome('work')).toMatchObject({ result: 'TOO_LARGE' });
+  expect(prepared).toBe(4);
+});

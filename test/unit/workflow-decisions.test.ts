@@ -323,11 +323,11 @@ describe('messages', () => {
     fleet.send(id);
     fleet.followUp();
     fleet.assign(id, 'ada');
-    expect(fleet.save(id, { read: [1], values: many(10_001, value) })).toBe('TOO_LARGE');
+    expect(fleet.save(id, { read: [1], values: many(20_001, value) })).toBe('TOO_LARGE');
     expect(fleet.mailOf(id)).toHaveLength(1);
     fleet.wait(1);
     decideDeath(fleet, fleet.member('ada'), 'fell silent');
-    expect(fleet.finish(id, { read: [1], values: many(10_001, value) })).toBe('recorded');
+    expect(fleet.finish(id, { read: [1], values: many(20_001, value) })).toBe('recorded');
     expect([fleet.statusOf(id), fleet.mailOf(id)]).toEqual(['completed', []]);
   });
 });

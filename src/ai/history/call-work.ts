@@ -137,7 +137,7 @@ export class CallWork {
   /** Saves JSON text that has no place among the ends. Agents of release 0.4.0 ignore it, and a retry from an earlier step forgets it. */
   note(name: string, json: string, urgency: 'lazily' | 'beforeEffects'): void {
     const { attempt, names, outbox, recorder, records, scopes } = this.journal;
-    if (attempt.isEnding || !recorder.isOrdered || names.reserve(name, name) !== null) return;
+    if (attempt.isEnding || !recorder.isOrdered || !names.reserveSpare(name)) return;
     const place = recorder.checkpoint(scopes.sequencerOf(this.scope).delivered, false);
     const record = { name, kind: recordKinds.part, value: json, ...place };
     outbox.add({ values: [record] }, urgency, Buffer.byteLength(JSON.stringify(json)));

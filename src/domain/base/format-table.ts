@@ -110,6 +110,7 @@ export const formatTable = [
       submitOnce: 'a submit that returns the ended task of its name',
       wideGroups: 'any text in the name of a group',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
+      roomForParts: "room for the SDK's own records beside a task's saved values",
     },
   },
 ] as const satisfies readonly FormatRow[];

@@ -3,7 +3,9 @@ import { formatFor } from './format-table.ts';
 
 /** A larger saved value goes to the value stream. */
 export const SAVED_VALUE_BYTES_MAX = 262_144;
-export const SAVED_VALUES_MAX = 10_000;
+const HANDLER_VALUES_MAX = 10_000;
+/** Leaves room for one part beside each of the handler's values, such as the result of a call of the AI SDK. */
+export const SAVED_VALUES_MAX = 2 * HANDLER_VALUES_MAX;
 /** A task's saved values together with the unread results of its children. */
 const SAVED_BYTES_MAX = 268_435_456;
 
@@ -15,20 +17,25 @@ export const INLINE_RESULTS_BYTES_MAX = 2_097_152;
 export const SMALL_VALUE_BYTES_MAX = 1_024;
 
 export interface WorkflowBounds {
+  /** Of all kinds. The leader enforces this. */
   readonly values: number;
+  /** How many of `values` the journal keeps free for parts. With 0, parts use the room of the handler's values. */
+  readonly parts: number;
   readonly bytes: number;
 }
 
-const bounds: WorkflowBounds = { values: SAVED_VALUES_MAX, bytes: SAVED_BYTES_MAX };
-const format3Bounds: WorkflowBounds = { values: 1_000, bytes: 2_097_152 };
+const format3Bounds: WorkflowBounds = { values: 1_000, parts: 0, bytes: 2_097_152 };
+const format4Bounds: WorkflowBounds = { values: HANDLER_VALUES_MAX, parts: 0, bytes: SAVED_BYTES_MAX };
+const bounds: WorkflowBounds = { values: SAVED_VALUES_MAX, parts: HANDLER_VALUES_MAX, bytes: SAVED_BYTES_MAX };
 
 /** What one task may save in this ledger format. */
 export function workflowBoundsIn(format: number): WorkflowBounds {
-  return format >= formatFor.longWorkflows ? bounds : format3Bounds;
+  if (format >= formatFor.roomForParts) return bounds;
+  return format >= formatFor.longWorkflows ? format4Bounds : format3Bounds;
 }
 
-export function tooManyValuesText({ values }: WorkflowBounds): string {
-  return `a task keeps at most ${values} saved values; use continueAsNew, or move some of its work into child tasks`;
+export function tooManyValuesText({ values, parts }: WorkflowBounds): string {
+  return `a task keeps at most ${values - parts} saved values; use continueAsNew, or move some of its work into child tasks`;
 }
 
 /** Unread messages that were sent to one task. The ends of its children and votes do not count. */

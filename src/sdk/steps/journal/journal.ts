@@ -116,6 +116,7 @@ export class Journal implements JournalParts {
     const problem = this.names.claimForSave(name) ?? this.#declare();
     if (problem !== null) return this.fail(problem);
     const value = plain(given ?? null, { field: `value ${name}`, bytesMax: VALUE_BYTES_MAX });
+    this.names.reserveForSave(name);
     const record = this.lifecycle.saves.add(name, value, {
       isInner: scope !== null,
       isLive: this.lifecycle.isLive,

@@ -46,6 +46,8 @@ export class StepNames {
   readonly #used = new Map<string, Operation | 'save'>();
   /** Records that this attempt adds. */
   readonly #added = new Set<string>();
+  /** Like `#added`, for the parts that have room of their own. */
+  readonly #addedParts = new Set<string>();
 
   constructor(attempt: WorkflowAttempt, records: StepRecords, bounds: WorkflowBounds) {
     this.#attempt = attempt;
@@ -56,7 +58,7 @@ export class StepNames {
 
   /** Whether the task is so far from its limit that it can afford records which only improve a replay. */
   get hasSpareRoom(): boolean {
-    return this.#saved.size + this.#added.size < this.#bounds.values * SPARE_SHARE;
+    return this.#count < this.#countMax * SPARE_SHARE;
   }
 
   /**
@@ -115,14 +117,37 @@ export class StepNames {
 
   /** Returns the error that fails the task if it could not keep one more record. */
   reserve(record: string, step: string): Error | null {
-    if (this.#saved.has(record)) return null;
-    if (this.#saved.size + this.#added.add(record).size <= this.#bounds.values) return null;
+    if (this.#take(record)) return null;
     return misuse(`step ${step} cannot be saved: ${tooManyValuesText(this.#bounds)}`, 'TOO_LARGE');
   }
 
-  /** Like `reserve`, for a record that may be left out. Returns whether there is room. */
-  reserveSpare(record: string): boolean {
-    return this.#saved.has(record) || (this.hasSpareRoom && this.reserve(record, record) === null);
+  /** Throws `TOO_LARGE`. */
+  reserveForSave(name: string): void {
+    if (!this.#take(name)) throw new ConclaveError('TOO_LARGE', tooManyValuesText(this.#bounds));
+  }
+
+  /** Like `reserve`, for a part that may be left out. Returns whether there is room. */
+  reserveSpare(part: string): boolean {
+    const { parts } = this.#bounds;
+    if (this.#saved.has(part)) return true;
+    if (parts === 0) return this.hasSpareRoom && this.#take(part);
+    return this.#records.parts + this.#addedParts.add(part).size <= parts;
+  }
+
+  /** The records that use the room of the handler's values. */
+  get #count(): number {
+    return this.#saved.size + this.#added.size - Math.min(this.#records.parts, this.#bounds.parts);
+  }
+
+  get #countMax(): number {
+    return this.#bounds.values - this.#bounds.parts;
+  }
+
+  #take(record: string): boolean {
+    if (this.#saved.has(record) || this.#added.has(record)) return true;
+    if (this.#count >= this.#countMax) return false;
+    this.#added.add(record);
+    return true;
   }
 
   #ownerOf(name: string): string | undefined {

@@ -17,9 +17,10 @@ export class StepRecords {
   readonly lastOrder: number = 0;
   /** Whether any value has a journal entry. */
   readonly hasEntries: boolean = false;
+  /** How many parts earlier attempts have saved. */
+  readonly parts: number = 0;
   readonly #attempt: WorkflowAttempt;
   readonly #hasFailures: boolean = false;
-  readonly #hasParts: boolean = false;
   /** The names of the records of each outer step, and under null those of the handler, in the order of their first saves. */
   #byOwner: Map<string | null, Set<string>> | undefined;
   /** What inner steps have saved in this attempt, for the next try of their outer step. */
@@ -30,7 +31,7 @@ export class StepRecords {
     for (const { kind, journal } of attempt.saved.values()) {
       this.hasEntries ||= journal !== undefined;
       this.#hasFailures ||= kind === recordKinds.failure;
-      this.#hasParts ||= kind === recordKinds.part;
+      if (kind === recordKinds.part) this.parts += 1;
       this.lastOrder = Math.max(this.lastOrder, journal?.order ?? 0, journal?.after ?? 0);
     }
     for (const [name, saved] of attempt.saved) this.#index(name, saved);
@@ -49,7 +50,7 @@ export class StepRecords {
   supplemented(name: string): Supplement {
     const { journal } = this.get(name) ?? {};
     const supplement =
-      this.#hasParts || this.#inner !== undefined ? this.get(supplementName(name)) : undefined;
+      this.parts > 0 || this.#inner !== undefined ? this.get(supplementName(name)) : undefined;
     return supplement?.kind === recordKinds.part
       ? { ...journal, ...(supplement.value as Supplement) }
       : (journal ?? {});
