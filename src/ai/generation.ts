@@ -1,5 +1,4 @@
 /** One call of a function of the AI SDK: its name and rounds, its steps, and what ends it early. */
-import { ConclaveError } from '../domain/base/errors.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
@@ -8,7 +7,7 @@ import type { StepOptions, TryInfo } from '../sdk/steps/steps.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import type { Chat } from './chat.ts';
 import { isCondition } from './conditions.ts';
-import { nameCall, Numbering } from './history/call-names.ts';
+import { nameCall, nameConflict, Numbering } from './history/call-names.ts';
 import { CallRecorder, recordName, type EndedCall } from './history/call-record.ts';
 import { CallWork } from './history/call-work.ts';
 import { LiveOutput } from './live-output.ts';
@@ -202,9 +201,7 @@ export class Generation {
 
   /** Ends the attempt, because a deployment has given this call the name of another. */
   refuse(what: string): Promise<never> {
-    const remedy =
-      'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
-    return this.work.journal.fail(new ConclaveError('CONFLICT', `${what}; ${remedy}`));
+    return this.work.journal.fail(nameConflict(what));
   }
 
   release(): void {

@@ -10,7 +10,7 @@ import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
 import { anyOf, type Generation } from './generation.ts';
 import { retryAfter } from './retry-after.ts';
-import { formerName, isStandIn } from './saved-rounds.ts';
+import { checkNewRound, isStandIn } from './saved-rounds.ts';
 import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
 import { storedLeniently, withMarks } from './stored.ts';
 
@@ -72,11 +72,7 @@ function callModel(
   // A middleware from `prepareStep` has wrapped this model, and the step around that middleware is running.
   if (scopes.current?.step === generation.round) return method(request);
   return generation.guarded(async () => {
-    const former = formerName(generation);
-    if (former !== undefined)
-      return generation.refuse(
-        `the call ${former} has answered this question, and is now named ${generation.name}`,
-      );
+    checkNewRound(generation, request.tools ?? []);
     // For example, the SDK had refused the prompt of an old question, and now accepts it.
     if (generation.hasEnded && !generation.hasNextRound)
       throw new ConclaveError(

@@ -3,10 +3,12 @@
  * deployment may have changed its tools and its stop condition since. This keeps the saved rounds as they were.
  */
 import { asSchema, jsonSchema, NoSuchToolError, type FlexibleSchema } from 'ai';
+import { ConclaveError } from '../domain/base/errors.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
+import { hasBegun, recordedNext } from '../sdk/steps/journal/recorded-next.ts';
 import type { Generation } from './generation.ts';
-import { Numbering } from './history/call-names.ts';
+import { nameConflict, Numbering } from './history/call-names.ts';
 import { valueAt, type AiTool, type SdkObject, type Part, type Tools } from './sdk.ts';
 
 const TOOL_NAME_LENGTH_MAX = 64;
@@ -84,27 +86,65 @@ export function endedHere(generation: Generation): boolean | null {
   if (!isOfRelease4(generation) || generation.call['prepareStep'] !== undefined) return null;
   // That release saved no end. But if the round has led straight to a `receive`, which only `prepareStep` could have begun inside the
   // loop, the handler was waiting for its next question.
-  const { attempt, scopes, names } = generation.work.journal;
-  for (const [name, { kind, journal }] of attempt.saved)
-    if (kind === 'receive' && journal?.after === scopes.handler.delivered && names.usesOf(name) === 0)
-      return true;
-  return null;
+  const { journal } = generation.work;
+  const { delivered } = journal.scopes.handler;
+  const isNextQuestion = (name: string): boolean => {
+    const saved = journal.records.get(name);
+    // Steps in a row at the start of a task have no order, and nothing ran beside them.
+    return saved?.kind === 'receive' && (delivered === 0 || saved.journal?.after === delivered);
+  };
+  return recordedNext(journal).some(isNextQuestion) ? true : null;
 }
 
 /**
- * For a chat's answer that has no steps: the name of a call that began in its place, and that the replay has not made. In an open turn,
- * only a call that has asked for a tool counts, since repeating any other costs no more than a crash.
+ * Call before each model call, with the tools that it offers. If the earlier run did other work in its place, the model call may repeat or
+ * extend a call that is history. That work may also belong to another branch, so this only raises a doubt: nothing new runs until the handler
+ * has begun the work, and the attempt fails if it does not.
  */
-export function formerName({ rounds, hasNextRound, chat, work }: Generation): string | undefined {
-  if (rounds > 0 || hasNextRound || chat === undefined) return undefined;
-  const { attempt, scopes, names } = work.journal;
-  for (const [name, { journal }] of attempt.saved) {
-    const call = /^(.+)\/1(\/permit)?$/s.exec(name)?.[1];
-    if (call === undefined || journal?.after !== scopes.handler.delivered || names.usesOf(name) > 0) continue;
-    if (chat.wasAnswered || savedParts(work, `${call}/1`).some(({ type }) => type === 'tool-call'))
-      return call;
+export function checkNewRound(generation: Generation, offered: readonly SdkObject[]): void {
+  const { name, rounds, work } = generation;
+  const { journal } = work;
+  const { replay } = journal.scopes.handler;
+  if (replay === null || work.scope !== null || generation.hasNextRound) return;
+  if (rounds > 0 && (!isOfRelease4(generation) || generation.hasEnded)) return;
+  // The earlier run made this model call too, and was cut off.
+  if (replay.history.begunBy(`${name}/${rounds + 1}`) !== undefined) return;
+  for (const next of recordedNext(journal)) {
+    const error = rounds === 0 ? refusalOfRename(generation, next, offered) : refusalOfRound(name, next);
+    if (error === null) continue;
+    // The call of an ended turn begins no step that the doubt could hold, and would be saved as failed.
+    if (generation.hasEnded) void journal.fail(error);
+    else replay.divergence.raise({ isResolved: () => hasBegun(journal, next), error: () => error });
   }
-  return undefined;
+}
+
+/** A renamed call looks like an added one. It is refused if it would answer an ended turn again, or could repeat a tool. */
+function refusalOfRename(generation: Generation, next: string, offered: readonly SdkObject[]): ConclaveError | null {
+  const { name, chat, work } = generation;
+  const former = /^(.+)\/1(\/permit)?$/s.exec(next)?.[1];
+  if (former === undefined) return null;
+  const called = new Set<unknown>();
+  for (let round = 1; work.hasRecord(`${former}/${round}`); round += 1)
+    for (const { type, toolName } of savedParts(work, `${former}/${round}`))
+      if (type === 'tool-call') called.add(toolName);
+  if (chat !== undefined && (chat.wasAnswered || called.size > 0))
+    return nameConflict(`the call ${former} has answered this question, and is now named ${name}`);
+  const repeated = offered.find((tool) => called.has(tool['name']));
+  if (repeated === undefined) return null;
+  return new ConclaveError(
+    'CONFLICT',
+    `the call ${name} stands in the place of ${former}, and could repeat its tool ${String(repeated['name'])}; ` +
+      'rename or add this call only for new tasks, as with startVersion, and retry the task',
+  );
+}
+
+function refusalOfRound(call: string, next: string): ConclaveError | null {
+  if (next.startsWith(`${call}/`)) return null;
+  return new ConclaveError(
+    'CONFLICT',
+    `the call ${call} had ended before ${next}, and would now get another round; ` +
+      'keep the earlier stopWhen for tasks that have begun, as with startVersion, and retry the task',
+  );
 }
 
 /** Release 0.4.0 saved an answer without its duration. */

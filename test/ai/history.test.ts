@@ -346,3 +346,51 @@ test("the results of calls take none of the handler's 10,000 saved values", asyn
   expect(await outcome('work')).toMatchObject({ result: 'TOO_LARGE' });
   expect(prepared).toBe(4);
 });
+
+describe('outside a chat', () => {
+  function paying() {
+    const paid: string[] = [];
+    const { model, prompts } = scriptedModel((round) => (round === 0 ? [toolCall('pay')] : [text('ok')]));
+    const pay = toolOf((_, options) => paid.push(stepOf(options).name));
+    return { paid, prompts, call: { model, tools: { pay } } };
+  }
+
+  test.each(
+    Object.entries({
+      'at the start': () => null,
+      'after a step': ({ step }) => step('load', () => 1),
+      'after a wait': ({ sleep }) => sleep('first', MINUTE),
+      'after an added step': ({ step }, isNew) => isNew && step('added', () => 1),
+      'beside a wait': ({ sleep }) => void sleep('beside', 2 * HOUR),
+    }),
+  )('a renamed call %s is refused before it repeats anything', async (_where, before) => {
+    const { paid, prompts, call } = paying();
+    let name = 'renamed';
+    const { task, fleet } = await deployed(async (context, isNew) => {
+      await before(context, isNew);
+      const result = await ways.streamText(context, call, isNew ? { name } : {});
+      await context.sleep('later', HOUR);
+      return result.text;
+    });
+    expect((await task.outcome()).error?.message).toContain('could repeat its tool pay');
+    name = 'ai';
+    await fleet.retry(task.id);
+    expect(await fleet.handle(task.id).result()).toBe('ok');
+    expect([paid.length, prompts.length]).toEqual([1, 2]);
+  });
+
+  test('a deployment adds a call with other tools before a call, and one with the same tools beside it', async () => {
+    const { paid, call } = paying();
+    const { task } = await deployed(async (context, isNew) => {
+      if (isNew) await ways.generateText(context, { ...call, tools: { look: toolOf(() => 1) } }, { name: 'before' });
+      await Promise.all([
+        isNew && ways.generateText(context, call, { name: 'beside' }),
+        context.step('load', () => 1).then(() => ways.generateText(context, call)),
+        ways.generateText(context, call, { name: 'other' }),
+      ]);
+      await context.sleep('later', HOUR);
+    });
+    await task.result();
+    expect(paid.toSorted()).toEqual(['ai/1/pay', 'beside/1/pay', 'other/1/pay']);
+  });
+});

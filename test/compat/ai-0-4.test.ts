@@ -29,7 +29,7 @@ function modelOfQuestions() {
   });
 }
 
-async function conversation(name: string, hasChat: boolean) {
+async function conversation(name: string, hasChat: boolean, { afterCall = (_context, _turn): unknown => null, ...options } = {}) {
   const address = { servers: server().url, fleet: name, log: silentLog };
   const settings = { formatMax: 4, leaderSilenceMs: PATIENCE_MS, deadAfterIntervals: 100 };
   const agents = [await current.joinFleet({ ...address, id: 'leader', handleSignals: false, settings })];
@@ -72,6 +72,7 @@ async function conversation(name: string, hasChat: boolean) {
         const call = { model, tools, messages: [...messages], stopWhen: ai.stepCountIs(3), ...change(tools) };
         const result = durable(context, ai.streamText, { chat })(call);
         messages.push(...((await chat?.answer(result)) ?? (await result.response).messages));
+        await afterCall(context, turn);
       }
     };
     if (agents.length > 1) await agents.pop()?.leave();
@@ -80,7 +81,7 @@ async function conversation(name: string, hasChat: boolean) {
   };
   let deployments = 0;
 
-  const task = await fleet.submit({ type: 'talk' });
+  const task = await fleet.submit({ type: 'talk', ...options });
   const names = async () => (await fleet.workflow(task.id)).saved.map((each) => each.name).join('\n');
   const saved = (pattern: string) => expect.poll(names, patiently).toMatch(new RegExp(`^(${pattern})$`, 'm'));
   const approve = async () => {
@@ -88,7 +89,7 @@ async function conversation(name: string, hasChat: boolean) {
     await task.send({ type: request.approvalId ?? request.type, approved: true });
   };
   const told = () => toolResults().map(({ value }) => value);
-  return { deploy, effects, saved, approve, told, ask: (words) => task.send(question(words)) };
+  return { fleet, task, deploy, effects, saved, approve, told, ask: (words) => task.send(question(words)) };
 }
 
 const previous = () => ({ ...load('conclave'), ...load('conclave/ai') });
@@ -141,4 +142,23 @@ test.runIf(release)('an agent of 0.4.0 continues after a rollback', async () => 
   await saved('question-3');
   expect(effects).toHaveLength(3);
   expect(told()).toEqual(['refund 1', 'refund 2', 'pay 3']);
+});
+
+test.runIf(release).each(Object.entries({
+  step: ({ step }, turn) => step(`note-${turn}`, () => 1),
+  sleep: ({ sleep }, turn) => sleep(`note-${turn}`, 1),
+}))('a higher stopWhen adds no round to a call that 0.4.0 ended before a %s', async (kind, afterCall) => {
+  const { fleet, task, deploy, ask, saved, effects } = await conversation(kind, false, { afterCall, maxRetries: 0 });
+  await deploy(previous());
+  await ask('refund refund refund refund');
+  await saved('asked-2');
+  await deploy(current, () => ({ stopWhen: ai.stepCountIs(9) }));
+  await ask(' ');
+  await expect.poll(async () => effects.length > 3 || (await fleet.workflow(task.id)).status === 'failed').toBe(true);
+  expect(effects).toHaveLength(3);
+  expect((await task.outcome()).error.message).toContain('had ended before note-1');
+  await deploy(current);
+  await fleet.retry(task.id);
+  await saved('asked-3');
+  expect(effects).toHaveLength(3);
 });

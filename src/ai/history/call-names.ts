@@ -1,4 +1,5 @@
 /** The names of calls, such as `ai` and `ai#2`. Code that a replay skips must not shift the number of any other call. */
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Journal } from '../../sdk/steps/journal/journal.ts';
@@ -8,6 +9,12 @@ import type { CallWork } from './call-work.ts';
 
 /** Leaves room in a step's name for the round, a tool's name and a suffix. */
 export const CALL_NAME_LENGTH_MAX = 80;
+
+/** The error for a deployment that has changed which call has a name. */
+export function nameConflict(what: string): ConclaveError {
+  const remedy = 'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
+  return new ConclaveError('CONFLICT', `${what}; ${remedy}`);
+}
 
 /** Gives `name`, `name#2`, `name#3` and so on. */
 export class Numbering {
