@@ -3,7 +3,8 @@
  * the model must still learn what the user has read, and above all which tools have had their effect.
  */
 import type { JSONValue, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
-import type { Chunk } from './ui-chunks.ts';
+import type { Part } from './sdk.ts';
+import { shown, type Chunk } from './ui-chunks.ts';
 
 export type ToolOutcome = { readonly output: unknown } | { readonly error: unknown };
 
@@ -25,6 +26,8 @@ export class OpenRound {
   readonly #calls = new Map<string, Call>();
   #text = '';
   #isReported = false;
+  /** The calls that the SDK has reported as invalid, as the transforms have left them. */
+  #invalid: readonly Part[] = [];
 
   /** Call with each chunk that goes to the pages. */
   wrote(chunk: Chunk & Readonly<Record<string, unknown>>): void {
@@ -34,6 +37,7 @@ export class OpenRound {
 
   modelAnswered(parts: readonly (Chunk & Readonly<Record<string, unknown>>)[]): void {
     this.#calls.clear();
+    this.#invalid = [];
     this.#isReported = false;
     for (const { type, toolCallId, toolName, input, providerExecuted, providerMetadata } of parts) {
       if (type !== 'tool-call' || providerExecuted === true) continue;
@@ -48,16 +52,25 @@ export class OpenRound {
   }
 
   /** Call when the SDK has given the messages of this round. */
-  reported(): void {
+  reported(content: readonly Part[]): void {
+    this.#invalid = content.filter(({ type, invalid }) => type === 'tool-call' && invalid === true);
     this.#isReported = true;
     this.#text = '';
   }
 
-  /** The calls that have no outcome, each with the reason. */
-  get unfinished(): { readonly toolCallId: string; readonly errorText: string }[] {
-    return [...this.#calls].flatMap(([toolCallId, { state }]) =>
-      typeof state === 'string' ? { toolCallId, errorText: reasonFor(state) } : [],
-    );
+  /** The chunks that end the calls which have no outcome. */
+  closingChunks(errorText: (error: unknown) => string): Part[] {
+    return [...this.#calls].flatMap(([toolCallId, { state }]): Part | Part[] => {
+      if (typeof state !== 'string') return [];
+      const invalid = this.#invalid.find((each) => each.toolCallId === toolCallId);
+      if (invalid === undefined) return { type: 'tool-output-error', toolCallId, errorText: reasonFor(state) };
+      const { toolName, input, error } = invalid;
+      // Two chunks, because a long input and a long error would not fit into one piece of output.
+      return [
+        { type: 'tool-input-error', toolCallId, toolName, input: shown(input), errorText: NOT_RUN },
+        { type: 'tool-output-error', toolCallId, errorText: errorText(error) },
+      ];
+    });
   }
 
   /** What the SDK has not reported. Every call has a result, because providers refuse a prompt with an open one. */

@@ -25,6 +25,7 @@ import {
   type ChatQuestion,
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
+import type { Part } from './sdk.ts';
 import { loaded, storedLeniently } from './stored.ts';
 import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
 
@@ -98,6 +99,7 @@ interface Result {
 
 /** What a round of the SDK's loop leaves. */
 export interface Round {
+  readonly content: readonly Part[];
   readonly finishReason: string;
   readonly response: { readonly messages: readonly ModelMessage[] };
 }
@@ -252,7 +254,7 @@ export class Chat implements Conversation {
     const earlier = 'runtimeContext' in round ? turn.messages : [];
     turn.messages = [...earlier, ...round.response.messages];
     turn.finishReason = round.finishReason;
-    turn.round.reported();
+    turn.round.reported(round.content);
   }
 
   /** Call with the answer of each model call, also on replay. */
@@ -277,7 +279,7 @@ export class Chat implements Conversation {
 
   /** Call inside the step that follows a round. */
   closeRound(): void {
-    for (const call of this.#turn.round.unfinished) this.write({ type: 'tool-output-error', ...call });
+    for (const chunk of this.#turn.round.closingChunks((error) => this.errorText(error))) this.write(chunk);
   }
 
   /** Call inside a step. */

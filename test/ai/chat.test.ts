@@ -92,7 +92,7 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
       { type: 'tool-pay', state: 'output-available', output: '1970-01-01T00:00:00.000Z' },
       { state: 'output-error', errorText: 'An error occurred.' },
       { state: 'output-available', output: 'rested' },
-      { state: 'output-error', errorText: 'The tool was not run.' },
+      { state: 'output-error', errorText: 'An error occurred.' },
       { text: 'All done.' },
     ]);
     expect(all.filter(({ type }) => type.startsWith('tool-output'))).toHaveLength(5);
@@ -424,6 +424,15 @@ test('an edit or a regeneration takes the later turns from the model, also in a 
     ['a.png', 'A3'],
     ['[a.png was attached here.]', 'A3', 'answer 6', 'D'],
   ]);
+});
+
+test('a regeneration is a new call, whose tool has a new key', async () => {
+  const keys = new Set();
+  const { model } = scriptedModel((round) => (round === 0 ? [toolCall('look')] : [text('Fine.')]));
+  const tools = { look: toolOf((_, options) => keys.add(stepOf(options).key).size) };
+  const { say } = await remembering(ways.streamText, () => ({ model, tools }));
+  await say(question('a', text('Look')));
+  expect(await partsOf(await say(regenerate('a2', 'a')))).toMatchObject([{ output: 2 }, { text: 'Fine.' }]);
 });
 
 test('a handler that keeps its own list gets no edit', async () => {

@@ -150,6 +150,18 @@ const ofBoth = {
     { script: rounds([toolCall('broken'), askWeather]) },
   ),
   'an unknown tool': withWeather(() => ({}), { script: rounds([toolCall('unknown')]), page: false }),
+  'an unknown tool with streamed input': withWeather(() => ({}), {
+    ways: ['streamText'],
+    script: rounds([{ type: 'tool-input-start', id: 'unknown', toolName: 'unknown' }, toolCall('unknown')]),
+  }),
+  'input that fails its schema': withWeather(() => ({}), { script: rounds([toolCall('weather', { town: 'Rome' })]) }),
+  'input that is not JSON, in the last round': withWeather(() => ({ stopWhen: ai.stepCountIs(1) }), {
+    script: rounds([{ ...askWeather, input: '{"city' }]),
+  }),
+  'invalid input that a transform hides': withWeather(
+    () => ({ experimental_transform: each((part, out) => out.enqueue('input' in part ? { ...part, input: 'hidden' } : part)) }),
+    { ways: ['streamText'], script: rounds([toolCall('weather', { secret: 1 })]) },
+  ),
   'a tool without execute': withWeather(() => ({ tools: { weather: toolOf(undefined) } }), { page: false }),
   'a dynamic tool with preliminary results and toModelOutput': withWeather(({ effect }) => ({
     tools: {
