@@ -13,7 +13,7 @@ const execArgv = [
   ...['--min-semi-space-size=64', '--max-semi-space-size=64'],
   // Node 20 would spend a fifth of the time on optimising code that a test is soon done with.
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []),
-  // `test/ai/version-7.test.ts` sets this.
+  // `test/ai/other-versions.test.ts` sets this.
   ...(process.env['AI_PACKAGE'] === undefined ? [] : ['--import=./test/ai/support/other-sdk.mjs']),
 ];
 

@@ -3,14 +3,14 @@
  * the model must still learn what the user has read, and above all which tools have had their effect.
  */
 import type { JSONValue, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
-import type { Part } from './sdk.ts';
+import { isVersion5, type Part } from './sdk.ts';
 import { shown, type Chunk } from './ui-chunks.ts';
 
 export type ToolOutcome = { readonly output: unknown } | { readonly error: unknown };
 
 /** What is used of the SDK's tool. */
 interface ToolDefinition {
-  readonly toModelOutput?: (call: object) => ToolResultPart['output'] | PromiseLike<ToolResultPart['output']>;
+  readonly toModelOutput?: (call: unknown) => ToolResultPart['output'] | PromiseLike<ToolResultPart['output']>;
 }
 
 interface Call {
@@ -91,7 +91,7 @@ async function resultOf({ part: { toolCallId, toolName, input }, state }: Call):
   if ('error' in state) return { ...call, output: { type: 'error-text', value: String(state.error) } };
   const { tool, output = null } = state;
   try {
-    const converted = await tool.toModelOutput?.({ toolCallId, input, output });
+    const converted = await tool.toModelOutput?.(isVersion5 ? output : { toolCallId, input, output });
     return { ...call, output: converted ?? { type: 'json', value: output as JSONValue } };
   } catch {
     return { ...call, output: { type: 'text', value: 'The tool has run, but its result cannot be shown.' } };

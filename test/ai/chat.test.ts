@@ -1,4 +1,4 @@
-/** The handler's side of a chat page, on a simulated fleet. `version-7.test.ts` runs this file with the other major version. */
+/** The handler's side of a chat page, on a simulated fleet. `other-versions.test.ts` runs this file with the other major version. */
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, recentTurns, stepOf } from '../../src/ai/index.ts';

@@ -1,4 +1,4 @@
-/** The AI SDK's loop in a workflow, on a simulated fleet. `version-7.test.ts` runs this file with the other major version. */
+/** The AI SDK's loop in a workflow, on a simulated fleet. `other-versions.test.ts` runs this file with the other major version. */
 import { describe, expect, test } from 'vitest';
 import { durable, permits, stepOf } from '../../src/ai/index.ts';
 import { Cancelled, defineTask, RetryLater } from '../../src/index.ts';

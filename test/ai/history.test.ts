@@ -1,4 +1,4 @@
-/** A call that has ended stays as it was, and so do the saved rounds of one in progress. `version-7.test.ts` also runs this file. */
+/** A call that has ended stays as it was, and so do the saved rounds of one in progress. `other-versions.test.ts` also runs this file. */
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, stepOf } from '../../src/ai/index.ts';

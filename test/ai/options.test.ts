@@ -1,4 +1,4 @@
-/** What the differential test cannot compare: time, waits, and Conclave's own options. `version-7.test.ts` also runs this file. */
+/** What the differential test cannot compare: time, waits, and Conclave's own options. `other-versions.test.ts` also runs this file. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { chatSession, durable, messagesOf } from '../../src/ai/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';

@@ -2,12 +2,10 @@
 import { streamText } from 'ai';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { StepOutcome } from '../../sdk/steps/journal/operation.ts';
-import type { SdkOptions, Part } from '../sdk.ts';
+import { isVersion5, type SdkOptions, type Part } from '../sdk.ts';
 import { valueOf } from './call-work.ts';
 
-interface OutputSpecification {
-  parsePartialOutput(options: { readonly text: string }): Promise<{ readonly partial: unknown } | undefined>;
-}
+type PartialParser = (options: { readonly text: string }) => Promise<{ readonly partial: unknown } | undefined>;
 
 export class StreamResult {
   /** A replay reads a part from its record only if somebody asks for it. */
@@ -51,7 +49,7 @@ export class StreamResult {
     let made: object | undefined;
     const derived = (): object => {
       const teeStream = (): ReadableStream =>
-        this.#stream().pipeThrough(withPartialOutput(Reflect.get(derived(), 'outputSpecification') as never));
+        this.#stream().pipeThrough(withPartialOutput(partialParserOf(derived())));
       return (made ??= Object.create(sdkResult(), { teeStream: { value: teeStream } }) as object);
     };
     const get = (own: object, key: string | symbol): unknown => {
@@ -101,13 +99,19 @@ export class StreamResult {
 
 /** The SDK does not export the class of its result. Without a prompt, this call ends before it reaches a model or any telemetry. */
 export function idleSdkResult({ tools, output, experimental_output }: SdkOptions): object {
-  const model = { specificationVersion: 'v3', provider: 'conclave', modelId: 'none' };
+  const model = { specificationVersion: isVersion5 ? 'v2' : 'v3', provider: 'conclave', modelId: 'none' };
   const silent = { experimental_telemetry: { isEnabled: false }, onError: () => undefined };
-  return streamText({ model, tools, output: output ?? experimental_output, ...silent } as never);
+  return streamText({ model, tools, output, experimental_output, ...silent } as never);
+}
+
+function partialParserOf(result: object): PartialParser | undefined {
+  const [field, method] = isVersion5 ? ['output', 'parsePartial'] : ['outputSpecification', 'parsePartialOutput'];
+  const output = Reflect.get(result, field) as Readonly<Record<string, PartialParser>> | undefined;
+  return output?.[method]?.bind(output);
 }
 
 /** Gives each part the output so far, if the part has changed it. */
-function withPartialOutput(output: OutputSpecification | undefined): TransformStream<Part> {
+function withPartialOutput(parse: PartialParser | undefined): TransformStream<Part> {
   let text = '';
   let id: string | undefined;
   let previous: string | undefined;
@@ -115,8 +119,8 @@ function withPartialOutput(output: OutputSpecification | undefined): TransformSt
     if (part.type === 'start-step') [text, id, previous] = ['', undefined, undefined];
     if (part.type !== 'text-delta' || (id ??= part.id) !== part.id) return undefined;
     text += part.text ?? '';
-    if (output === undefined) return text;
-    const partial = (await output.parsePartialOutput({ text }))?.partial;
+    if (parse === undefined) return text;
+    const partial = (await parse({ text }))?.partial;
     const json = JSON.stringify(partial);
     if (partial === undefined || json === previous) return undefined;
     previous = json;

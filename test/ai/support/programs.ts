@@ -3,7 +3,7 @@
  * `effect`, for what must happen once, and `see`, for what a callback adds to the handler's state.
  */
 import { z } from 'zod';
-import { ai, apiError, isVersion7, text, toolCall } from './scripted-model.ts';
+import { ai, apiError, isVersion5, isVersion7, text, toolCall } from './scripted-model.ts';
 import { toolOf } from './ways.ts';
 
 const { Output } = ai;
@@ -172,7 +172,7 @@ const ofBoth = {
           yield 'looking';
           yield (effect(input), { at: new Date(5) });
         },
-        toModelOutput: ({ output }) => ({ type: 'text', value: output.at.toISOString() }),
+        toModelOutput: (given) => ({ type: 'text', value: (isVersion5 ? given : given.output).at.toISOString() }),
       }),
     },
   })),
@@ -183,7 +183,7 @@ const ofBoth = {
       text('Found.'),
     ]),
     options: () => ({
-      tools: { search: { type: 'provider', id: 'script.search', args: {}, inputSchema: z.object({}) } },
+      tools: { search: { type: isVersion5 ? 'provider-defined' : 'provider', id: 'script.search', args: {}, inputSchema: z.object({}) } },
     }),
   },
   'streamed tool input and raw chunks': withWeather(() => ({ includeRawChunks: true }), {
@@ -411,4 +411,8 @@ const ofVersion7 = {
   ),
 };
 
-export const programs = { ...ofBoth, ...(isVersion7 ? ofVersion7 : ofVersion6) };
+const sinceVersion6 = ['contexts with functions', 'a list as output', 'an agent with options'];
+
+export const programs = Object.fromEntries(
+  Object.entries({ ...ofBoth, ...(isVersion7 ? ofVersion7 : ofVersion6) }).filter(([name]) => !(isVersion5 && sinceVersion6.includes(name))),
+);

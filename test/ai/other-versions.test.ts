@@ -1,4 +1,4 @@
-/** Runs the tests of `conclave/ai` with version 7 of the AI SDK, which needs Node 22 and so cannot be a locked package. */
+/** Runs the tests of `conclave/ai` with the versions of the AI SDK that are not locked. Version 7 needs Node 22. */
 import { execa } from 'execa';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -6,16 +6,16 @@ import { root } from '../support/docs.ts';
 import { otherNode } from '../support/other-runtimes.ts';
 import { folderWith } from './support/packages.ts';
 
-const VERSION = '7.1.5';
-const groups = ['durable, chat', 'differential', 'history, options'];
+const groups = [['7.1.5', 'durable, chat'], ['7.1.5', 'differential'], ['7.1.5', 'history, options'], ['5.0.299', 'differential']];
 
 test.for(groups)(
-  'conclave/ai works with version 7 of the AI SDK on Node 22: %s',
-  async (group, { skip, signal }) => {
+  'conclave/ai works with version %s of the AI SDK on Node 22: %s',
+  async ([version, group], { skip, signal }) => {
     const files = group.split(', ');
     const node = (await otherNode(22)) ?? skip();
-    const cwd = (await folderWith(`ai@${VERSION}`)) ?? skip();
-    const env = { AI_PACKAGE: join(cwd, 'node_modules/ai/dist/index.js'), TESTS: undefined, NO_COLOR: '1' };
+    const cwd = (await folderWith(`ai@${version}`)) ?? skip();
+    const entry = version.startsWith('5.') ? 'index.mjs' : 'index.js';
+    const env = { AI_PACKAGE: join(cwd, 'node_modules/ai/dist', entry), TESTS: undefined, NO_COLOR: '1' };
     // One process loads the sources once for all files.
     const vitest = [
       'node_modules/vitest/vitest.mjs',
