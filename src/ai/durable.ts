@@ -8,6 +8,7 @@ import { loopOptions } from './loop-options.ts';
 import { checkOptions, type DurableOptions } from './options.ts';
 import { recordCall } from './record-call.ts';
 import { replayCall } from './replay-call.ts';
+import { noteTools } from './saved-rounds.ts';
 import { callbacksIn, contextOptions, notify, withoutCallbacks, type SdkOptions } from './sdk.ts';
 
 type Call = (options: SdkOptions) => unknown;
@@ -48,6 +49,7 @@ export function durable<Target extends object>(
     const kind = modelKinds.get((target as Call).name.replace(/^experimental_|\d+$/g, ''));
     return ((given: SdkOptions) => {
       const generation = begin({ ...withoutCallbacks(given), ...callbacksIn(given) });
+      noteTools(generation);
       return replayOrRun(generation, (target as Call).name, () =>
         (target as Call)(loopOptions(generation, kind)),
       );
@@ -97,6 +99,7 @@ function callAgent(
   method: 'generate' | 'stream',
   given: SdkOptions,
 ): unknown {
+  if (agent.settings.prepareCall === undefined) noteTools(generation);
   const prepare = async (base: SdkOptions): Promise<SdkOptions> => {
     const prepared = ((await agent.settings.prepareCall?.(base)) as SdkOptions | undefined) ?? base;
     generation.call = agentOptions(agent, prepared, given);

@@ -6,13 +6,17 @@ import { asSchema, jsonSchema, NoSuchToolError, type FlexibleSchema } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
+import type { Journal } from '../sdk/steps/journal/journal.ts';
 import { hasBegun, recordedNext } from '../sdk/steps/journal/recorded-next.ts';
 import type { Generation } from './generation.ts';
-import { nameConflict, Numbering } from './history/call-names.ts';
+import { baseOf, nameConflict, Numbering } from './history/call-names.ts';
 import { valueAt, type AiTool, type SdkObject, type Part, type Tools } from './sdk.ts';
 
 const TOOL_NAME_LENGTH_MAX = 64;
 const STAND_IN = 'Conclave: a removed tool whose saved results are replayed';
+
+/** For each call with saved steps that an attempt has made, the names of the tools that it has now. */
+const replayedCalls = new WeakMap<Journal, Map<string, readonly string[]>>();
 
 /** A tool's name as part of a step's name. */
 export function shortName(toolName: string): string {
@@ -57,7 +61,7 @@ export function toolsForSavedRounds(generation: Generation): Tools | undefined {
 }
 
 /** For each tool, the rounds in which all of its calls have a result. */
-function roundsWithResults({ name, work }: Generation): Map<string, Set<number>> {
+function roundsWithResults({ name, work }: Pick<Generation, 'name' | 'work'>): Map<string, Set<number>> {
   const rounds = new Map<string, Set<number>>();
   for (let round = 1; work.hasRecord(`${name}/${round}`); round += 1) {
     const names = new Numbering();
@@ -110,7 +114,7 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
   // The earlier run made this model call too, and was cut off.
   if (replay.history.begunBy(`${name}/${rounds + 1}`) !== undefined) return;
   for (const next of recordedNext(journal)) {
-    const error = rounds === 0 ? refusalOfRename(generation, next, offered) : refusalOfRound(name, next);
+    const error = rounds === 0 ? (refusalOfRename(generation, next, offered) ?? refusalOfShift(generation, offered)) : refusalOfRound(name, next);
     if (error === null) continue;
     // The call of an ended turn begins no step that the doubt could hold, and would be saved as failed.
     if (generation.hasEnded) void journal.fail(error);
@@ -136,6 +140,24 @@ function refusalOfRename(generation: Generation, next: string, offered: readonly
     `the call ${name} stands in the place of ${former}, and could repeat its tool ${String(repeated['name'])}; ` +
       'rename or add this call only for new tasks, as with startVersion, and retry the task',
   );
+}
+
+/** Call when a call begins, unless an agent's `prepareCall` may replace its tools. */
+export function noteTools({ name, call, work, hasNextRound }: Generation): void {
+  if (!hasNextRound) return;
+  const calls = getOrMake(replayedCalls, work.journal, () => new Map<string, readonly string[]>());
+  calls.set(name, Object.keys(call.tools ?? {}));
+}
+
+/** A call that is added without a name of its own takes the number of the next one, and with it the results of tools that it lacks. */
+function refusalOfShift({ name, work }: Generation, offered: readonly SdkObject[]): ConclaveError | null {
+  for (const [earlier, tools] of replayedCalls.get(work.journal) ?? []) {
+    if (baseOf(earlier) !== baseOf(name)) continue;
+    for (const tool of roundsWithResults({ name: earlier, work }).keys())
+      if (!tools.includes(tool) && offered.some((each) => each['name'] === tool))
+        return nameConflict(`another call has taken the name ${earlier}, so ${name} could repeat its tool ${tool}`);
+  }
+  return null;
 }
 
 function refusalOfRound(call: string, next: string): ConclaveError | null {

@@ -379,6 +379,20 @@ describe('outside a chat', () => {
     expect([paid.length, prompts.length]).toEqual([1, 2]);
   });
 
+  test.each([1, 2, 3])('an added call that shifts the numbers of %i turns repeats no tool', async (turns) => {
+    const { paid, call } = paying();
+    const { model } = scriptedModel(() => [text('billing')]);
+    const { task } = await deployed(async (context, isNew) => {
+      for (let turn = 1; turn <= turns; turn += 1) {
+        if (isNew) await ways.generateText(context, { model });
+        await ways.generateText(context, call);
+        await context.sleep(`rest-${turn}`, turn < turns ? MINUTE : HOUR);
+      }
+    });
+    expect((await task.outcome()).error?.message).toContain('another call has taken the name ai');
+    expect(paid).toHaveLength(turns);
+  });
+
   test('a deployment adds a call with other tools before a call, and one with the same tools beside it', async () => {
     const { paid, call } = paying();
     const { task } = await deployed(async (context, isNew) => {

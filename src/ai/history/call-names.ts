@@ -36,6 +36,11 @@ export class Numbering {
   }
 }
 
+/** `ai` for `ai#2`. */
+export function baseOf(name: string): string {
+  return name.replace(/#\d+$/, '');
+}
+
 const numberings = new WeakMap<Journal | StepTry, Numbering>();
 
 function numberingOf({ scope, journal }: CallWork): Numbering {
@@ -66,7 +71,7 @@ export function reserveNames(work: CallWork, names: readonly string[]): void {
 }
 
 function take({ reserved }: Numbering, names: readonly string[], base: string): string | undefined {
-  const name = names.find((each) => each.replace(/#\d+$/, '') === base && reserved.get(each) !== 'taken');
+  const name = names.find((each) => baseOf(each) === base && reserved.get(each) !== 'taken');
   if (name !== undefined) reserved.set(name, 'taken');
   return name;
 }
