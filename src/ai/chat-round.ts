@@ -10,7 +10,9 @@ export type ToolOutcome = { readonly output: unknown } | { readonly error: unkno
 
 /** What is used of the SDK's tool. */
 interface ToolDefinition {
-  readonly toModelOutput?: (call: unknown) => ToolResultPart['output'] | PromiseLike<ToolResultPart['output']>;
+  readonly toModelOutput?: (
+    call: unknown,
+  ) => ToolResultPart['output'] | PromiseLike<ToolResultPart['output']>;
 }
 
 interface Call {
@@ -63,7 +65,8 @@ export class OpenRound {
     return [...this.#calls].flatMap(([toolCallId, { state }]): Part | Part[] => {
       if (typeof state !== 'string') return [];
       const invalid = this.#invalid.find((each) => each.toolCallId === toolCallId);
-      if (invalid === undefined) return { type: 'tool-output-error', toolCallId, errorText: reasonFor(state) };
+      if (invalid === undefined)
+        return { type: 'tool-output-error', toolCallId, errorText: reasonFor(state) };
       const { toolName, input, error } = invalid;
       // Two chunks, because a long input and a long error would not fit into one piece of output.
       return [

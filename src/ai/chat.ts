@@ -341,7 +341,10 @@ export class Chat implements Conversation {
       ? (loaded(saved, 'answer') as EarlyEnd)
       : { messages: turn.messages, isFailed: failure !== null };
     turn.isOpen = false;
-    this.#history.answered(messages.map((each) => (each.role === 'tool' || isFailed ? asJson(each) : each)), isFailed);
+    this.#history.answered(
+      messages.map((each) => (each.role === 'tool' || isFailed ? asJson(each) : each)),
+      isFailed,
+    );
     return messages;
   }
 

@@ -28,7 +28,12 @@ import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
 /** The events of these callbacks hold the whole prompt, which is too much to save for every round. */
 const WITH_PROMPT = /^(experimental_)?on(Step|LanguageModelCall)?Start$|^onStepError$/;
 /** These may use steps. Version 5 does not await `toModelOutput`. */
-const TOOL_HOOKS = ['onInputStart', 'onInputDelta', 'onInputAvailable', ...(isVersion5 ? [] : ['toModelOutput'])];
+const TOOL_HOOKS = [
+  'onInputStart',
+  'onInputDelta',
+  'onInputAvailable',
+  ...(isVersion5 ? [] : ['toModelOutput']),
+];
 
 /** `modelKind`: see `durableModel`. Throws `INVALID`. */
 export function loopOptions(generation: Generation, modelKind?: string): SdkOptions {

@@ -114,7 +114,10 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
   // The earlier run made this model call too, and was cut off.
   if (replay.history.begunBy(`${name}/${rounds + 1}`) !== undefined) return;
   for (const next of recordedNext(journal)) {
-    const error = rounds === 0 ? (refusalOfRename(generation, next, offered) ?? refusalOfShift(generation, offered)) : refusalOfRound(name, next);
+    const error =
+      rounds === 0
+        ? (refusalOfRename(generation, next, offered) ?? refusalOfShift(generation, offered))
+        : refusalOfRound(name, next);
     if (error === null) continue;
     // The call of an ended turn begins no step that the doubt could hold, and would be saved as failed.
     if (generation.hasEnded) void journal.fail(error);
@@ -123,7 +126,11 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
 }
 
 /** A renamed call looks like an added one. It is refused if it would answer an ended turn again, or could repeat a tool. */
-function refusalOfRename(generation: Generation, next: string, offered: readonly SdkObject[]): ConclaveError | null {
+function refusalOfRename(
+  generation: Generation,
+  next: string,
+  offered: readonly SdkObject[],
+): ConclaveError | null {
   const { name, chat, work } = generation;
   const former = /^(.+)\/1(\/permit)?$/s.exec(next)?.[1];
   if (former === undefined) return null;
@@ -155,7 +162,9 @@ function refusalOfShift({ name, work }: Generation, offered: readonly SdkObject[
     if (baseOf(earlier) !== baseOf(name)) continue;
     for (const tool of roundsWithResults({ name: earlier, work }).keys())
       if (!tools.includes(tool) && offered.some((each) => each['name'] === tool))
-        return nameConflict(`another call has taken the name ${earlier}, so ${name} could repeat its tool ${tool}`);
+        return nameConflict(
+          `another call has taken the name ${earlier}, so ${name} could repeat its tool ${tool}`,
+        );
   }
   return null;
 }

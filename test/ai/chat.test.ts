@@ -100,26 +100,32 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
     expect(prompts).toHaveLength(2);
   });
 
-  test.each(['ends', 'fails'])('a turn that %s returns tool results as they are, and the next accepts them', async (how) => {
-    const { model, toolResults } = scriptedModel((round, request) => {
-      if (request === 2 && how === 'fails') throw apiError(400);
-      return round === 0 ? [toolCall('look')] : [text('Here.')];
-    });
-    const found = { at: new Date(0), tags: new Set(['a']) };
-    const seen: unknown[] = [];
-    const observed = (context, options, call) => {
-      if (call.messages.length > 1) seen.push(call.messages[2].content[0].output.value);
-      return generate(context, options, call);
-    };
-    const { task, chunks } = await converse(observed, () => ({ model, tools: { look: toolOf(() => found) } }));
-    await task.send(question('q1', text('One')));
-    await task.send(question('q2', text('Two')));
-    expect((await chunks()).at(-1)).toMatchObject({ type: 'finish' });
-    await task.send(question('q3', text('Three')));
-    await chunks();
-    expect(seen).toEqual([found, found, found]);
-    expect(toolResults()).toMatchObject([{ value: { at: found.at.toISOString() } }]);
-  });
+  test.each(['ends', 'fails'])(
+    'a turn that %s returns tool results as they are, and the next accepts them',
+    async (how) => {
+      const { model, toolResults } = scriptedModel((round, request) => {
+        if (request === 2 && how === 'fails') throw apiError(400);
+        return round === 0 ? [toolCall('look')] : [text('Here.')];
+      });
+      const found = { at: new Date(0), tags: new Set(['a']) };
+      const seen: unknown[] = [];
+      const observed = (context, options, call) => {
+        if (call.messages.length > 1) seen.push(call.messages[2].content[0].output.value);
+        return generate(context, options, call);
+      };
+      const { task, chunks } = await converse(observed, () => ({
+        model,
+        tools: { look: toolOf(() => found) },
+      }));
+      await task.send(question('q1', text('One')));
+      await task.send(question('q2', text('Two')));
+      expect((await chunks()).at(-1)).toMatchObject({ type: 'finish' });
+      await task.send(question('q3', text('Three')));
+      await chunks();
+      expect(seen).toEqual([found, found, found]);
+      expect(toolResults()).toMatchObject([{ value: { at: found.at.toISOString() } }]);
+    },
+  );
 
   test('shows the failure of a model call, keeps the rounds before it, and takes the next question', async () => {
     const { model } = scriptedModel((round, request) => {

@@ -63,7 +63,9 @@ async function read(way: string, given) {
   else if (way === 'generateObject') seen.json = await result.toJsonResponse().json();
   else if (way.includes('stream')) {
     seen.parts = await itemsOf(result.fullStream);
-    seen.partial = isVersion5 ? await orError(async () => (await itemsOf(result.experimental_partialOutputStream)).at(-1)) : (await itemsOf(result.partialOutputStream)).at(-1);
+    seen.partial = isVersion5
+      ? await orError(async () => (await itemsOf(result.experimental_partialOutputStream)).at(-1))
+      : (await itemsOf(result.partialOutputStream)).at(-1);
     seen.elements = await orError(() => itemsOf(result.elementStream));
     seen.message = await messageOf(
       result.toUIMessageStream({ sendSources: true, onError: () => 'An error occurred.' }),
@@ -144,13 +146,15 @@ describe.each(Object.entries(programs))('%s', (_name, program) => {
   });
 });
 
-if (isVersion5) test('an Agent is refused, because its calls would not be durable', () => {
-  const agent = new ai.Experimental_Agent({ model: scriptedModel(() => []).model });
-  expect(() => durable({}, agent)).toThrow('install version 6 or 7');
-});
-else test('every option of the SDK has a program', () => {
-  const used = Object.values(programs).flatMap(({ options }) => Object.keys(options({})));
-  const options = sdkOptions();
-  expect(options).toEqual(expect.arrayContaining(['seed', 'messages', 'onChunk', 'prepareCall']));
-  expect(options.filter((name) => !['model', '_internal', ...used].includes(name))).toEqual([]);
-});
+if (isVersion5)
+  test('an Agent is refused, because its calls would not be durable', () => {
+    const agent = new ai.Experimental_Agent({ model: scriptedModel(() => []).model });
+    expect(() => durable({}, agent)).toThrow('install version 6 or 7');
+  });
+else
+  test('every option of the SDK has a program', () => {
+    const used = Object.values(programs).flatMap(({ options }) => Object.keys(options({})));
+    const options = sdkOptions();
+    expect(options).toEqual(expect.arrayContaining(['seed', 'messages', 'onChunk', 'prepareCall']));
+    expect(options.filter((name) => !['model', '_internal', ...used].includes(name))).toEqual([]);
+  });

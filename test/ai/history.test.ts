@@ -396,7 +396,8 @@ describe('outside a chat', () => {
   test('a deployment adds a call with other tools before a call, and one with the same tools beside it', async () => {
     const { paid, call } = paying();
     const { task } = await deployed(async (context, isNew) => {
-      if (isNew) await ways.generateText(context, { ...call, tools: { look: toolOf(() => 1) } }, { name: 'before' });
+      if (isNew)
+        await ways.generateText(context, { ...call, tools: { look: toolOf(() => 1) } }, { name: 'before' });
       await Promise.all([
         isNew && ways.generateText(context, call, { name: 'beside' }),
         context.step('load', () => 1).then(() => ways.generateText(context, call)),

@@ -6,7 +6,12 @@ import { root } from '../support/docs.ts';
 import { otherNode } from '../support/other-runtimes.ts';
 import { folderWith } from './support/packages.ts';
 
-const groups = [['7.1.5', 'durable, chat'], ['7.1.5', 'differential'], ['7.1.5', 'history, options'], ['5.0.299', 'differential']];
+const groups = [
+  ['7.1.5', 'durable, chat'],
+  ['7.1.5', 'differential'],
+  ['7.1.5', 'history, options'],
+  ['5.0.299', 'differential'],
+];
 
 test.for(groups)(
   'conclave/ai works with version %s of the AI SDK on Node 22: %s',

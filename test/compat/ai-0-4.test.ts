@@ -29,7 +29,11 @@ function modelOfQuestions() {
   });
 }
 
-async function conversation(name: string, hasChat: boolean, { afterCall = (_context, _turn): unknown => null, ...options } = {}) {
+async function conversation(
+  name: string,
+  hasChat: boolean,
+  { afterCall = (_context, _turn): unknown => null, ...options } = {},
+) {
   const address = { servers: server().url, fleet: name, log: silentLog };
   const settings = { formatMax: 4, leaderSilenceMs: PATIENCE_MS, deadAfterIntervals: 100 };
   const agents = [await current.joinFleet({ ...address, id: 'leader', handleSignals: false, settings })];
@@ -144,17 +148,24 @@ test.runIf(release)('an agent of 0.4.0 continues after a rollback', async () => 
   expect(told()).toEqual(['refund 1', 'refund 2', 'pay 3']);
 });
 
-test.runIf(release).each(Object.entries({
-  step: ({ step }, turn) => step(`note-${turn}`, () => 1),
-  sleep: ({ sleep }, turn) => sleep(`note-${turn}`, 1),
-}))('a higher stopWhen adds no round to a call that 0.4.0 ended before a %s', async (kind, afterCall) => {
-  const { fleet, task, deploy, ask, saved, effects } = await conversation(kind, false, { afterCall, maxRetries: 0 });
+test.runIf(release).each(
+  Object.entries({
+    step: ({ step }, turn) => step(`note-${turn}`, () => 1),
+    sleep: ({ sleep }, turn) => sleep(`note-${turn}`, 1),
+  }),
+)('a higher stopWhen adds no round to a call that 0.4.0 ended before a %s', async (kind, afterCall) => {
+  const { fleet, task, deploy, ask, saved, effects } = await conversation(kind, false, {
+    afterCall,
+    maxRetries: 0,
+  });
   await deploy(previous());
   await ask('refund refund refund refund');
   await saved('asked-2');
   await deploy(current, () => ({ stopWhen: ai.stepCountIs(9) }));
   await ask(' ');
-  await expect.poll(async () => effects.length > 3 || (await fleet.workflow(task.id)).status === 'failed').toBe(true);
+  await expect
+    .poll(async () => effects.length > 3 || (await fleet.workflow(task.id)).status === 'failed')
+    .toBe(true);
   expect(effects).toHaveLength(3);
   expect((await task.outcome()).error.message).toContain('had ended before note-1');
   await deploy(current);

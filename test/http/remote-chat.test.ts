@@ -218,18 +218,22 @@ test('a question during an approval stays visible, also after a reload, and Stop
   }
 });
 
-test.each([oldGrants, { send: ['*'] }, {}])('a token with only %j reads no queued question', async (grants) => {
-  const { open, url } = await start();
-  const chat = open();
-  void chat.sendMessage({ text: 'pay' });
-  await partIn(chat, 'approval-requested');
-  void chat.sendMessage({ text: 'why' });
-  const queued = async (headers = {}) =>
-    (await (await fetch(`${url}/coordination/tasks/turns?task_type=chat&name=one`, { headers })).json()).queued;
-  await expect.poll(queued).toHaveLength(1);
-  const { token } = await mintTaskToken({ url, type: 'chat', name: 'one', ...grants });
-  expect(await queued({ authorization: `Bearer ${token}` })).toEqual([]);
-});
+test.each([oldGrants, { send: ['*'] }, {}])(
+  'a token with only %j reads no queued question',
+  async (grants) => {
+    const { open, url } = await start();
+    const chat = open();
+    void chat.sendMessage({ text: 'pay' });
+    await partIn(chat, 'approval-requested');
+    void chat.sendMessage({ text: 'why' });
+    const queued = async (headers = {}) =>
+      (await (await fetch(`${url}/coordination/tasks/turns?task_type=chat&name=one`, { headers })).json())
+        .queued;
+    await expect.poll(queued).toHaveLength(1);
+    const { token } = await mintTaskToken({ url, type: 'chat', name: 'one', ...grants });
+    expect(await queued({ authorization: `Bearer ${token}` })).toEqual([]);
+  },
+);
 
 test('of two decisions on one approval, the first counts', async () => {
   const chat = (await start()).open();

@@ -28,7 +28,8 @@ export function ToolCall({ part, decide }: Props): ReactNode {
     setUnsent(false);
     Promise.resolve(decide({ id: part.approval?.id ?? '', approved })).catch(() => setUnsent(true));
   };
-  const input = part.state === 'output-error' ? (part.input ?? Reflect.get(part, 'rawInput') as unknown) : part.input;
+  const input =
+    part.state === 'output-error' ? (part.input ?? (Reflect.get(part, 'rawInput') as unknown)) : part.input;
   const fields = { ...fieldsOf(input, 'input'), ...fieldsOf(part.output, 'result') };
   return (
     <div className={`tool ${part.state}`}>

@@ -12,7 +12,8 @@ export const CALL_NAME_LENGTH_MAX = 80;
 
 /** The error for a deployment that has changed which call has a name. */
 export function nameConflict(what: string): ConclaveError {
-  const remedy = 'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
+  const remedy =
+    'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
   return new ConclaveError('CONFLICT', `${what}; ${remedy}`);
 }
 

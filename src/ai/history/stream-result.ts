@@ -5,7 +5,9 @@ import type { StepOutcome } from '../../sdk/steps/journal/operation.ts';
 import { isVersion5, type SdkOptions, type Part } from '../sdk.ts';
 import { valueOf } from './call-work.ts';
 
-type PartialParser = (options: { readonly text: string }) => Promise<{ readonly partial: unknown } | undefined>;
+type PartialParser = (options: {
+  readonly text: string;
+}) => Promise<{ readonly partial: unknown } | undefined>;
 
 export class StreamResult {
   /** A replay reads a part from its record only if somebody asks for it. */
@@ -105,7 +107,9 @@ export function idleSdkResult({ tools, output, experimental_output }: SdkOptions
 }
 
 function partialParserOf(result: object): PartialParser | undefined {
-  const [field, method] = isVersion5 ? ['output', 'parsePartial'] : ['outputSpecification', 'parsePartialOutput'];
+  const [field, method] = isVersion5
+    ? ['output', 'parsePartial']
+    : ['outputSpecification', 'parsePartialOutput'];
   const output = Reflect.get(result, field) as Readonly<Record<string, PartialParser>> | undefined;
   return output?.[method]?.bind(output);
 }

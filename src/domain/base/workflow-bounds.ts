@@ -26,7 +26,11 @@ export interface WorkflowBounds {
 
 const format3Bounds: WorkflowBounds = { values: 1_000, parts: 0, bytes: 2_097_152 };
 const format4Bounds: WorkflowBounds = { values: HANDLER_VALUES_MAX, parts: 0, bytes: SAVED_BYTES_MAX };
-const bounds: WorkflowBounds = { values: SAVED_VALUES_MAX, parts: HANDLER_VALUES_MAX, bytes: SAVED_BYTES_MAX };
+const bounds: WorkflowBounds = {
+  values: SAVED_VALUES_MAX,
+  parts: HANDLER_VALUES_MAX,
+  bytes: SAVED_BYTES_MAX,
+};
 
 /** What one task may save in this ledger format. */
 export function workflowBoundsIn(format: number): WorkflowBounds {

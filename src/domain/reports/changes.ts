@@ -272,7 +272,8 @@ function refusalOfValues(
       [{ field: VALUE_UPLOAD_FIELD, message: 'would create the stream' }],
     );
   if (refusalIn(context.state.format) === null) return null;
-  const needed = refusalIn(formatFor.longWorkflows) === null ? formatFor.longWorkflows : formatFor.roomForParts;
+  const needed =
+    refusalIn(formatFor.longWorkflows) === null ? formatFor.longWorkflows : formatFor.roomForParts;
   return refusalIn(reachableFormat(context)) ?? requireFormat(context, needed, 'a long workflow');
 }
 

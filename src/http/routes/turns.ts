@@ -50,7 +50,9 @@ const fields = {
   pieces: objects(
     'on the first page: the latest turn, as pieces of output that a `restart` may still withdraw',
   ),
-  queued: objects('on the first page: the questions that wait behind an open turn, as UI messages; a task token needs the grant `queued`'),
+  queued: objects(
+    'on the first page: the questions that wait behind an open turn, as UI messages; a task token needs the grant `queued`',
+  ),
   after: orNull('string', 'on the first page: the cursor from which to follow the output with `chain`'),
   next_cursor: orNull('string', 'the cursor of the page with earlier turns, or null'),
 };

@@ -190,7 +190,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
       messageBytes: says('largest message as JSON; default 16 KiB'),
       context: says("whether snapshots show a statechart's context, or which of its fields; default false"),
       descendants: says("whether it may read the output of the task's descendants; default false"),
-    queued: says('whether it may read the questions that wait for their turn in a chat; default false'),
+      queued: says('whether it may read the questions that wait for their turn in a chat; default false'),
       start: says('a message to the name starts the task with this payload and these options'),
       once: says('false: `start` also applies after a task of the name has ended; default true'),
     },

@@ -154,12 +154,18 @@ const ofBoth = {
     ways: ['streamText'],
     script: rounds([{ type: 'tool-input-start', id: 'unknown', toolName: 'unknown' }, toolCall('unknown')]),
   }),
-  'input that fails its schema': withWeather(() => ({}), { script: rounds([toolCall('weather', { town: 'Rome' })]) }),
+  'input that fails its schema': withWeather(() => ({}), {
+    script: rounds([toolCall('weather', { town: 'Rome' })]),
+  }),
   'input that is not JSON, in the last round': withWeather(() => ({ stopWhen: ai.stepCountIs(1) }), {
     script: rounds([{ ...askWeather, input: '{"city' }]),
   }),
   'invalid input that a transform hides': withWeather(
-    () => ({ experimental_transform: each((part, out) => out.enqueue('input' in part ? { ...part, input: 'hidden' } : part)) }),
+    () => ({
+      experimental_transform: each((part, out) =>
+        out.enqueue('input' in part ? { ...part, input: 'hidden' } : part),
+      ),
+    }),
     { ways: ['streamText'], script: rounds([toolCall('weather', { secret: 1 })]) },
   ),
   'a tool without execute': withWeather(() => ({ tools: { weather: toolOf(undefined) } }), { page: false }),
@@ -172,7 +178,10 @@ const ofBoth = {
           yield 'looking';
           yield (effect(input), { at: new Date(5) });
         },
-        toModelOutput: (given) => ({ type: 'text', value: (isVersion5 ? given : given.output).at.toISOString() }),
+        toModelOutput: (given) => ({
+          type: 'text',
+          value: (isVersion5 ? given : given.output).at.toISOString(),
+        }),
       }),
     },
   })),
@@ -183,7 +192,14 @@ const ofBoth = {
       text('Found.'),
     ]),
     options: () => ({
-      tools: { search: { type: isVersion5 ? 'provider-defined' : 'provider', id: 'script.search', args: {}, inputSchema: z.object({}) } },
+      tools: {
+        search: {
+          type: isVersion5 ? 'provider-defined' : 'provider',
+          id: 'script.search',
+          args: {},
+          inputSchema: z.object({}),
+        },
+      },
     }),
   },
   'streamed tool input and raw chunks': withWeather(() => ({ includeRawChunks: true }), {
@@ -414,5 +430,7 @@ const ofVersion7 = {
 const sinceVersion6 = ['contexts with functions', 'a list as output', 'an agent with options'];
 
 export const programs = Object.fromEntries(
-  Object.entries({ ...ofBoth, ...(isVersion7 ? ofVersion7 : ofVersion6) }).filter(([name]) => !(isVersion5 && sinceVersion6.includes(name))),
+  Object.entries({ ...ofBoth, ...(isVersion7 ? ofVersion7 : ofVersion6) }).filter(
+    ([name]) => !(isVersion5 && sinceVersion6.includes(name)),
+  ),
 );

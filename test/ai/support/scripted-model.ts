@@ -6,7 +6,9 @@ export const ai = await import(other === undefined ? 'ai' : pathToFileURL(other)
 export const isVersion7 = 'isStepCount' in ai;
 export const isVersion5 = !('ToolLoopAgent' in ai);
 
-const usage = isVersion5 ? { inputTokens: 10, outputTokens: 5, totalTokens: 15 } : { inputTokens: { total: 10 }, outputTokens: { total: 5 } };
+const usage = isVersion5
+  ? { inputTokens: 10, outputTokens: 5, totalTokens: 15 }
+  : { inputTokens: { total: 10 }, outputTokens: { total: 5 } };
 
 export const text = (text: string) => ({ type: 'text', text });
 export const toolCall = (toolName: string, input: object = {}, toolCallId = toolName) => ({
@@ -36,7 +38,11 @@ export function scriptedModel(script: (round: number, request: number, prompt: o
     prompts.push(prompt);
     const content = script(prompt.filter(({ role }) => role === 'assistant').length, prompts.length, prompt);
     const unified = content.some(({ type }) => type === 'tool-call') ? 'tool-calls' : 'stop';
-    return { content, finishReason: isVersion5 ? unified : { unified, raw: unified }, request: { body: prompt } };
+    return {
+      content,
+      finishReason: isVersion5 ? unified : { unified, raw: unified },
+      request: { body: prompt },
+    };
   };
   const model = {
     specificationVersion: isVersion5 ? 'v2' : 'v3',
