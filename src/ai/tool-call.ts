@@ -145,8 +145,7 @@ async function inStep(
     try {
       saved = plain(storedLeniently(outcome, field), { field, bytesMax: RESULT_BYTES_MAX });
     } catch (cause) {
-      const message = `The tool has run, but its result cannot be stored: ${(cause as Error).message}`;
-      outcome = { error: new DoNotRetry(message), failsCall: true };
+      outcome = lostResult(cause);
       saved = stored(outcome, field);
     }
     await output.toolGave(call, outcome);
@@ -155,19 +154,35 @@ async function inStep(
   return result as SavedOutcome;
 }
 
+function lostResult(cause: unknown): SavedOutcome {
+  const message = `The tool has run, but its result cannot be stored: ${(cause as Error).message}`;
+  return { error: new DoNotRetry(message), failsCall: true };
+}
+
+/** No step stores the result of workflow code, but a chat keeps it in its history, unless the tool converts it for the model. */
+function checkedResult({ chat, call }: Generation, { toolName }: ToolCall, output: unknown): SavedOutcome {
+  try {
+    if (chat !== undefined && call.tools?.[toolName]?.['toModelOutput'] === undefined)
+      storedLeniently(output, `result of tool ${toolName}`);
+    return { output };
+  } catch (cause) {
+    return lostResult(cause);
+  }
+}
+
 /** For a tool that may wait. Steps of their own tell the pages of its beginning and its end. */
 async function outsideStep(
   generation: Generation,
   call: ToolCall,
   run: () => Promise<unknown>,
-): Promise<ShownOutcome> {
+): Promise<SavedOutcome> {
   const { context, output, aborted } = generation;
   if (call.isGated && output.shows(call))
     await context.step(`${call.name} begun`, () => output.toolBegan(call));
   aborted.throwIfAborted();
-  let outcome: ShownOutcome;
+  let outcome: SavedOutcome;
   try {
-    outcome = { output: await run() };
+    outcome = checkedResult(generation, call, await run());
   } catch (error) {
     if (isCondition(error, context) || aborted.aborted) throw error;
     outcome = { error };

@@ -467,6 +467,16 @@ test('a refused question, an overlong result or a broken errorText ends only its
   expect((await say(edit('b2', 'b', text('Allowed')))).at(-1)).toEqual(normalEnd);
 });
 
+test('a circular result of workflow code ends only its turn', async () => {
+  const circular = { items: [] };
+  circular.items.push(circular);
+  const { model } = scriptedModel((round) => (round === 0 ? [toolCall('read')] : [text('Fine.')]));
+  const call = { model, tools: { read: toolOf(() => circular) } };
+  const { say } = await remembering(ways.streamText, () => call, { tools: { read: { workflow: true } } });
+  expect((await say(question('a', text('Read')))).at(-1)).toMatchObject({ type: 'error' });
+  expect((await say(question('b', text('Hi')))).at(-1)).toEqual(normalEnd);
+});
+
 test('the model remembers a question that failed in an outage', async () => {
   const { model, prompts } = scriptedModel((_, request) => {
     if (request === 1) throw apiError(500);
