@@ -5,7 +5,7 @@ import { chatSession, durable, recentTurns, stepOf } from '../../src/ai/index.ts
 import { chunksIn, Transcript } from '../../src/browser/transcript.ts';
 import { Cancelled, defineTask, type ValuePiece } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
-import { ai, apiError, scriptedModel, text, toolCall } from './support/scripted-model.ts';
+import { ai, apiError, isVersion7, scriptedModel, text, toolCall } from './support/scripted-model.ts';
 
 const { generateText, streamText, stepCountIs, tool, ToolLoopAgent, readUIMessageStream } = ai;
 const loop = { stopWhen: stepCountIs(50), onError() {} };
@@ -122,7 +122,9 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
       expect((await chunks()).at(-1)).toMatchObject({ type: 'finish' });
       await task.send(question('q3', text('Three')));
       await chunks();
-      expect(seen).toEqual([found, found, found]);
+      // Version 7 converts the result itself.
+      const given = isVersion7 ? JSON.parse(JSON.stringify(found)) : found;
+      expect(seen).toEqual([given, given, given]);
       expect(toolResults()).toMatchObject([{ value: { at: found.at.toISOString() } }]);
     },
   );

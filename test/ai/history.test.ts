@@ -340,7 +340,7 @@ test("the results of calls take none of the handler's 10,000 saved values", asyn
       for (let i = 0; i < 3; i += 1) await ways.generateText(context, call);
       await context.sleep('later', HOUR);
       await ways.generateText(context, call);
-      return context.save('one more', 1).catch(({ code }) => code);
+      return context.save('one more', 1).catch((error: unknown) => error.code);
     },
   });
   expect(await outcome('work')).toMatchObject({ result: 'TOO_LARGE' });
