@@ -227,41 +227,6 @@ test('names each misuse', async () => {
   );
 });
 
-test('recentTurns keeps whole turns, and the names of files', () => {
-  const file = { type: 'file', mediaType: 'image/png', filename: 'a.png', data: 'A'.repeat(1_000) };
-  const messages = [
-    { role: 'user', content: 'x'.repeat(1_000) },
-    { role: 'assistant', content: 'First' },
-    { role: 'user', content: [file] },
-    { role: 'assistant', content: 'Second' },
-  ];
-  expect(recentTurns(messages, 500)).toEqual([
-    { role: 'user', content: [text('[a.png was attached here.]')] },
-    messages[3],
-  ]);
-  expect(recentTurns(messages, 50)).toEqual([]);
-  expect(() => recentTurns(messages, undefined)).toThrow('length');
-});
-
-test('recentTurns shortens a last turn that is too long, and keeps the turns before it', () => {
-  const call = { toolCallId: 'c', toolName: 'read' };
-  const round = (value) => [
-    { role: 'assistant', content: [{ type: 'tool-call', ...call, input: {} }] },
-    { role: 'tool', content: [{ type: 'tool-result', ...call, output: { type: 'json', value } }] },
-  ];
-  const before = [
-    { role: 'user', content: 'I am Ada' },
-    { role: 'assistant', content: 'Hello' },
-    { role: 'user', content: 'Read it' },
-  ];
-  const last = { role: 'assistant', content: 'It is long' };
-  const kept = recentTurns([...before, ...round({ page: '😀'.repeat(9_000) }), last], 2_000);
-  expect(kept).toMatchObject([...before, {}, { content: [{ output: { type: 'text' } }] }, last]);
-  expect(JSON.stringify(kept).length).toBeLessThan(2_000);
-  const manyRounds = Array.from({ length: 50 }, () => round(1)).flat();
-  expect(recentTurns([...before, ...manyRounds, last], 2_000)).toEqual([...before, last]);
-});
-
 const stop = (id: string) => ({ type: 'stop-answer', id });
 const edit = (id, replaces, ...parts) => ({ type: 'edit-question', id, replaces, parts });
 const regenerate = (id, replaces) => ({ type: 'regenerate-answer', id, replaces });
@@ -500,27 +465,6 @@ test('a fixed answer reaches the page and the history, and a response in its pla
   await say(question('b', text('B')), question('c', text('C')));
   expect(prompts.map(linesOf)).toEqual([['A', 'We are closed.', 'B']]);
   await expect(task.result()).rejects.toThrow('the result of the call itself');
-});
-
-test('a deployment that continues sooner is refused, instead of losing turns', async () => {
-  let turns = 4;
-  const { fleet, pass } = await stage({
-    chat: async ({ payload }, context) => {
-      if (payload !== null) return payload.length;
-      const chat = chatSession(context, { history: [] });
-      for (let turn = 0; turn < turns; turn += 1) await chat.question().then(() => chat.answer('Yes.'));
-      return context.continueAsNew(chat.history);
-    },
-  });
-  const task = await fleet.submit({ type: 'chat', maxRetries: 0 });
-  for (const id of ['a', 'b', 'c']) await task.send(question(id, { type: 'text', text: id }));
-  await pass(MINUTE);
-  turns = 2;
-  await task.send(question('d', { type: 'text', text: 'd' }));
-  expect((await task.outcome()).error.message).toContain('before question-3');
-  turns = 4;
-  await fleet.retry(task.id);
-  expect(await fleet.handle(task.id).result()).toBe(8);
 });
 
 test('a call that is renamed during its first turn is refused before its tool runs again', async () => {

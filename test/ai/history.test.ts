@@ -409,3 +409,24 @@ describe('outside a chat', () => {
     expect(paid.toSorted()).toEqual(['ai/1/pay', 'beside/1/pay', 'other/1/pay']);
   });
 });
+
+test('a deployment that continues sooner is refused, instead of losing turns', async () => {
+  let turns = 4;
+  const { fleet, pass } = await stage({
+    chat: async ({ payload }, context) => {
+      if (payload !== null) return payload.length;
+      const chat = chatSession(context, { history: [] });
+      for (let turn = 0; turn < turns; turn += 1) await chat.question().then(() => chat.answer('Yes.'));
+      return context.continueAsNew(chat.history);
+    },
+  });
+  const task = await fleet.submit({ type: 'chat', maxRetries: 0 });
+  for (const id of ['a', 'b', 'c']) await task.send(question(id));
+  await pass(MINUTE);
+  turns = 2;
+  await task.send(question('d'));
+  expect((await task.outcome()).error.message).toContain('before question-3');
+  turns = 4;
+  await fleet.retry(task.id);
+  expect(await fleet.handle(task.id).result()).toBe(8);
+});
