@@ -1,4 +1,5 @@
 /** The options that the SDK's loop gets in place of the application's. */
+import { toolModelMessageSchema } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { Approvals } from './approvals.ts';
 import type { Round } from './chat.ts';
@@ -6,9 +7,11 @@ import type { Generation } from './generation.ts';
 import type { Repetition } from './history/call-record.ts';
 import { outcomeOf, valueOf } from './history/call-work.ts';
 import { durableModel } from './model-call.ts';
+import { asJson } from './recent-turns.ts';
 import { endedHere, shortName, toolsForSavedRounds } from './saved-rounds.ts';
 import {
   callbacksIn,
+  isVersion5,
   valueAt,
   type AiTool,
   type Callback,
@@ -24,7 +27,13 @@ import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
 
 /** The events of these callbacks hold the whole prompt, which is too much to save for every round. */
 const WITH_PROMPT = /^(experimental_)?on(Step|LanguageModelCall)?Start$|^onStepError$/;
-const TOOL_HOOKS = ['onInputStart', 'onInputDelta', 'onInputAvailable', 'toModelOutput'];
+/** These may use steps. Version 5 does not await `toModelOutput`. */
+const TOOL_HOOKS = [
+  'onInputStart',
+  'onInputDelta',
+  'onInputAvailable',
+  ...(isVersion5 ? [] : ['toModelOutput']),
+];
 
 /** `modelKind`: see `durableModel`. Throws `INVALID`. */
 export function loopOptions(generation: Generation, modelKind?: string): SdkOptions {
@@ -34,6 +43,7 @@ export function loopOptions(generation: Generation, modelKind?: string): SdkOpti
   if (call['experimental_steering'] !== undefined) recorder.obstacle = 'experimental_steering needs the loop';
   return {
     ...call,
+    ...promptOptions(generation),
     ...toolOptions(generation),
     ...roundOptions(generation),
     ...callbacks(generation),
@@ -44,6 +54,19 @@ export function loopOptions(generation: Generation, modelKind?: string): SdkOpti
     // The step retries instead: it counts across crashes, and pauses without a slot.
     maxRetries: 0,
   };
+}
+
+/**
+ * `chat.answer` returns tool results as the SDK gave them, and the SDK refuses a prompt in which one is not JSON, such as a `Date`. In a
+ * handler that keeps its own list of messages, that would fail every later turn.
+ */
+function promptOptions({ call, chat }: Generation): SdkObject {
+  const option = call['messages'] === undefined ? 'prompt' : 'messages';
+  const messages = call[option];
+  if (chat === undefined || !Array.isArray(messages)) return {};
+  const isRefused = (message: object): boolean =>
+    valueAt(message, ['role']) === 'tool' && !toolModelMessageSchema.safeParse(message).success;
+  return { [option]: messages.map((each: object) => (isRefused(each) ? asJson(each) : each)) };
 }
 
 /** A function of the application, with its calls and their steps noted for the call's record. */

@@ -1,11 +1,11 @@
-/** The handler's side of a chat page, on a simulated fleet. `version-7.test.ts` runs this file with the other major version. */
+/** The handler's side of a chat page, on a simulated fleet. `other-versions.test.ts` runs this file with the other major version. */
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, recentTurns, stepOf } from '../../src/ai/index.ts';
 import { chunksIn, Transcript } from '../../src/browser/transcript.ts';
 import { Cancelled, defineTask, type ValuePiece } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
-import { ai, apiError, scriptedModel, text, toolCall } from './support/scripted-model.ts';
+import { ai, apiError, isVersion7, scriptedModel, text, toolCall } from './support/scripted-model.ts';
 
 const { generateText, streamText, stepCountIs, tool, ToolLoopAgent, readUIMessageStream } = ai;
 const loop = { stopWhen: stepCountIs(50), onError() {} };
@@ -92,13 +92,42 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
       { type: 'tool-pay', state: 'output-available', output: '1970-01-01T00:00:00.000Z' },
       { state: 'output-error', errorText: 'An error occurred.' },
       { state: 'output-available', output: 'rested' },
-      { state: 'output-error', errorText: 'The tool was not run.' },
+      { state: 'output-error', errorText: 'An error occurred.' },
       { text: 'All done.' },
     ]);
     expect(all.filter(({ type }) => type.startsWith('tool-output'))).toHaveLength(5);
     expect((await task.result()).map(({ role }) => role)).toEqual(['user', 'assistant', 'tool', 'assistant']);
     expect(prompts).toHaveLength(2);
   });
+
+  test.each(['ends', 'fails'])(
+    'a turn that %s returns tool results as they are, and the next accepts them',
+    async (how) => {
+      const { model, toolResults } = scriptedModel((round, request) => {
+        if (request === 2 && how === 'fails') throw apiError(400);
+        return round === 0 ? [toolCall('look')] : [text('Here.')];
+      });
+      const found = { at: new Date(0), tags: new Set(['a']) };
+      const seen: unknown[] = [];
+      const observed = (context, options, call) => {
+        if (call.messages.length > 1) seen.push(call.messages[2].content[0].output.value);
+        return generate(context, options, call);
+      };
+      const { task, chunks } = await converse(observed, () => ({
+        model,
+        tools: { look: toolOf(() => found) },
+      }));
+      await task.send(question('q1', text('One')));
+      await task.send(question('q2', text('Two')));
+      expect((await chunks()).at(-1)).toMatchObject({ type: 'finish' });
+      await task.send(question('q3', text('Three')));
+      await chunks();
+      // Version 7 converts the result itself.
+      const given = isVersion7 ? JSON.parse(JSON.stringify(found)) : found;
+      expect(seen).toEqual([given, given, given]);
+      expect(toolResults()).toMatchObject([{ value: { at: found.at.toISOString() } }]);
+    },
+  );
 
   test('shows the failure of a model call, keeps the rounds before it, and takes the next question', async () => {
     const { model } = scriptedModel((round, request) => {
@@ -196,41 +225,6 @@ test('names each misuse', async () => {
       expect.stringContaining(each),
     ),
   );
-});
-
-test('recentTurns keeps whole turns, and the names of files', () => {
-  const file = { type: 'file', mediaType: 'image/png', filename: 'a.png', data: 'A'.repeat(1_000) };
-  const messages = [
-    { role: 'user', content: 'x'.repeat(1_000) },
-    { role: 'assistant', content: 'First' },
-    { role: 'user', content: [file] },
-    { role: 'assistant', content: 'Second' },
-  ];
-  expect(recentTurns(messages, 500)).toEqual([
-    { role: 'user', content: [text('[a.png was attached here.]')] },
-    messages[3],
-  ]);
-  expect(recentTurns(messages, 50)).toEqual([]);
-  expect(() => recentTurns(messages, undefined)).toThrow('length');
-});
-
-test('recentTurns shortens a last turn that is too long, and keeps the turns before it', () => {
-  const call = { toolCallId: 'c', toolName: 'read' };
-  const round = (value) => [
-    { role: 'assistant', content: [{ type: 'tool-call', ...call, input: {} }] },
-    { role: 'tool', content: [{ type: 'tool-result', ...call, output: { type: 'json', value } }] },
-  ];
-  const before = [
-    { role: 'user', content: 'I am Ada' },
-    { role: 'assistant', content: 'Hello' },
-    { role: 'user', content: 'Read it' },
-  ];
-  const last = { role: 'assistant', content: 'It is long' };
-  const kept = recentTurns([...before, ...round({ page: '😀'.repeat(9_000) }), last], 2_000);
-  expect(kept).toMatchObject([...before, {}, { content: [{ output: { type: 'text' } }] }, last]);
-  expect(JSON.stringify(kept).length).toBeLessThan(2_000);
-  const manyRounds = Array.from({ length: 50 }, () => round(1)).flat();
-  expect(recentTurns([...before, ...manyRounds, last], 2_000)).toEqual([...before, last]);
 });
 
 const stop = (id: string) => ({ type: 'stop-answer', id });
@@ -405,6 +399,15 @@ test('an edit or a regeneration takes the later turns from the model, also in a 
   ]);
 });
 
+test('a regeneration is a new call, whose tool has a new key', async () => {
+  const keys = new Set();
+  const { model } = scriptedModel((round) => (round === 0 ? [toolCall('look')] : [text('Fine.')]));
+  const tools = { look: toolOf((_, options) => keys.add(stepOf(options).key).size) };
+  const { say } = await remembering(ways.streamText, () => ({ model, tools }));
+  await say(question('a', text('Look')));
+  expect(await partsOf(await say(regenerate('a2', 'a')))).toMatchObject([{ output: 2 }, { text: 'Fine.' }]);
+});
+
 test('a handler that keeps its own list gets no edit', async () => {
   const { model, prompts } = scriptedModel(() => [text('Hello.')]);
   const { task, chunks } = await converse(ways.streamText, () => ({ model }));
@@ -431,6 +434,16 @@ test('a refused question, an overlong result or a broken errorText ends only its
   expect((await say(edit('b2', 'b', text('Allowed')))).at(-1)).toEqual(normalEnd);
 });
 
+test('a circular result of workflow code ends only its turn', async () => {
+  const circular = { items: [] };
+  circular.items.push(circular);
+  const { model } = scriptedModel((round) => (round === 0 ? [toolCall('read')] : [text('Fine.')]));
+  const call = { model, tools: { read: toolOf(() => circular) } };
+  const { say } = await remembering(ways.streamText, () => call, { tools: { read: { workflow: true } } });
+  expect((await say(question('a', text('Read')))).at(-1)).toMatchObject({ type: 'error' });
+  expect((await say(question('b', text('Hi')))).at(-1)).toEqual(normalEnd);
+});
+
 test('the model remembers a question that failed in an outage', async () => {
   const { model, prompts } = scriptedModel((_, request) => {
     if (request === 1) throw apiError(500);
@@ -452,27 +465,6 @@ test('a fixed answer reaches the page and the history, and a response in its pla
   await say(question('b', text('B')), question('c', text('C')));
   expect(prompts.map(linesOf)).toEqual([['A', 'We are closed.', 'B']]);
   await expect(task.result()).rejects.toThrow('the result of the call itself');
-});
-
-test('a deployment that continues sooner is refused, instead of losing turns', async () => {
-  let turns = 4;
-  const { fleet, pass } = await stage({
-    chat: async ({ payload }, context) => {
-      if (payload !== null) return payload.length;
-      const chat = chatSession(context, { history: [] });
-      for (let turn = 0; turn < turns; turn += 1) await chat.question().then(() => chat.answer('Yes.'));
-      return context.continueAsNew(chat.history);
-    },
-  });
-  const task = await fleet.submit({ type: 'chat', maxRetries: 0 });
-  for (const id of ['a', 'b', 'c']) await task.send(question(id, { type: 'text', text: id }));
-  await pass(MINUTE);
-  turns = 2;
-  await task.send(question('d', { type: 'text', text: 'd' }));
-  expect((await task.outcome()).error.message).toContain('before question-3');
-  turns = 4;
-  await fleet.retry(task.id);
-  expect(await fleet.handle(task.id).result()).toBe(8);
 });
 
 test('a call that is renamed during its first turn is refused before its tool runs again', async () => {

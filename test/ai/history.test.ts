@@ -1,4 +1,4 @@
-/** A call that has ended stays as it was, and so do the saved rounds of one in progress. `version-7.test.ts` also runs this file. */
+/** A call that has ended stays as it was, and so do the saved rounds of one in progress. `other-versions.test.ts` also runs this file. */
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, stepOf } from '../../src/ai/index.ts';
@@ -328,4 +328,105 @@ test.each([
     message: expect.stringContaining(message),
   });
   expect(prompts).toHaveLength(1);
+});
+
+test("the results of calls take none of the handler's 10,000 saved values", async () => {
+  const { model } = scriptedModel(() => [text('ok')]);
+  let prepared = 0;
+  const call = { model, prepareStep: () => void (prepared += 1) };
+  const { outcome } = await stage({
+    work: async (_, context) => {
+      await Promise.all(Array.from({ length: 9_995 }, (_, i) => context.save(`value-${i}`, i)));
+      for (let i = 0; i < 3; i += 1) await ways.generateText(context, call);
+      await context.sleep('later', HOUR);
+      await ways.generateText(context, call);
+      return context.save('one more', 1).catch((error: unknown) => error.code);
+    },
+  });
+  expect(await outcome('work')).toMatchObject({ result: 'TOO_LARGE' });
+  expect(prepared).toBe(4);
+});
+
+describe('outside a chat', () => {
+  function paying() {
+    const paid: string[] = [];
+    const { model, prompts } = scriptedModel((round) => (round === 0 ? [toolCall('pay')] : [text('ok')]));
+    const pay = toolOf((_, options) => paid.push(stepOf(options).name));
+    return { paid, prompts, call: { model, tools: { pay } } };
+  }
+
+  test.each(
+    Object.entries({
+      'at the start': () => null,
+      'after a step': ({ step }) => step('load', () => 1),
+      'after a wait': ({ sleep }) => sleep('first', MINUTE),
+      'after an added step': ({ step }, isNew) => isNew && step('added', () => 1),
+      'beside a wait': ({ sleep }) => void sleep('beside', 2 * HOUR),
+    }),
+  )('a renamed call %s is refused before it repeats anything', async (_where, before) => {
+    const { paid, prompts, call } = paying();
+    let name = 'renamed';
+    const { task, fleet } = await deployed(async (context, isNew) => {
+      await before(context, isNew);
+      const result = await ways.streamText(context, call, isNew ? { name } : {});
+      await context.sleep('later', HOUR);
+      return result.text;
+    });
+    expect((await task.outcome()).error?.message).toContain('could repeat its tool pay');
+    name = 'ai';
+    await fleet.retry(task.id);
+    expect(await fleet.handle(task.id).result()).toBe('ok');
+    expect([paid.length, prompts.length]).toEqual([1, 2]);
+  });
+
+  test.each([1, 2, 3])('an added call that shifts the numbers of %i turns repeats no tool', async (turns) => {
+    const { paid, call } = paying();
+    const { model } = scriptedModel(() => [text('billing')]);
+    const { task } = await deployed(async (context, isNew) => {
+      for (let turn = 1; turn <= turns; turn += 1) {
+        if (isNew) await ways.generateText(context, { model });
+        await ways.generateText(context, call);
+        await context.sleep(`rest-${turn}`, turn < turns ? MINUTE : HOUR);
+      }
+    });
+    expect((await task.outcome()).error?.message).toContain('another call has taken the name ai');
+    expect(paid).toHaveLength(turns);
+  });
+
+  test('a deployment adds a call with other tools before a call, and one with the same tools beside it', async () => {
+    const { paid, call } = paying();
+    const { task } = await deployed(async (context, isNew) => {
+      if (isNew)
+        await ways.generateText(context, { ...call, tools: { look: toolOf(() => 1) } }, { name: 'before' });
+      await Promise.all([
+        isNew && ways.generateText(context, call, { name: 'beside' }),
+        context.step('load', () => 1).then(() => ways.generateText(context, call)),
+        ways.generateText(context, call, { name: 'other' }),
+      ]);
+      await context.sleep('later', HOUR);
+    });
+    await task.result();
+    expect(paid.toSorted()).toEqual(['ai/1/pay', 'beside/1/pay', 'other/1/pay']);
+  });
+});
+
+test('a deployment that continues sooner is refused, instead of losing turns', async () => {
+  let turns = 4;
+  const { fleet, pass } = await stage({
+    chat: async ({ payload }, context) => {
+      if (payload !== null) return payload.length;
+      const chat = chatSession(context, { history: [] });
+      for (let turn = 0; turn < turns; turn += 1) await chat.question().then(() => chat.answer('Yes.'));
+      return context.continueAsNew(chat.history);
+    },
+  });
+  const task = await fleet.submit({ type: 'chat', maxRetries: 0 });
+  for (const id of ['a', 'b', 'c']) await task.send(question(id));
+  await pass(MINUTE);
+  turns = 2;
+  await task.send(question('d'));
+  expect((await task.outcome()).error.message).toContain('before question-3');
+  turns = 4;
+  await fleet.retry(task.id);
+  expect(await fleet.handle(task.id).result()).toBe(8);
 });

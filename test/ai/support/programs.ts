@@ -3,7 +3,7 @@
  * `effect`, for what must happen once, and `see`, for what a callback adds to the handler's state.
  */
 import { z } from 'zod';
-import { ai, apiError, isVersion7, text, toolCall } from './scripted-model.ts';
+import { ai, apiError, isVersion5, isVersion7, text, toolCall } from './scripted-model.ts';
 import { toolOf } from './ways.ts';
 
 const { Output } = ai;
@@ -150,6 +150,24 @@ const ofBoth = {
     { script: rounds([toolCall('broken'), askWeather]) },
   ),
   'an unknown tool': withWeather(() => ({}), { script: rounds([toolCall('unknown')]), page: false }),
+  'an unknown tool with streamed input': withWeather(() => ({}), {
+    ways: ['streamText'],
+    script: rounds([{ type: 'tool-input-start', id: 'unknown', toolName: 'unknown' }, toolCall('unknown')]),
+  }),
+  'input that fails its schema': withWeather(() => ({}), {
+    script: rounds([toolCall('weather', { town: 'Rome' })]),
+  }),
+  'input that is not JSON, in the last round': withWeather(() => ({ stopWhen: ai.stepCountIs(1) }), {
+    script: rounds([{ ...askWeather, input: '{"city' }]),
+  }),
+  'invalid input that a transform hides': withWeather(
+    () => ({
+      experimental_transform: each((part, out) =>
+        out.enqueue('input' in part ? { ...part, input: 'hidden' } : part),
+      ),
+    }),
+    { ways: ['streamText'], script: rounds([toolCall('weather', { secret: 1 })]) },
+  ),
   'a tool without execute': withWeather(() => ({ tools: { weather: toolOf(undefined) } }), { page: false }),
   'a dynamic tool with preliminary results and toModelOutput': withWeather(({ effect }) => ({
     tools: {
@@ -160,7 +178,10 @@ const ofBoth = {
           yield 'looking';
           yield (effect(input), { at: new Date(5) });
         },
-        toModelOutput: ({ output }) => ({ type: 'text', value: output.at.toISOString() }),
+        toModelOutput: (given) => ({
+          type: 'text',
+          value: (isVersion5 ? given : given.output).at.toISOString(),
+        }),
       }),
     },
   })),
@@ -171,7 +192,14 @@ const ofBoth = {
       text('Found.'),
     ]),
     options: () => ({
-      tools: { search: { type: 'provider', id: 'script.search', args: {}, inputSchema: z.object({}) } },
+      tools: {
+        search: {
+          type: isVersion5 ? 'provider-defined' : 'provider',
+          id: 'script.search',
+          args: {},
+          inputSchema: z.object({}),
+        },
+      },
     }),
   },
   'streamed tool input and raw chunks': withWeather(() => ({ includeRawChunks: true }), {
@@ -399,4 +427,10 @@ const ofVersion7 = {
   ),
 };
 
-export const programs = { ...ofBoth, ...(isVersion7 ? ofVersion7 : ofVersion6) };
+const sinceVersion6 = ['contexts with functions', 'a list as output', 'an agent with options'];
+
+export const programs = Object.fromEntries(
+  Object.entries({ ...ofBoth, ...(isVersion7 ? ofVersion7 : ofVersion6) }).filter(
+    ([name]) => !(isVersion5 && sinceVersion6.includes(name)),
+  ),
+);
