@@ -19,6 +19,9 @@ const KINDS = 3;
 /** Whole numbers from here on are taken for times. */
 const TIME_MIN = 2 ** 40;
 
+/** JSON escapes none of these characters. */
+const plainText = /^[\w .:-]*$/;
+
 type JsonObject = Readonly<Record<string, unknown>>;
 
 /** `model` must be as `JSON.parse` returns it. */
@@ -33,7 +36,7 @@ export function differenceOf({ value: root, known }: Sample, model: Sample): str
     if (typeof value !== 'object' || value === null) {
       if ((value ?? null) === counterpartOf(like, model.known, known)) agreed += 1;
       else if (isTime(value) && isTime(known[0])) note(TIME, value - known[0]);
-      else note(LITERAL, JSON.stringify(value ?? null));
+      else note(LITERAL, scalarText(value));
     } else if (Array.isArray(value) && Array.isArray(like)) {
       if (value.length === like.length) agreed += 1;
       else note(LENGTH, value.length);
@@ -73,6 +76,12 @@ export function fromDifference(difference: string, known: Known, model: Sample):
     return copy;
   };
   return walk(model.value);
+}
+
+/** As `JSON.stringify`, which takes long to start for so little text. */
+function scalarText(value: unknown): string | number {
+  if (typeof value === 'number' && Number.isFinite(value)) return value;
+  return typeof value === 'string' && plainText.test(value) ? `"${value}"` : JSON.stringify(value ?? null);
 }
 
 function counterpartOf(like: unknown, knownToModel: readonly unknown[], known: Known): unknown {

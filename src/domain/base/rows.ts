@@ -26,11 +26,17 @@ export function rowOf<T>(
   const all = Object.entries(columns) as [keyof T, Column<T[keyof T]>][];
   const list = all.filter(([, { isAdded }]) => isAdded !== true);
   const added = all.filter(([, { isAdded }]) => isAdded === true).map(([name]) => name);
+  const writers = list.map(([name, { write }]) => ({ name, write }));
   return {
     write: (record) => {
-      const row = list.map(([name, { write }]) => write(record[name]));
-      const present = added.filter((name) => record[name] !== undefined);
-      if (present.length > 0) row.push(Object.fromEntries(present.map((name) => [name, record[name]])));
+      const row = writers.map(({ name, write }) => write(record[name]));
+      let present: Partial<T> | undefined;
+      for (const name of added) {
+        if (record[name] === undefined) continue;
+        present ??= {};
+        present[name] = record[name];
+      }
+      if (present !== undefined) row.push(present);
       return row;
     },
     read: (row) => {

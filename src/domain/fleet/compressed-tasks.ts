@@ -68,20 +68,16 @@ export class TaskCompressor {
     const traits = traitsOf(task);
     const isWhole = task.segments === undefined;
     const hasOrigin = (task.spec.parent ?? task.spec.tick) !== undefined;
-    const flags = {
-      isRun: isRun(task),
-      hasOrigin,
-      isVersioned: neededVersion(task) > FIRST_VERSION,
-      timer,
-      ...(isWhole && { isWhole }),
-    };
-    return getOrMake(this.#shapes, JSON.stringify([Object.values(traits), Object.values(flags)]), () => ({
+    const flags = { isRun: isRun(task), hasOrigin, isVersioned: neededVersion(task) > FIRST_VERSION, timer };
+    const { type, status, agent, states, capabilities } = traits;
+    const lists = states.length + capabilities.length === 0 ? '' : JSON.stringify([states, capabilities]);
+    const key = `${type} ${status} ${agent ?? ''} ${flags.isRun} ${hasOrigin} ${flags.isVersioned} ${timer} ${isWhole} ${lists}`;
+    return getOrMake(this.#shapes, key, () => ({
       ...traits,
       ...flags,
-      model: getOrMake(
-        this.#models,
-        [traits.type, traits.status, isWhole, ...traits.capabilities].join(' '),
-        () => modelOf(task, sample),
+      ...(isWhole && { isWhole }),
+      model: getOrMake(this.#models, [type, status, isWhole, ...capabilities].join(' '), () =>
+        modelOf(task, sample),
       ),
     }));
   }

@@ -58,7 +58,7 @@ export function taskRow(task: Task, format: number): Row {
   ];
   if (format < formatFor.interruptions) return row;
   // `push` would double the capacity of each row.
-  const full: readonly unknown[] = row.concat(task.interruptions, task.falseDeaths);
+  const full: readonly unknown[] = row.concat([task.interruptions, task.falseDeaths]);
   const { durable } = task;
   const added = addedOf(task);
   if ((spec.options ?? spec.tick ?? task.output ?? spec.parent ?? durable ?? added) === undefined)
@@ -89,8 +89,8 @@ const addedFields = [
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {
-  let added: object | undefined;
-  for (const name of addedFields) if (task[name] !== undefined) added = { ...added, [name]: task[name] };
+  let added: Record<string, unknown> | undefined;
+  for (const name of addedFields) if (task[name] !== undefined) (added ??= {})[name] = task[name];
   return added;
 }
 

@@ -53,7 +53,8 @@ function mapColumn<Key, T>(
   { write, read }: { readonly write: (record: T) => unknown; readonly read: (row: unknown) => T },
 ): Column<Map<Key, T>> {
   return {
-    write: (records) => Array.from(records.values(), (record) => write(record)),
+    // V8 spreads a map's values natively, which `Array.from` with a function does not.
+    write: (records) => [...records.values()].map((record) => write(record)),
     read: (fields) => new Map(fields.list(read).map((record) => [keyOf(record), record])),
   };
 }
