@@ -1,6 +1,7 @@
 /** What waiting costs in the default settings: the leader's memory, its processor time when idle, and a fail-over. */
 import type { TaskInput } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
+import { RESIDENT_MS } from '../../src/domain/workflows/cached-values.ts';
 import type { Conclave } from '../contestants/conclave.ts';
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
 import { COST_BESIDE_RELEASE } from '../contestants/release.ts';
@@ -85,6 +86,8 @@ async function fill(conclave: Conclave, tasks: number, taskOf: (i: number) => Ta
     if (suspended === tasks) break;
     await delay(POLL_MS);
   }
+  // Until then an instance is not idle: its agent, which may be the leader, keeps it resident.
+  await delay(2 * RESIDENT_MS);
   const after = await conclave.leader();
   return (after.heapBytes + after.bufferBytes - before.heapBytes - before.bufferBytes) / tasks;
 }
