@@ -41,6 +41,15 @@ test.skipIf(release === null).each(['leader', 'client'])(
       );
       expect(snapshots.map(({ context }) => context.n)).toEqual(instances.map(() => n));
     }
+    // A new client does not know the leader yet, and a later message still does not overtake its requests.
+    const fresh = await calling.connectFleet(address);
+    onTestFinished(() => fresh.close());
+    const ordered = fresh.named(counter, 'ordered');
+    const requests = [1, 2].map(() => ordered.request({ type: 'add' }, { orStart: null }));
+    await ordered.send({ type: 'close' }, { orStart: null, idempotencyKey: 'close' });
+    await Promise.all(requests);
+    await expect.poll(async () => (await ordered.snapshot()).output).toBe(2);
+
     const [first] = instances;
     const values = [];
     first.subscribe(({ value }) => values.push(value));

@@ -58,10 +58,11 @@ export class Sends {
   /** Resolves when the message is stored. */
   one(outbound: Outbound): Promise<Receipt> {
     if (outbound.message === undefined) return Promise.reject(invalidField('message', 'is required'));
-    // A leader of release 0.4.0 follows only a message that comes alone.
+    // A leader of release 0.4.0 follows only a message that comes alone. It would refuse a batch, which later messages could then overtake.
+    const { isServed, hasOlderLeader } = this.#options.waits;
     const isAlone =
       outbound.idempotencyKey !== undefined ||
-      (outbound.isFollowed === true && this.#options.waits.hasOlderLeader);
+      (outbound.isFollowed === true && (hasOlderLeader || !isServed));
     if (!isAlone) return this.#batcher.add(outbound);
     this.#batcher.flush();
     return this.#send([outbound], { wait: plainAwait }).then(([receipt]) => receipt as Receipt);
