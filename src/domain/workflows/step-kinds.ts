@@ -80,6 +80,21 @@ export const recordKinds = {
   machine: 'machine',
 } as const;
 
+/** The value of a step's record before its end. The journal entry counts the tries that have failed. */
+export interface TryRecord {
+  readonly use: number;
+  readonly generation: number;
+  /** Ledger time of the next try. */
+  readonly until?: number;
+  /** Why the last one failed. */
+  readonly error?: string;
+}
+
+/** Whether this value of a `try` record follows a failure. Without an error, it only announces that a try begins. */
+export function followsFailedTry(value: unknown): boolean {
+  return isRecord(value) && typeof value['error' satisfies keyof TryRecord] === 'string';
+}
+
 /** Precedes the name of a late branch's step if a later attempt had begun when the branch reached it. */
 export const SUPERSEDED_PREFIX = '(in an earlier attempt) ';
 

@@ -3,9 +3,10 @@ import type { EventOf, LedgerEvent } from '../../domain/base/events.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import { typeOf } from '../../domain/fleet/task-table.ts';
-import { recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { followsFailedTry, recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../domain/workflows/step-names.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { OTHER, type Meter } from './metric-values.ts';
 
 const STEPS_MAX = 200;
@@ -42,12 +43,11 @@ export class StepMetrics {
         this.#meter.observe('conclave_step_seconds', this.#labelsOf(id, name), tookMs / 1_000);
       else if (kind === recordKinds.failure && journal?.mark !== 'cancelled')
         this.#failed(id, journal?.of ?? name);
-      // A record of tries that has no error only announces that a try begins.
       else if (
         kind === recordKinds.try &&
         journal?.mark === undefined &&
         typeof value === 'string' &&
-        value.includes('"error":')
+        followsFailedTry(fromJsonText(value))
       )
         this.#meter.add('conclave_step_retries_total', this.#labelsOf(id, name));
     }

@@ -7,9 +7,10 @@ import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-
 import { Cancelled } from '../errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { OpenWait, Operation } from './operation.ts';
+import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 /** The wait of an operation that began after the cancellation. It does nothing but throw in its turn. */
-export const notBegun: OpenWait = { note: 'is cancelled' };
+export const notBegun: OpenWait = { note: waitNotes.cancelled };
 
 /** Longest time that a running step which ignores its signal delays the `Cancelled` of other branches. */
 const STEP_DELAY_MS_MAX = 60_000;

@@ -27,6 +27,7 @@ import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
 import type { StepRecords } from './records.ts';
 import { GRACE_MS, Replay, UNPROMPTED_GRACE_MS } from './replay.ts';
+import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 /** What all scopes of an attempt share. None of these knows the sequencer. */
 export interface JournalParts {
@@ -319,7 +320,7 @@ export class ScopeSequencer {
       this.#watch();
     } else {
       const added = this.openWaits().conditions(blocked);
-      this.#listener.idle?.([...added, { until: stall.until, note: 'then continues its replay' }]);
+      this.#listener.idle?.([...added, { until: stall.until, note: waitNotes.replay }]);
     }
   }
 

@@ -1,15 +1,13 @@
 /** Suspends a task whose branches all wait, and says what wakes it. */
 import { given } from '../../../domain/base/fields.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import { NOTE_LENGTH_MAX, WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
-import { firstCharacters } from '../../../lib/cut-text.ts';
+import { WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { noteOf } from '../../../domain/workflows/wait-notes.ts';
 import type { Wake } from '../../../wire/messages/workflows.ts';
 import type { OpenWait, Value } from './operation.ts';
 import { MISSED_NAME } from './replay.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { watchTimeouts } from './wait-signals.ts';
-
-const NOTES_MAX = 5;
 
 export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: readonly OpenWait[]): void {
   const { attempt, outbox, late } = parts;
@@ -65,12 +63,4 @@ function wakeOf(waits: readonly OpenWait[], open: ReadonlySet<string>): Wake {
 
 function earliestOf(waits: readonly OpenWait[]): number {
   return waits.reduce((at, { until = Infinity }) => Math.min(at, until), Infinity);
-}
-
-function noteOf(waits: readonly OpenWait[]): string {
-  const more = waits.length > NOTES_MAX ? [`and ${waits.length - NOTES_MAX} more`] : [];
-  return firstCharacters(
-    [...waits.slice(0, NOTES_MAX).map(({ note }) => note), ...more].join('; '),
-    NOTE_LENGTH_MAX,
-  );
 }

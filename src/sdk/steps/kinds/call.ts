@@ -31,6 +31,7 @@ import { waitFields } from './waits.ts';
 import { createHash } from 'node:crypto';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { childErrorOf } from '../errors/child-error.ts';
+import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 
@@ -207,7 +208,7 @@ function waitOf(call: Call, operation: Operation, record: CallRecord): OpenWait 
       0,
     );
   return {
-    note: `waits at ${call.name} for ${childrenText(call.tasks)}`,
+    note: waitNotes.children(call.name, call.tasks),
     keys: () => keys,
     arrivedAt,
     ...(record.awaitsChildren && { stoppedAt }),
@@ -333,11 +334,6 @@ function keyOf({ name, tasks }: Call, index: number): string {
 
 function indexes(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, i) => from + i);
-}
-
-function childrenText(tasks: readonly TaskInput[]): string {
-  const types = [...new Set(tasks.map(({ type }) => type))].join(', ');
-  return `${tasks.length === 1 ? 'a child' : `${tasks.length} children`} of type ${types}`;
 }
 
 // Short digests of the types and payloads of a call's children. Results are matched by position, so a replay must notice a list that is

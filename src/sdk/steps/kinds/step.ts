@@ -22,21 +22,13 @@ import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
 import type { StepOptions, TryInfo } from '../steps.ts';
 import { isError, restored, storedInResult, withoutClasses } from '../errors/stored-error.ts';
+import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;
   readonly taskId: string;
   readonly fn: (step: TryInfo) => unknown;
-}
-
-/** The value of a step's record before its end. The journal entry counts the tries that have failed. */
-interface TryRecord {
-  readonly use: number;
-  readonly generation: number;
-  /** Ledger time of the next try. */
-  readonly until?: number;
-  /** Why the last one failed. */
-  readonly error?: string;
 }
 
 export function step(
@@ -284,7 +276,7 @@ function pause(journal: Journal, operation: Operation, until: number): Promise<v
     return journal.park(operation, {
       until,
       isPause: true,
-      note: `waits to try step ${operation.name} again`,
+      note: waitNotes.retry(operation.name),
     });
   void journal.outbox.flush();
   if (isOuterAborted(operation)) return Promise.resolve();

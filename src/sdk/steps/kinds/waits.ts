@@ -17,6 +17,7 @@ import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
 import { warnOfImpossibleTypes } from './impossible-types.ts';
+import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
 
@@ -49,7 +50,7 @@ export function sleep(
         operation.startedAt = value.until - tookMs;
         await journal.park(operation, {
           until: value.until,
-          note: `sleeps at ${name}`,
+          note: waitNotes.sleep(name),
           beginning: { value, tookMs },
         });
         return {
@@ -106,13 +107,13 @@ export function ask(
       const isMissing = !mailbox.votes.has(name) && !mailbox.open.has(name);
       while (isMissing && !hasRoom())
         await journal.park(operation, {
-          note: `waits for room to open the vote ${name}`,
+          note: waitNotes.roomForVote(name),
           keys: () => [],
           arrivedAt: () => (hasRoom() ? 0 : null),
         });
       if (isMissing && journal.cancelledAt(operation) === null) open(operation);
       const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;
-      await journal.park(operation, { note: `waits for the vote ${name}`, keys: () => [name], arrivedAt });
+      await journal.park(operation, { note: waitNotes.vote(name), keys: () => [name], arrivedAt });
       const { id, status, approved, ballots = [], number } = mailbox.votes.get(name) as MessageOf<'vote'>;
       const value = { id, status, approved, ...(ballots.length > 0 && { ballots }) };
       const outcome = { value: { ballots: [], ...structuredClone(value) } };
@@ -218,9 +219,8 @@ async function arrival(
     const sent = mailbox.oldest(types);
     return sent !== undefined && (sent.at < (until ?? Infinity) || sent.at <= value.since) ? sent : null;
   };
-  const note = `waits at ${name} for a message${types === 'any' ? '' : ` of type ${types.join(' or ')}`}`;
   await journal.park(operation, {
-    note,
+    note: waitNotes.message(name, types),
     until,
     types,
     arrivedAt: () => oldest()?.at ?? null,
