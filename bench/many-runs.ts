@@ -69,6 +69,7 @@ const questions: readonly Question[] = [
   },
   listing('longest at a step', { type: 'order', step: 'payment', sort: 'entered' }),
   listing('longest at a rare step', { step: `returns-${RUNS - 3}`, sort: 'entered' }),
+  listing('longest on the new version', { type: 'order', onVersion: 2, sort: 'entered' }),
   listing('on the old version', { type: 'order', status: 'open', onVersion: 1 }),
   listing('of a customer', { tag: 'customer:42' }),
   { name: 'deployments', path: 'history' },
@@ -138,7 +139,7 @@ async function report(
   const isMissed = cpuMs >= ANSWER_CPU_MS_MAX || turnMs >= TURN_CPU_MS_MAX;
   if (isMissed) process.exitCode = 1;
   const turn = turnMs === 0 ? '' : `; longest turn ${Math.round(turnMs)} ms of CPU`;
-  const figures = `first ${Math.round(first?.cpuMs ?? NaN)} ms of CPU, then at most ${Math.round(cpuMs)} (${Math.round(wallMs)} ms by the clock)`;
+  const figures = `first ${Math.round(first?.cpuMs ?? NaN)} ms of CPU (${Math.round(first?.wallMs ?? NaN)} by the clock), then at most ${Math.round(cpuMs)} (${Math.round(wallMs)} ms by the clock)`;
   console.log(`${title}: ${figures}${turn}${isMissed ? '; MISSED' : ''}`);
 }
 

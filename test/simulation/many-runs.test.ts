@@ -1,7 +1,8 @@
 /** The questions about many runs: where they wait, which step is slow or fails, which version they have, and what they store. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { foldedName } from '../../src/domain/workflows/step-names.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
+import { Queries } from '../../src/runtime/reads/queries.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { orderHandler, pay, placeOrders } from '../support/shop.ts';
 
@@ -141,6 +142,15 @@ describe.each([
   });
 });
 
+test('a name that reads like two waits selects neither of them', async () => {
+  const name = '"a", b and c; sleeps at payment';
+  const { fleet, pass } = await fleetWith({ flow: (_task, { sleep }) => sleep(name, 3_600_000) });
+  const { id } = await fleet.submit({ type: 'flow' });
+  await pass(5_000);
+  expect((await fleet.cancelMany({ step: 'payment' })).count).toBe(0);
+  expect((await fleet.tasks({ step: name })).tasks).toMatchObject([{ id, atSteps: [name] }]);
+});
+
 test('a running step is found, and no longer once its end is saved, whatever the last heartbeat said', async () => {
   let finish;
   const flow = async (_task, { step }) => {
@@ -194,6 +204,58 @@ test('with more tasks than one slice examines, concurrent questions all get whol
     fleet.tasks({ onVersion: 2 }),
   ]);
   expect([one.types[0].tasks, other.types[0].tasks, page.total]).toEqual([2_100, 2_100, 2_100]);
+});
+
+test('cold tasks of equal size each count for their own type, also when their sizes are recalled', async () => {
+  const wait = (_task, { receive }) => receive('go');
+  const { fleet, pass } = await fleetWith({ one: wait, two: wait }, cold);
+  const payload = 'x'.repeat(2_000);
+  await fleet.submitMany(['one', 'two', 'one', 'two', 'one'].map((type) => ({ type, payload })));
+  await pass(30_000);
+  const { types, stream } = await fleet.storage();
+  expect(types).toMatchObject([
+    { type: 'one', tasks: 3 },
+    { type: 'two', tasks: 2 },
+  ]);
+  expect(types[0].streamBytes + types[1].streamBytes).toBe(stream.liveBytes);
+  expect((await fleet.storage()).types).toEqual(types);
+});
+
+describe('while the leader builds its index', () => {
+  async function indexing() {
+    const simulation = simulateFleet({ seed: 1, skipsIdleTime: false });
+    const leader = await simulation.joinFleet({
+      id: 'a',
+      log,
+      tasks: { flow: (_task, { receive }) => receive('go') },
+    });
+    const fleet = await simulation.connectFleet({ timeoutMs: 1_000 });
+    await fleet.submit({ type: 'flow' });
+    const slices = vi.spyOn(Queries.prototype, 'prepareSomeDetails').mockReturnValue(false);
+    onTestFinished(() => slices.mockRestore());
+    return { ...simulation, leader, fleet, finish: () => slices.mockRestore() };
+  }
+
+  test('questions outlast their timeout', async () => {
+    const { fleet, sleep, finish } = await indexing();
+    const filter = { step: 'go' };
+    const answers = await Promise.all([
+      fleet.type('flow'),
+      fleet.tasks(filter),
+      fleet.failures(filter),
+      fleet.cancelMany(filter, { dryRun: true }),
+      sleep(15_000).then(finish),
+    ]);
+    expect(answers.slice(0, 4)).toMatchObject([{ total: 1 }, { total: 1 }, { total: 0 }, { count: 1 }]);
+  });
+
+  test('a question times out once the leader is gone', async () => {
+    const { fleet, leader, sleep } = await indexing();
+    await Promise.all([
+      expect(fleet.type('flow')).rejects.toMatchObject({ code: 'TIMEOUT' }),
+      sleep(100).then(() => leader.leave()),
+    ]);
+  });
 });
 
 test('bad input names its field', async () => {

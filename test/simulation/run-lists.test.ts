@@ -1,8 +1,9 @@
 /** Lists find runs by name, and filter and sort them by their state and the time in it. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { createMachine } from 'xstate';
 import { defineMachine } from '../../src/machines/index.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
+import { RunIndex } from '../../src/runtime/reads/indexes/run-index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
 const order = defineMachine(
@@ -59,6 +60,20 @@ test('sorts runs by name, state or time in state, in both directions and with an
     code: 'INVALID',
     message: expect.stringContaining('cursor'),
   });
+});
+
+test('a few runs among many come in the same order, and no other run is visited', async () => {
+  const { fleet, listed } = await shop();
+  const filters = ['name', 'state', 'entered'].flatMap((sort) =>
+    [{}, { order: 'newest' }, { state: 'paid' }].map((more) => ({ type: 'order', sort, ...more })),
+  );
+  const alone = await Promise.all(filters.map(listed));
+  await fleet.submitMany(Array.from({ length: 20 }, (_, i) => ({ type: 'other', name: `other-${i}` })));
+  const walk = vi.spyOn(RunIndex.prototype, 'sorted');
+  onTestFinished(() => walk.mockRestore());
+  expect(await Promise.all(filters.map(listed))).toEqual(alone);
+  expect((await fleet.tasks(filters[0])).total).toBe(4);
+  expect(walk).not.toHaveBeenCalled();
 });
 
 test('the time in a state continues through an event that does not change the state', async () => {

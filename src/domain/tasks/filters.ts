@@ -231,6 +231,14 @@ const taskFilters: Rows = {
 
 export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
 
+export const versionFilters = ['onVersion', 'startVersion'] as const;
+/** The filters whose index is built only once it is asked for, by examining every task. */
+export const detailFilters = ['step', ...versionFilters] as const;
+
+export function needsDetails(choice: TaskChoice): boolean {
+  return detailFilters.some((name) => choice[name] !== undefined);
+}
+
 /** The filters of `choice` that search a task's data. */
 export function searchesIn(choice: TaskChoice): TaskFilterName[] {
   return taskFilterNames.filter((name) => taskFilters[name].isSearch === true && choice[name] !== undefined);

@@ -4,6 +4,7 @@ import type { FailuresView } from '../../wire/views/failures.ts';
 import type { TypesView } from '../../wire/views/task-types.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
+import { readFiltered } from './slow-reads.ts';
 
 /** Selects the failed tasks to group. */
 export interface FailureFilter extends TaskChoice {
@@ -20,9 +21,9 @@ export interface TypeFilter {
   readonly limit?: number | undefined;
 }
 
-export async function listFailures({ caller }: FleetSession, filter: FailureFilter): Promise<FailuresView> {
+export async function listFailures(session: FleetSession, filter: FailureFilter): Promise<FailuresView> {
   checkObject(filter, 'filter');
-  return await caller.call('failures', filter);
+  return await readFiltered(session, 'failures', filter);
 }
 
 export async function listTypes({ caller }: FleetSession, filter: TypeFilter): Promise<TypesView> {

@@ -4,6 +4,7 @@ import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { StorageView } from '../../wire/views/storage.ts';
 import type { TypeSummary } from '../../wire/views/type-summary.ts';
 import type { FleetSession } from './session.ts';
+import { readSlowly } from './slow-reads.ts';
 
 export interface TypeSummaryOptions {
   /** Counts and measures only the steps of the tasks that have this version. */
@@ -11,16 +12,16 @@ export interface TypeSummaryOptions {
 }
 
 export async function summariseType(
-  { caller }: FleetSession,
+  session: FleetSession,
   type: string,
   options: TypeSummaryOptions,
 ): Promise<TypeSummary> {
   checkObject(options, 'options');
-  return await caller.call('type', { ...options, type, summary: true }).catch(rethrow);
+  return await readSlowly(session, 'type', { ...options, type, summary: true }).catch(rethrow);
 }
 
-export function summariseStorage({ caller }: FleetSession): Promise<StorageView> {
-  return caller.call('storage', { storage: true }).catch(rethrow);
+export function summariseStorage(session: FleetSession): Promise<StorageView> {
+  return readSlowly(session, 'storage', { storage: true }).catch(rethrow);
 }
 
 function rethrow(error: unknown): never {

@@ -32,6 +32,7 @@ import type { EndedView } from '../requests/outcome-poller.ts';
 import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
 import { present } from '../../lib/assert.ts';
 import { eventMarksFor } from '../tasks/marked-values.ts';
+import { readFiltered } from './slow-reads.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -100,9 +101,9 @@ export function signalIn(options: ResultOptions | undefined): AbortSignal | unde
   return options.signal;
 }
 
-export async function listTasks({ caller }: FleetSession, filter: TaskFilter): Promise<TaskPage> {
+export async function listTasks(session: FleetSession, filter: TaskFilter): Promise<TaskPage> {
   checkObject(filter, 'filter');
-  return await caller.call('tasks', filter);
+  return await readFiltered(session, 'tasks', filter);
 }
 
 export async function cancelTask(
@@ -199,13 +200,18 @@ export async function sendMessage(
 }
 
 export function changeTasks(
-  { caller, random }: FleetSession,
+  session: FleetSession,
   change: BulkChange,
   tasks: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
   return inSteps(
-    ({ operation, body }) => caller.call(operation, { ...body, key: random.id() }),
+    ({ operation, body }) => {
+      const request = { ...body, key: session.random.id() };
+      return body.dryRun === true
+        ? readFiltered(session, operation, request)
+        : session.caller.call(operation, request);
+    },
     change,
     tasks,
     options,

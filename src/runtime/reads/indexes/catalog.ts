@@ -5,8 +5,10 @@
  * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
  */
 import {
+  detailFilters,
   matcherOf,
   taskFilterNames,
+  versionFilters,
   type ResolvedChoice,
   type TaskFilterName,
 } from '../../../domain/tasks/filters.ts';
@@ -26,7 +28,7 @@ import {
 } from '../../../domain/base/state.ts';
 import { endStatuses, taskStatuses, zeroFor } from '../../../domain/base/statuses.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
-import { pageOf, positionsIn, search, type Found, type Slice } from '../paging/page.ts';
+import { pageOf, positionsIn, search, SEARCHED_MAX, type Found, type Slice } from '../paging/page.ts';
 import { Facet } from './facet.ts';
 import { FailureIndex } from '../failures/failure-index.ts';
 import { TimeRanges } from './time-ranges.ts';
@@ -43,7 +45,7 @@ import { itself } from '../paging/cursor.ts';
 import { ProposalList } from './proposal-list.ts';
 import { isSureMatch, mayMatch, scanFor } from './task-scan.ts';
 import { TagIndex } from './tag-index.ts';
-import { detailFilters, EXAMINED_AT_ONCE, RunDetails, versionFilters } from './run-details.ts';
+import { EXAMINED_AT_ONCE, RunDetails } from './run-details.ts';
 import { selectsStep } from '../../../domain/workflows/step-names.ts';
 import type { TaskInSteps } from '../../heartbeats/progress.ts';
 
@@ -189,10 +191,16 @@ export class Catalog {
     const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
     const isCandidate = (ordinal: number): boolean => sets.every((set) => set.has(ordinal));
     const step = slice.order === 'oldest' ? 1 : -1;
+    const candidates = countOf(sets);
+    // To find and count a few candidates, a walk through the lanes would pass every other run.
+    const areFew = candidates <= SEARCHED_MAX && candidates < this.#tasks.count / 2;
     return sortedPage(
       {
-        from: (after) => this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
-        candidates: countOf(sets),
+        from: (after) =>
+          areFew
+            ? this.runs.sortedAmong(positionsIn(sets), { sort, step, after })
+            : this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
+        candidates,
         fits: (ordinal) => isCandidate(ordinal) && scan?.fits(ordinal) !== false,
         costOf: (ordinal) => (scan !== null && isCandidate(ordinal) ? scan.costOf(ordinal) : 0),
       },

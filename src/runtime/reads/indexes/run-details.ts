@@ -5,24 +5,19 @@
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { idOf, readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
-import type { TaskChoice } from '../../../domain/tasks/filters.ts';
+import { versionFilters } from '../../../domain/tasks/filters.ts';
 import { listedVersionsOf, type ListedVersions } from '../../../domain/versions/task-versions.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import { BlockMap } from '../../../lib/block-map.ts';
 import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
 
-export const versionFilters = ['onVersion', 'startVersion'] as const;
-export const detailFilters = ['step', ...versionFilters] as const;
+export { needsDetails } from '../../../domain/tasks/filters.ts';
 
-/** Tasks that are examined in one turn of the event loop. */
-export const EXAMINED_AT_ONCE = 2_000;
+/** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
+export const EXAMINED_AT_ONCE = 500;
 
 const firstVersions: ListedVersions = { onVersion: FIRST_VERSION, startVersion: FIRST_VERSION };
-
-export function needsDetails(choice: TaskChoice): boolean {
-  return detailFilters.some((name) => choice[name] !== undefined);
-}
 
 export class RunDetails {
   readonly steps = new StepIndex();

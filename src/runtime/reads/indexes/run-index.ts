@@ -166,6 +166,19 @@ export class RunIndex {
     }
   }
 
+  /** Like `sorted`, for only these tasks. It sorts them itself, so its cost does not depend on the other runs. */
+  sortedAmong(ordinals: Iterable<number>, { sort, step, after }: Omit<Ordering, 'admits'>): RunKey[] {
+    const keys: RunKey[] = [];
+    for (const ordinal of ordinals) {
+      const run = this.#runs.get(ordinal);
+      const text = sort === 'name' ? run?.name : sort === 'state' ? run?.lane?.label : '';
+      if (run === undefined || text === undefined) continue;
+      const key = { text, since: sort === 'name' ? 0 : run.since, ordinal };
+      if (after === undefined || step * byKey(key, after) > 0) keys.push(key);
+    }
+    return keys.sort((a, b) => step * byKey(a, b));
+  }
+
   #byName(): SortedList<Named, Named> {
     if (this.#names !== null) return this.#names;
     this.#names = new SortedList<Named, Named>(byName, ({ ordinal }) => this.#runs.has(ordinal));

@@ -5,7 +5,7 @@
 import type { FleetState } from '../../../domain/base/state.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { usedBytesOf } from '../../../domain/capacity/capacity.ts';
-import { readable, typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
+import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { segmentBytes } from '../../../domain/values/segments.ts';
 import { chunkOf } from '../../../lib/bitmap.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
@@ -18,10 +18,10 @@ import type { QueriesSource } from '../queries-source.ts';
 import { noBytes, totalOf, usageOf, type BytesByKind, type TaskUsage } from './task-usage.ts';
 
 type Sizes = StorageView['other'];
-type Measured = WeakMap<CompressedTask, TaskUsage>;
+type Measured = Map<number, WeakMap<CompressedTask, TaskUsage>>;
 
 /** The time that a task takes if it has been measured before, as a share of the time that measuring takes. */
-const REVISIT_COST = 0.1;
+const REVISIT_COST = 0.05;
 const SHARED_USAGES_MAX = 10_000;
 
 export class StorageSurvey {
@@ -30,7 +30,7 @@ export class StorageSurvey {
    * A compressed task is immutable and slow to measure, so its usage is kept for as long as that object lives. There is a map for each
    * range of ordinals, because a single one would block the event loop whenever it grows.
    */
-  #measured = new Map<number, Measured>();
+  #measured: Measured = new Map();
   readonly #waiting: ((view: StorageView) => void)[] = [];
 
   constructor(source: QueriesSource) {
@@ -74,33 +74,73 @@ export class StorageSurvey {
   *#slices(): Generator<undefined, StorageView> {
     const state = this.#source.state();
     const room = roomIn(this.#source);
-    const [earlier, shared] = [this.#measured, new Map<string, TaskUsage>()];
-    this.#measured = new Map();
-    const [types, largest] = [new Map<string, Sum>(), new LargestTasks()];
-    let cost = 0;
-    for (const stored of state.tasks.heads()) {
-      const range = chunkOf(stored.ordinal);
-      const measured = getOrMake(this.#measured, range, (): Measured => earlier.get(range) ?? new WeakMap());
-      const known = stored instanceof CompressedTask ? measured.get(stored) : undefined;
-      const usage = known ?? usageOf(readable(stored));
-      if (known === undefined && stored instanceof CompressedTask)
-        measured.set(stored, sharedCopy(usage, shared));
-      const stream = withLargeValues(usage, state);
-      getOrMake(types, typeOf(stored), () => new Sum()).add(usage.memory, stream);
-      largest.offer(stored, usage, stream);
-      cost += known === undefined ? 1 : REVISIT_COST;
-      if (cost < EXAMINED_AT_ONCE) continue;
-      cost = 0;
-      yield;
-    }
-    return { ...room, ...breakdownOf(types, room), largest: largest.rows() };
+    const pass = new Pass(state, this.#measured);
+    while (!pass.visitSome()) yield;
+    this.#measured = pass.measured;
+    return { ...room, ...breakdownOf(pass.types, room), largest: pass.largest.rows() };
   }
 }
 
-/** Most tasks have the same sizes as many others, and then keep one object between them. */
-function sharedCopy(usage: TaskUsage, shared: Map<string, TaskUsage>): TaskUsage {
-  if (shared.size >= SHARED_USAGES_MAX) shared.clear();
-  return getOrMake(shared, JSON.stringify(usage), () => usage);
+/** One visit to each task. */
+class Pass {
+  readonly types = new Map<string, Sum>();
+  readonly largest = new LargestTasks();
+  /** Only the ranges that still have a compressed task. */
+  readonly measured: Measured = new Map();
+  readonly #state: FleetState;
+  readonly #earlier: Measured;
+  readonly #tasks: readonly StoredTask[];
+  /** Most tasks have the same type and sizes as many others. They keep one object between them, which is added up once for all. */
+  readonly #shared = new Map<string, TaskUsage>();
+  #next = 0;
+  /** Of the current slice, in tasks measured. */
+  #cost = 0;
+
+  constructor(state: FleetState, earlier: Measured) {
+    this.#state = state;
+    this.#earlier = earlier;
+    this.#tasks = state.tasks.heads();
+  }
+
+  /** Returns whether all tasks have been visited. */
+  visitSome(): boolean {
+    const counts = new Map<TaskUsage, number>();
+    for (this.#cost = 0; this.#cost < EXAMINED_AT_ONCE && this.#next < this.#tasks.length; this.#next += 1) {
+      const stored = this.#tasks[this.#next] as StoredTask;
+      const usage = stored instanceof CompressedTask ? this.#recall(stored) : this.#measure(stored);
+      counts.set(usage, (counts.get(usage) ?? 0) + 1);
+      this.largest.offer(stored, usage, withLargeValues(usage, this.#state));
+    }
+    for (const [usage, count] of counts)
+      getOrMake(this.types, usage.type, () => new Sum()).add(
+        usage.memory,
+        withLargeValues(usage, this.#state),
+        count,
+      );
+    return this.#next === this.#tasks.length;
+  }
+
+  #measure(stored: StoredTask): TaskUsage {
+    this.#cost += 1;
+    return usageOf(readable(stored));
+  }
+
+  #recall(task: CompressedTask): TaskUsage {
+    this.#cost += REVISIT_COST;
+    const range = chunkOf(task.ordinal);
+    let usages = this.measured.get(range);
+    if (usages === undefined) this.measured.set(range, (usages = this.#earlier.get(range) ?? new WeakMap()));
+    let usage = usages.get(task);
+    if (usage === undefined) usages.set(task, (usage = this.#sharedCopy(this.#measure(task))));
+    return usage;
+  }
+
+  #sharedCopy(usage: TaskUsage): TaskUsage {
+    const { type, memory, segments, large } = usage;
+    if (this.#shared.size >= SHARED_USAGES_MAX) this.#shared.clear();
+    const key = JSON.stringify([type, Object.values(memory), Object.values(segments), large]);
+    return getOrMake(this.#shared, key, () => usage);
+  }
 }
 
 function withLargeValues({ segments, large }: TaskUsage, { values }: FleetState): Readonly<BytesByKind> {
@@ -119,11 +159,11 @@ class Sum {
   readonly memory = { ...noBytes };
   readonly stream = { ...noBytes };
 
-  add(memory: Readonly<BytesByKind>, stream: Readonly<BytesByKind>): void {
-    this.count += 1;
+  add(memory: Readonly<BytesByKind>, stream: Readonly<BytesByKind>, count = 1): void {
+    this.count += count;
     for (const kind of dataKinds) {
-      this.memory[kind] += memory[kind];
-      this.stream[kind] += stream[kind];
+      this.memory[kind] += count * memory[kind];
+      this.stream[kind] += count * stream[kind];
     }
   }
 }

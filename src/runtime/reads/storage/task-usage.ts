@@ -16,6 +16,7 @@ import { dataKinds, type DataKind } from '../../../wire/views/data-kinds.ts';
 export type BytesByKind = Record<DataKind, number>;
 
 export interface TaskUsage {
+  readonly type: string;
   readonly memory: Readonly<BytesByKind>;
   readonly segments: Readonly<BytesByKind>;
   /** The sum of both. */
@@ -41,7 +42,13 @@ export function totalOf(bytes: Readonly<BytesByKind>): number {
 
 export function usageOf(task: Task): TaskUsage {
   const [memory, segments] = [inMemory(task), inSegments(task)];
-  return { memory, segments, bytes: totalOf(memory) + totalOf(segments), large: largeValuesByKind(task) };
+  return {
+    type: task.spec.type,
+    memory,
+    segments,
+    bytes: totalOf(memory) + totalOf(segments),
+    large: largeValuesByKind(task),
+  };
 }
 
 function inMemory(task: Task): BytesByKind {
