@@ -72,6 +72,7 @@ const serverFunctions = [
   'startHttpServer',
   'mintTaskToken',
   'startPrivateServer',
+  'readDeployments',
   'replayLedger',
   'verifyLedger',
 ];

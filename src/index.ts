@@ -50,7 +50,8 @@ export {
   type PrivateServerOptions,
 } from './nats/server/private-server.ts';
 export { connectFleet } from './sdk/connect.ts';
-export { replayLedger } from './sdk/archive/replay.ts';
+export { readDeployments, replayLedger } from './sdk/archive/replay.ts';
+export type { Deployment, DeploymentHistory } from './runtime/reads/past/deployments.ts';
 export type { Replayed, ReplayOptions } from './sdk/archive/replay-archive.ts';
 export { verifyLedger } from './sdk/archive/verify.ts';
 export type { VerifyOptions } from './sdk/archive/verify-archive.ts';

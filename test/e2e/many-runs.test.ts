@@ -1,8 +1,8 @@
-/** An operator asks about many runs after a deployment. The orders that wait or have ended are cold, and one that runs is in memory. */
+/** An operator asks about many runs after a deployment. The orders that wait or have ended are warm in one fleet, and cold in another. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { connectFleet, joinFleet } from '../../src/index.ts';
+import { connectFleet, joinFleet, readDeployments } from '../../src/index.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
 import { patientSettings as settings } from '../support/patient-settings.ts';
@@ -12,8 +12,11 @@ import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
 import { coldTasksAt } from './one-run-night.ts';
 
-describe.skipIf(hasNoBrowser)('many runs', () => {
-  const { open, fleet, call } = withVisitor(['--agents', '1'], { coldAfterMs: 1, warmBytes: 1 });
+describe.skipIf(hasNoBrowser).each([
+  ['warm', { coldAfterMs: 0 }],
+  ['cold', { coldAfterMs: 1, warmBytes: 1 }],
+])('many %s runs', (kind, cooling) => {
+  const { open, fleet, call } = withVisitor(['--agents', '1'], cooling);
   let client, agent, hanging, release;
   const work = (step) => hanging ?? delay(step === 'check-fraud' ? 300 : 0);
   const deploy = async (version) => {
@@ -56,7 +59,8 @@ describe.skipIf(hasNoBrowser)('many runs', () => {
       delayMs: 86_400_000,
     });
     await until(async () => (await call('tasks?step=reserve-1&consistent=true')).total === 1);
-    await until(async () => (await coldTasksAt(fleet().http)) >= 10);
+    if (kind === 'cold') await until(async () => (await coldTasksAt(fleet().http)) >= 10);
+    else expect(await coldTasksAt(fleet().http)).toBe(0);
     await until(async () => (await call('storage')).stream.max_bytes !== null);
   });
   afterAll(async () => {
@@ -100,6 +104,30 @@ describe.skipIf(hasNoBrowser)('many runs', () => {
     await expect.poll(() => namesOn(page)).toEqual(['order-12', 'order-8']);
   });
 
+  test('which runs belong to this customer, and what happened in each try of one', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: '4 at payment' }).waitFor();
+    await page.keyboard.press('/');
+    await page.getByRole('dialog').locator('input').fill('customer:1');
+    await page
+      .getByRole('dialog')
+      .getByText(/customer:1$/)
+      .first()
+      .click();
+    await expect.poll(async () => (await namesOn(page)).sort()).toEqual(['order-1', 'order-11', 'order-6']);
+    await page
+      .getByRole('row', { name: /order-6/ })
+      .locator('td[data-area=status]')
+      .click();
+    await page.getByRole('group', { name: 'Timeline' }).getByText('charge', { exact: true }).click();
+    await expect
+      .poll(() => page.getByRole('list', { name: 'Tries' }).getByRole('listitem').allTextContents())
+      .toEqual([
+        expect.stringMatching(/^Try 1 failed.*the bank is busy$/),
+        expect.stringMatching(/^Try 2 completed/),
+      ]);
+  });
+
   test('which runs are on the old version, and what changed with the deployment', async () => {
     const page = await openType();
     await page
@@ -134,7 +162,7 @@ describe.skipIf(hasNoBrowser)('many runs', () => {
       .waitFor();
   });
 
-  test('the command, the metrics and a past state give the same answers', async () => {
+  test('the command, the SDK, the metrics and a past state give the same answers', async () => {
     const printed = async (...words: string[]) =>
       (await conclave([...words, '--servers', fleet().servers])).stdout;
     expect(await printed('type', 'order', '--on-version', '1')).toMatch(/payment +receive +2 /);
@@ -150,5 +178,10 @@ describe.skipIf(hasNoBrowser)('many runs', () => {
     expect((await call(`types/order?on_version=1&at=${asOf.sequence}`)).steps).toEqual(steps);
     expect((await call(`storage?at=${asOf.sequence}`)).largest[0].name).toBe('catalogue');
     expect(await printed('history', 'version.*')).toContain('order v2 deployed');
+    const { sequence, at } = (await call('history')).moments.find((each) => each.kind === 'version.deployed');
+    expect(await readDeployments({ servers: fleet().servers, log })).toEqual({
+      deployments: [{ type: 'order', version: 2, previousVersion: 1, agent: 'shop_v2', sequence, at }],
+      completeSince: null,
+    });
   });
 });

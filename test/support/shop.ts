@@ -29,6 +29,7 @@ export async function placeOrders(fleet: Fleet, first: number, last: number): Pr
     await fleet.submit({
       type: 'order',
       name: `order-${number}`,
+      tags: [`customer:${number % 5}`],
       payload: { number, note: 'n'.repeat(2_000) },
     });
 }

@@ -1,7 +1,7 @@
 /** Deployments are found from assignments, and the metrics by step stay bounded. */
 import { expect, test } from 'vitest';
 import { StepMetrics } from '../../src/http/metrics/step-metrics.ts';
-import { Deployments } from '../../src/runtime/reads/past/deployments.ts';
+import { deploymentLine, Deployments } from '../../src/runtime/reads/past/deployments.ts';
 
 /** A task's id is its type here. */
 const tasks = { head: (type) => ({ spec: { type } }) };
@@ -18,7 +18,10 @@ function marksOf(versions: number[], assigned: number[], isBackwards: boolean): 
       sequence,
       at: sequence,
     });
-  return Array.from(deployments.all(), ({ line }) => `${line.sequence}: ${line.text}`);
+  return deployments
+    .all()
+    .map(deploymentLine)
+    .map((line) => `${line.sequence}: ${line.text}`);
 }
 
 const many = Array.from({ length: 1_000 }, (_, i) => i);
@@ -43,4 +46,16 @@ test('steps beyond 40 of a type, or 200 in all, share the series other', () => {
     'other/other,a/other,b/other,c/other,d/other,e/other',
   );
   expect(series.size).toBe(206);
+});
+
+test('only the error of a try counts as a retry, whatever its name or its other fields say', () => {
+  const retried = [];
+  const add = (_, { step }, count = 1) => count > 0 && retried.push(step);
+  const values = [
+    ['"a", b and c', '{"use":1, "error" : ""}'],
+    ['"error":', '{"use":1}'],
+    ['nested', '{"use":{"error":"no"}}'],
+  ].map(([name, value]) => ({ name, kind: 'try', value }));
+  new StepMetrics({ add }, () => ({ tasks })).count({ type: 'task.saved', id: 'order', values });
+  expect(retried).toEqual(['"a", b and c']);
 });

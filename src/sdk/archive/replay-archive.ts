@@ -98,10 +98,17 @@ export function readEventHistory(
   options: ConnectOptions,
   query: EventHistoryQuery,
 ): Promise<EventHistoryView> {
+  return withChronicle(options, (chronicle) => chronicle.events(query, { isExhaustive: true }));
+}
+
+export function withChronicle<T>(
+  options: ConnectOptions,
+  use: (chronicle: Chronicle) => Promise<T>,
+): Promise<T> {
   return withArchive(options, async (archive) => {
     if (archive === null) throw noLedger(options);
     // No historical state is queried, so save no checkpoints.
-    return new Chronicle(archive, new Milestones(Infinity)).events(query, { isExhaustive: true });
+    return use(new Chronicle(archive, new Milestones(Infinity)));
   });
 }
 

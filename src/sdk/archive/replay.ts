@@ -1,6 +1,7 @@
 /** Replays a fleet's ledger from NATS. Clients load this file too, so it imports the replay only when it runs. */
+import type { DeploymentHistory } from '../../runtime/reads/past/deployments.ts';
 import { callback, flag, wholeNumber } from '../options/option-values.ts';
-import { connectNames, checkConnect } from '../options/options.ts';
+import { connectNames, checkConnect, type ConnectOptions } from '../options/options.ts';
 import { withArchive } from './ledger-archive.ts';
 import type { Replayed, ReplayOptions } from './replay-archive.ts';
 
@@ -21,4 +22,14 @@ export async function replayLedger(options: ReplayOptions = {}): Promise<Replaye
     const { replayArchive } = await import('./replay-archive.ts');
     return replayArchive(archive, options);
   });
+}
+
+/**
+ * Lists the deployments and rollbacks of all task types, as the console's time line marks them. It reads the whole retained ledger,
+ * needs no leader, and throws as `replayLedger` does.
+ */
+export async function readDeployments(options: ConnectOptions = {}): Promise<DeploymentHistory> {
+  checkConnect(options, connectNames);
+  const { withChronicle } = await import('./replay-archive.ts');
+  return withChronicle(options, (chronicle) => chronicle.deployments());
 }

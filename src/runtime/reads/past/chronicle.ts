@@ -9,6 +9,7 @@ import type { EventHistoryView, HistoryView } from '../../../wire/views/history.
 import { termViews } from '../views/views.ts';
 import { newestBase, snapshotsWithin, usableSnapshots } from './base-states.ts';
 import { applyShared } from './copies.ts';
+import type { DeploymentHistory } from './deployments.ts';
 import { downtimeOf } from './downtime.ts';
 import { entryOf } from './entry-cache.ts';
 import { Figures, STEP_MS, type Span } from './figures.ts';
@@ -95,6 +96,14 @@ export class Chronicle {
       completeSince: this.#begin?.at ?? null,
       downtime: downtimeOf(state, query),
     };
+  }
+
+  /** Waits until the whole retained ledger has been read. */
+  async deployments(): Promise<DeploymentHistory> {
+    await this.#upToDate();
+    await this.#backlog;
+    const deployments = this.#moments.deployments.all().map(({ index: _, ...each }) => each);
+    return { deployments, completeSince: this.#begin?.at ?? null };
   }
 
   /** Before the summary begins, the state supplies the landmarks. */

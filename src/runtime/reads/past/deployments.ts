@@ -11,6 +11,27 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import { DEPLOYED } from '../../../wire/views/landmarks.ts';
 
+/** A change of the version that runs a task type. */
+export interface Deployment {
+  readonly type: string;
+  readonly version: number;
+  /** Above `version` for a rollback. */
+  readonly previousVersion: number;
+  /** The agent that took the first task with `version`. */
+  readonly agent: string;
+  /** The ledger entry that assigned that task. */
+  readonly sequence: number;
+  /** Ledger time of that entry, in Unix milliseconds. */
+  readonly at: number;
+}
+
+export interface DeploymentHistory {
+  /** Oldest first. */
+  readonly deployments: readonly Deployment[];
+  /** The ledger time before which deployments are no longer known, or null if the whole ledger is retained. */
+  readonly completeSince: number | null;
+}
+
 /** The first assignment of a type to one process. */
 interface FirstTask {
   readonly agent: string;
@@ -47,21 +68,30 @@ export class Deployments {
     for (const [incarnation, first] of processes) if (!kept.has(first)) processes.delete(incarnation);
   }
 
-  /** `index`: of the assignment in its entry. */
-  *all(): Iterable<{ readonly line: LineView; readonly index: number }> {
-    for (const [type, processes] of this.#types) {
-      let before: number | undefined;
-      for (const { agent, version, sequence, index, at } of changesAmong(processes)) {
-        if (before !== undefined) {
-          const text = version > before ? `${type} v${version} deployed` : `${type} back on v${version}`;
-          const detail = `${agent} took its first task with version ${version}; earlier agents had version ${before}`;
-          const about = { kind: 'agent', id: agent } as const;
-          yield { line: { sequence, at, kind: DEPLOYED, tone: 'good', text, detail, about }, index };
-        }
-        before = version;
-      }
-    }
+  /** In the ledger's order. `index`: of the assignment in its entry. */
+  all(): (Deployment & { readonly index: number })[] {
+    return [...this.#types]
+      .flatMap(([type, processes]) =>
+        changesAmong(processes).flatMap(({ joinedAt: _, ...first }, place, changes) => {
+          const previousVersion = changes[place - 1]?.version;
+          return previousVersion === undefined ? [] : { type, previousVersion, ...first };
+        }),
+      )
+      .sort((a, b) => a.sequence - b.sequence || a.index - b.index);
   }
+}
+
+export function deploymentLine({
+  type,
+  version,
+  previousVersion,
+  agent,
+  sequence,
+  at,
+}: Deployment): LineView {
+  const text = version > previousVersion ? `${type} v${version} deployed` : `${type} back on v${version}`;
+  const detail = `${agent} took its first task with version ${version}; earlier agents had version ${previousVersion}`;
+  return { sequence, at, kind: DEPLOYED, tone: 'good', text, detail, about: { kind: 'agent', id: agent } };
 }
 
 /** For each series of processes that joined with the same version: the earliest of their first tasks. */

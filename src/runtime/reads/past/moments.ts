@@ -9,7 +9,7 @@ import type { LineView } from '../../../wire/views/history.ts';
 import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import { bulkLines } from '../events/bulk-lines.ts';
 import { lineOf, namesIn, type Names } from '../events/event-lines.ts';
-import { Deployments } from './deployments.ts';
+import { deploymentLine, Deployments } from './deployments.ts';
 
 export interface Moment {
   line: LineView;
@@ -36,19 +36,19 @@ function isFailure(event: LedgerEvent): event is FailureEvent {
 }
 
 export class Moments {
+  readonly deployments = new Deployments();
   /** By kind, in the order in which they were added. */
   readonly #rows = new Map<string, Moment[]>();
   /** The rows of failures in one minute, by kind and type. */
   #folds = { minute: -1, rows: new Map<string, Moment>() };
   /** Pauses that handlers asked for. They have a separate budget from those of operators. */
   readonly #timedPauses = new Set<string>();
-  readonly #deployments = new Deployments();
 
   /** `state`: after the entry. */
   add(entry: Entry, state: FleetState): void {
     const names = namesIn(() => state);
     entry.events.forEach((event, index) => {
-      if (event.type === 'task.assigned') this.#deployments.add(event, index, state);
+      if (event.type === 'task.assigned') this.deployments.add(event, index, state);
       const isOfTask = event.type.startsWith('task') || event.type.startsWith('attempt');
       if (isOfTask && !isFailure(event)) return;
       const describe = (): Moment => ({
@@ -64,7 +64,9 @@ export class Moments {
 
   /** In no order. */
   all(): Moment[] {
-    const deployments = Array.from(this.#deployments.all(), (each) => ({ ...each, count: 1 }));
+    const deployments = this.deployments
+      .all()
+      .map((each) => ({ line: deploymentLine(each), index: each.index, count: 1 }));
     return [...this.#rows.values(), deployments].flat();
   }
 
