@@ -98,6 +98,10 @@ export function askAboutOneRun({ open, fleet, join, call }: Visitor, night: () =
       ]);
     await click(page.getByRole('button', { name: 'Rows of fetch-rates' }));
     await rowOf(page, 'try 2').getByText('socket hang up').waitFor();
+    const last = await page.getByText(/^Try 3 completed after /).innerText();
+    await rowOf(page, 'try 3')
+      .getByText(last.replace(/.* after /, ''), { exact: true })
+      .waitFor();
     expect(await faultsOn(page)).toEqual([]);
     expect(await command('tries', 'payout-eu')).toMatch(
       /^fetch-rates, try 2: failed.*\n {2}log: asking mirror 2\n {2}error: socket hang up$/m,

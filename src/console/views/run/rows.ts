@@ -24,7 +24,7 @@ export type RowState = 'done' | 'failed' | 'running' | 'waiting' | 'unfinished' 
 export type Subject =
   | { readonly kind: 'run' }
   | { readonly kind: 'step'; readonly step: WorkflowStep; readonly attempt?: number; readonly child?: Child }
-  | { readonly kind: 'try'; readonly step: WorkflowStep }
+  | { readonly kind: 'try'; readonly step: WorkflowStep; readonly try: TaskTry }
   | { readonly kind: 'attempt'; readonly attempt: number }
   | { readonly kind: 'child'; readonly child: Child }
   | { readonly kind: 'message'; readonly message: Workflow['messages'][number] }
@@ -183,11 +183,8 @@ function repeatedTries(
 }
 
 /** A try whose start is not known is a point at its end. */
-function tryBranch(
-  of: Branch,
-  step: WorkflowStep,
-  { number, status, startedAt, endedAt, error }: TaskTry,
-): Branch {
+function tryBranch(of: Branch, step: WorkflowStep, tried: TaskTry): Branch {
+  const { number, status, startedAt, endedAt, error } = tried;
   return {
     key: `${of.key}#${number}`,
     label: `try ${number}`,
@@ -198,7 +195,7 @@ function tryBranch(
     to: startedAt === null ? null : endedAt,
     workFrom: startedAt,
     run: of.run,
-    subject: { kind: 'try', step },
+    subject: { kind: 'try', step, try: tried },
   };
 }
 

@@ -21,6 +21,7 @@ import { rowsOf, type RunRow } from './rows.ts';
 import { originOf, type RunTree } from './run.ts';
 import { RunLoader } from './run-loader.ts';
 import { SendMessage } from './send-message.tsx';
+import { useTryStarts } from './try-starts.ts';
 import { Waterfall } from './waterfall.tsx';
 
 const select = (row: string): void => go({ filter: { ...route.value.filter, row } }, false);
@@ -36,7 +37,8 @@ export function RunPage({ id }: { readonly id: string }) {
   const last = useLast(data);
   const run = data === null && problem !== null ? null : last;
   const now = shownAt.value;
-  const rows = useMemo(() => (run === null ? [] : rowsOf(run, { now, choices })), [run, now, choices]);
+  const recorded = useMemo(() => (run === null ? [] : rowsOf(run, { now, choices })), [run, now, choices]);
+  const rows = useTryStarts(recorded);
   const onFold = useCallback(
     ({ key, foldKey = key, isUnfolded }: RunRow) =>
       setChoices((before) => new Map(before).set(foldKey, isUnfolded !== true)),
