@@ -20,6 +20,8 @@ async function start() {
       });
     },
     tolerant: (_task, { call }) => call('pay', { type: 'pay', maxRetries: 0 }).catch(() => null),
+    sale: (_task, { call, step }) =>
+      call('pay', { type: 'pay', maxRetries: 0 }).catch(() => step('restock', () => null)),
     pay: down,
     flaky: (_task, { step }) =>
       step('pay', ({ attempt }) => (attempt === 1 ? down() : 1), { retries: 1, backoff: { firstMs: 1 } }),
@@ -73,6 +75,29 @@ test('a retry has a dry run, and can repeat only the failed step', async () => {
   expect((await run('retry', id, '--only', 'ship')).stderr).toMatch(/stays done.*refund/);
   await fleet.handle(id).outcome();
   expect(await retry({ only: 'ship', dry_run: true })).toMatchObject({ plan: { repeats: ['ship'] } });
+});
+
+test('the command names what a retry repeats and what has run since, and its answer stays as it was', async () => {
+  const { fleet, run, ended } = await start();
+  const id = await ended('saga');
+  const since = `since the failure, saga ${id} has run refund; a retry does not undo that`;
+  expect((await run('retry', id, '--from', 'charge', '--dry-run')).stderr).toContain(since);
+  expect((await run('retry', id)).stderr).not.toContain('warning');
+  const { stdout, stderr, exitCode } = await run('retry', id, '--from', 'charge', '--json');
+  expect([JSON.parse(stdout), exitCode]).toEqual([{ id }, 0]);
+  expect(
+    stderr
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line).warning),
+  ).toEqual([since, 'these steps can run again: charge, ship, refund']);
+  expect(await fleet.handle(id).result()).toBe(2);
+
+  const sale = await ended('sale');
+  const [child] = (await fleet.tasks({ parent: sale })).tasks;
+  expect((await run('retry', child.id)).stderr).toContain(`sale ${sale} has run restock`);
+  const plain = await (await fleet.submit({ type: 'pay', maxRetries: 0 })).outcome();
+  expect(await run('retry', plain.id)).toMatchObject({ stderr: '', exitCode: 0 });
 });
 
 test("the errors of a step's earlier tries are shown", async () => {

@@ -65,14 +65,18 @@ export function addRetry(program: Command): void {
     'retry',
     'retry one failed task, or all that match a filter',
     async ({ fleet, print, shared }, id, { fresh, from, only, skip, dryRun }) => {
+      const request = { fresh, from, only, skip };
+      const { retryWarnings } = await import('../output/retry-warnings.ts');
+      const warnings = await retryWarnings(fleet, id, request, dryRun === true);
       if (dryRun === true) {
-        const plan = await fleet.planRetry(id, { fresh, from, only, skip });
-        printWarnings(shared.isJson, plan.warnings);
+        const plan = await fleet.planRetry(id, request);
+        printWarnings(shared.isJson, [...plan.warnings, ...warnings]);
         print({ id, ...plan }, () => planText(id, plan));
         return;
       }
       const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
-      await fleet.retry(id, { fresh, from, only, skip, onWarning });
+      await fleet.retry(id, { ...request, onWarning });
+      printWarnings(shared.isJson, warnings);
       print({ id }, () => `task ${id} is queued for retry`);
     },
   )

@@ -14,7 +14,8 @@ import { taskHref, titleOf, shortTitleOf } from '../tasks/task-link.ts';
 import { Repairs } from './repairs.tsx';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow } from './rows.ts';
-import { failedStep, originOf, type RunTree, repairableOf } from './run.ts';
+import { originOf, type RunTree, repairableOf } from './run.ts';
+import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
 
 export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: readonly RunRow[] }) {
   const origin = originOf(run);

@@ -1,16 +1,19 @@
 /** Retries one task. It asks first if that repeats completed work, or if the task or an ancestor has gone on since the failure. */
 import type { RetryPlan } from '../../../domain/tasks/decide-retry.ts';
-import { isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import { namesAndRest } from '../../../lib/name-list.ts';
+import {
+  ranSinceFailure,
+  repeatedSteps,
+  type RetriedRun,
+} from '../../../domain/workflows/retry-consequences.ts';
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import { change, read } from '../../api/request.ts';
-import type { Task, Workflow } from '../../api/shapes.ts';
+import type { Task } from '../../api/shapes.ts';
 import { ask, type Question } from '../../parts/question.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { capitalised } from '../../parts/wording.ts';
 import { shortTitleOf } from '../tasks/task-link.ts';
 import { readPages } from './run-loader.ts';
-import { failedStep } from './run.ts';
+import { sourcesOf } from './run.ts';
 
 export interface Retry {
   readonly request: { readonly from?: string; readonly fresh?: true; readonly skip?: true };
@@ -21,8 +24,6 @@ export interface Retry {
 }
 
 type Point = NonNullable<Question['points']>[number];
-
-const STEPS_NAMED = 12;
 
 export async function retryTask(task: Task, { request, name, detail }: Retry): Promise<void> {
   const id = task.task_id;
@@ -54,11 +55,11 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
   ]);
   const advice = task.retry_advice?.allows === 'any' ? task.retry_advice.text : null;
   const points: Point[] = [];
-  if (since !== null && since.length > 0)
+  if (since !== null && since !== '')
     points.push({
       glyph: 'attention',
       tone: 'warn',
-      text: `Since the failure, ${since.join(', and ')}.`,
+      text: `Since the failure, ${since}.`,
       more: 'A retry does not undo that.',
     });
   if (repeats !== null && repeats !== '') points.push({ glyph: 'again', text: `Can run again: ${repeats}` });
@@ -72,48 +73,20 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
   return points;
 }
 
-/** Empty if it repeats no more than the step that has failed. */
 async function repeatsOf(task: Task, request: Retry['request']): Promise<string> {
   if (Object.keys(request).length === 0) return '';
   const dryRun = { ...request, dry_run: true };
   const { plan } = await change<{ readonly plan: RetryPlan }>('POST', `tasks/${task.task_id}/retry`, dryRun);
-  return plan.repeats.every((step) => step === failedStep(task))
-    ? ''
-    : namesAndRest(plan.repeats, plan.total, STEPS_NAMED);
+  return repeatedSteps(task, plan);
 }
 
-/** For the task and each ancestor that has begun steps since the failure, a phrase such as `order-5 has run refund`. */
-async function ranSince(task: Task): Promise<string[]> {
-  if (task.ended_at === null) return [];
-  const own = task.waiting === undefined ? [] : (await readPages(task.task_id)).saved;
-  const step = failedStep(task);
-  const failure = own.findLast(
-    (each) => (each.kind === recordKinds.failure ? each.step : each.name) === step,
+async function ranSince(task: Task): Promise<string> {
+  return ranSinceFailure(await withSteps(task), async (id) =>
+    withSteps(await read<Task>(`tasks/${id}`, { previews: true })),
   );
-  const isStored = task.attempts.at(-1)?.blame?.is_stored === true;
-  const phrases = isStored
-    ? phraseOf(
-        task,
-        own.filter((each) => each !== failure),
-        failure?.ended_at ?? Infinity,
-      )
-    : [];
-  for (let id = task.parent; id !== undefined;) {
-    const [ancestor, { saved }] = await Promise.all([
-      read<Task>(`tasks/${id}`, { previews: true }),
-      readPages(id),
-    ]);
-    phrases.push(...phraseOf(ancestor, saved, task.ended_at));
-    id = ancestor.parent;
-  }
-  return phrases;
 }
 
-function phraseOf(task: Task, saved: Workflow['saved'], since: number): string[] {
-  const names = saved
-    .filter(({ kind, at, started_at: startedAt = at }) => isStepKind(kind) && startedAt >= since)
-    .map(({ name }) => name);
-  return names.length === 0
-    ? []
-    : [`${shortTitleOf(task)} has run ${namesAndRest(names, names.length, STEPS_NAMED)}`];
+async function withSteps(task: Task): Promise<RetriedRun> {
+  const saved = task.waiting === undefined ? [] : (await readPages(task.task_id)).saved;
+  return { ...sourcesOf(task, saved), title: shortTitleOf(task), parent: task.parent };
 }

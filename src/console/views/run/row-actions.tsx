@@ -8,9 +8,9 @@ import { go } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { isRepairable } from './repairs.tsx';
 import type { RunRow } from './rows.ts';
-import { failedStep } from './run.ts';
 import { retryTask } from './retrying.tsx';
 import { shortTitleOf } from '../tasks/task-link.ts';
+import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
 
 interface Props {
   readonly row: RunRow;

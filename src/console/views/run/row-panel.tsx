@@ -16,8 +16,9 @@ import { taskHref, titleOf } from '../tasks/task-link.ts';
 import { Values } from '../tasks/task-panel.tsx';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow, Subject } from './rows.ts';
-import { failedStep, type Child, startedBy } from './run.ts';
+import { type Child, startedBy } from './run.ts';
 import { RowIcon } from './waterfall.tsx';
+import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
 
 type Fact = readonly [string, ComponentChildren];
 

@@ -3,6 +3,7 @@ import { stepsOf, type WorkflowStep } from '../../../domain/workflows/workflow-o
 import type { InstanceHistory, Task, Workflow } from '../../api/shapes.ts';
 import { given } from '../../../domain/base/fields.ts';
 import { isRecordId } from '../../../lib/parse/id.ts';
+import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
 
 export interface RunTree {
   readonly task: Task;
@@ -41,11 +42,6 @@ export function sourcesOf(task: Task, records: Workflow['saved']) {
 export function stepsIn({ task, workflow }: Pick<RunTree, 'task' | 'workflow'>, now: number): WorkflowStep[] {
   const sources = sourcesOf(task, workflow.saved);
   return stepsOf(sources.saved, sources, now);
-}
-
-/** The step that a failed task failed in. */
-export function failedStep({ status, attempts }: Task): string | undefined {
-  return status === 'failed' ? attempts.at(-1)?.blame?.step : undefined;
 }
 
 /** The descendant in which a failure began, as far as the run is loaded. */
