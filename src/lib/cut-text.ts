@@ -11,6 +11,12 @@ export function firstCharacters(text: string, max: number): string {
   return detached(wellFormed(text.slice(0, endOf(text, max))));
 }
 
+/** A lone surrogate survives in JSON text but is lost in UTF-8, so readers would disagree. */
+export function hasLoneSurrogate(text: string): boolean {
+  // Node 20 has this method of ES2024. It is several times faster than a regular expression.
+  return !(text as string & { isWellFormed(): boolean }).isWellFormed();
+}
+
 /** Replaces each lone surrogate with U+FFFD. */
 export function wellFormed(text: string): string {
   return text.replaceAll(/\p{Surrogate}/gu, '\ufffd');

@@ -76,12 +76,13 @@ test.each([
 
 test('a machine tags its instance', async () => {
   const { fleet, found, pass } = await stage();
-  const instance = await fleet.submit(cartType, undefined);
+  const instance = await fleet.submit(cartType, undefined, { name: 'one' });
   await pass(SECOND);
   expect(await found('i-1')).toEqual([]);
   await instance.send({ type: 'bill', invoice: 'i-1' });
   await pass(SECOND);
   expect(await found('i-1')).toEqual(['cart']);
+  expect((await fleet.named(cartType, 'one').snapshot()).hasTag('i-1')).toBe(false);
 
   const live = createActor(cart).start();
   live.send({ type: 'bill', invoice: 'i-2' });
@@ -137,4 +138,18 @@ test('in format 4 no tag is dropped silently, and `tag` fails no task', async ()
   expect(warnings).toContainEqual(expect.stringContaining('tags need ledger format 5'));
   const starter = await fleet.submit({ type: 'starter', maxRetries: 0 });
   expect((await starter.outcome()).error?.message).toContain('tags needs ledger format 5');
+});
+
+test('a run without tags stores nothing for them', async () => {
+  const { fleet, state, pass } = await valueFleet({
+    tasks: { bare: (_, { receive }) => receive('go') },
+    settings: { coldAfterMs: SECOND, warmBytes: 1 },
+  });
+  const { id } = await fleet.submit({ type: 'bare', payload: 'x'.repeat(3_000) });
+  await pass(5 * SECOND);
+  state.tasks.compress();
+  const restored = throughPages(state).tasks;
+  expect(restored.isCompressed(id)).toBe(true);
+  expect(restored.head(id)).not.toHaveProperty('tags');
+  expect(JSON.stringify(state.tasks.peek(id))).not.toMatch(/tags"/i);
 });

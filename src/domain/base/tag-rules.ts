@@ -1,4 +1,5 @@
 /** The syntax and the limits of tags. It imports nothing of the state, so the table of task options can use it. */
+import { hasLoneSurrogate } from '../../lib/cut-text.ts';
 
 /** The tags that a task was submitted with, and those that its code has added. */
 export const OWN_TAGS_MAX = 10;
@@ -13,10 +14,9 @@ export const TAG_PATTERN = String.raw`^[^\s${CONTROLS}](?:[^${CONTROLS}]*[^\s${C
 export const TAG_RULE = `text of 1 to ${TAG_LENGTH_MAX} characters, without control characters or a space at either end`;
 
 const tag = new RegExp(TAG_PATTERN);
-const loneSurrogate = /\p{Cs}/u;
 
 export function isTag(text: unknown): text is string {
   return (
-    typeof text === 'string' && text.length <= TAG_LENGTH_MAX && tag.test(text) && !loneSurrogate.test(text)
+    typeof text === 'string' && text.length <= TAG_LENGTH_MAX && tag.test(text) && !hasLoneSurrogate(text)
   );
 }

@@ -1,7 +1,8 @@
 /** A worker thread that starts with its first call, and ends when it has been idle. One that has failed is started again by the next call. */
 import { Worker } from 'node:worker_threads';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Clock } from '../../ports.ts';
+import { Timeout } from '../../runtime/reads/index.ts';
 import { PortCalls } from './port-calls.ts';
 
 interface Options {
@@ -24,10 +25,11 @@ interface Running<Remote> {
 export class OnDemandThread<Remote> {
   readonly #options: Options;
   #running: Running<Remote> | null = null;
-  #idle: TimerHandle | null = null;
+  readonly #idle: Timeout;
 
   constructor(options: Options) {
     this.#options = options;
+    this.#idle = new Timeout(options.clock);
   }
 
   /** Number of pending calls. */
@@ -51,25 +53,19 @@ export class OnDemandThread<Remote> {
 
   async close(): Promise<void> {
     await this.#running?.worker.terminate();
-    this.#clearTimer();
-  }
-
-  #clearTimer(): void {
-    if (this.#idle !== null) this.#options.clock.clearTimeout(this.#idle);
-    this.#idle = null;
+    this.#idle.clear();
   }
 
   /** Restarts the idle timer that ends the worker. */
   #endWhenIdle(): void {
-    this.#clearTimer();
+    this.#idle.clear();
     const running = this.#running;
     if (running === null) return;
-    this.#idle = this.#options.clock.setTimeout(() => {
-      this.#idle = null;
+    this.#idle.set(this.#options.idleMs, () => {
       if (running !== this.#running || running.calls.waiting > 0) return;
       this.#running = null;
       void running.worker.terminate();
-    }, this.#options.idleMs);
+    });
   }
 
   #start(): Running<Remote> {

@@ -4,11 +4,13 @@
  * `docs/reference/values.md` lists the conversions.
  */
 import { convertInstance, fieldNameOf } from '../../compat/values.ts';
-import { truncated } from '../../lib/cut-text.ts';
+import { hasLoneSurrogate, truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
 import { EncodedValue } from './encoded-value.ts';
+
+export { hasLoneSurrogate };
 
 /** Maximum nesting of a user's value. */
 export const VALUE_DEPTH_MAX = 32;
@@ -231,12 +233,6 @@ class Copy {
     const path = (field === undefined ? this.#path : [field, ...this.#path]).map(String).join('.');
     return path === '' ? 'message' : truncated(path, FIELD_LENGTH_MAX);
   }
-}
-
-/** A lone surrogate survives in JSON text but is lost in UTF-8, so readers would disagree. */
-export function hasLoneSurrogate(text: string): boolean {
-  // Node 20 has this method of ES2024. It is several times faster than a regular expression.
-  return !(text as string & { isWellFormed(): boolean }).isWellFormed();
 }
 
 /** A typed array becomes the list of its elements. A DataView or buffer becomes the list of its bytes. */
