@@ -35,6 +35,11 @@ const tasks: Handlers = {
     throw new Error(`declined ${MARKER}`);
   },
   echo: () => MARKER,
+  saga: (_, { step }) =>
+    step(MARKER, () => Promise.reject(new Error('down'))).catch(async (error: unknown) => {
+      await step('refund', () => null);
+      throw error;
+    }),
 };
 const start = withSites();
 
@@ -163,6 +168,25 @@ test('a token that may also read gets the whole task from a write', async () => 
   const submit = (scopes: Scope[]) => started.site.call(`${root}/tasks`, { json, headers: bearer(scopes) });
   expect((await submit(everything)).text).toContain(MARKER);
   expect(Object.keys((await submit(['operate'])).body).toSorted()).toEqual(['as_of', 'status', 'task_id']);
+});
+
+test('a refusal shows neither the steps nor the name of a task to a token that may not read', async () => {
+  const { site, fleet } = (await common()).result;
+  const { id } = await (await fleet.submit({ type: 'saga', name: MARKER })).outcome();
+  for (const json of [{}, { from: 'unknown' }, { only: 'unknown' }, { dry_run: true }]) {
+    const retry = (scopes: Scope[]) =>
+      site.call(`${root}/tasks/${id}/retry`, { json, headers: bearer(scopes) });
+    const [whole, reduced] = [await retry(everything), await retry(['operate'])];
+    expect(whole.text).toContain(MARKER);
+    expect(shown(reduced)).not.toContain(MARKER);
+    expect([reduced.status, reduced.body['code']]).toEqual([whole.status, whole.body['code']]);
+  }
+  const sent = await site.call(`${root}/tasks/${id}/messages`, {
+    json: { message: 1 },
+    headers: bearer(['operate']),
+  });
+  expect(sent.status).toBe(409);
+  expect(shown(sent)).not.toContain(MARKER);
 });
 
 test.each(['cancel', 'retry'])(

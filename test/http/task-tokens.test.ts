@@ -273,6 +273,19 @@ test('logs, errors, the payload, children and the parent stay hidden', async () 
   expect(await call(token, `/${task.id}?at=1`)).toMatchObject(problemLike(403, 'FORBIDDEN'));
 });
 
+test("a name's token reads the output of an earlier holder until that is deleted", async () => {
+  const { fleet, own, mint, stream, caughtUp } = await start();
+  const holder = { type: 'child', name: own.name };
+  const { id } = await (await fleet.submit({ ...holder, maxRetries: 0 })).outcome();
+  await fleet.submit({ ...holder, replaces: true, delayMs: 3_600_000 });
+  await caughtUp();
+  const token = await mint(holder);
+  expect(await (await stream(token, `/${id}/output`)).text()).toContain(SECRET);
+  await fleet.delete(id);
+  await caughtUp();
+  expect((await stream(token, `/${id}/output`)).status).toBe(403);
+});
+
 test('the output of descendants is a grant, which includes neither their logs nor their state', async () => {
   const { fleet, mint, call, stream, caughtUp } = await start();
   const task = await fleet.submit({ type: 'parent', maxRetries: 0 });

@@ -13,7 +13,7 @@ import {
   type Login,
   type Role,
 } from '../support/permitted-server.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 const fleet = 'roles';
 const users: Record<Role, string[]> = {
@@ -116,6 +116,15 @@ test.each([
   expect((await get(`${path}?at=${sequence}`)).text).toContain(answer);
   expect(await verifyLedger(as('olga'))).toMatchObject({ ok: true });
   expect(server.refused()).toEqual([]);
+});
+
+test('the role person reads stored output', async () => {
+  const { server, as, id } = await start(false);
+  const person = await connect({ ...server.login('grace'), inboxPrefix: as('grace').inboxPrefix });
+  onTestFinished(() => person.close());
+  const query = JSON.stringify({ id, outputAfter: { attempt: 1, number: 0 } });
+  const reply = await person.request(`conclave.${fleet}.api.workflow`, query, { timeout: PATIENCE_MS });
+  expect(reply.string()).toContain('thinking');
 });
 
 test('with the role of 0.4.0, an HTTP server and `doctor` name the subject that a cold task needs', async () => {

@@ -38,5 +38,6 @@ export function noNamedTask(type: string, name: string): string {
 
 /** Why a failed task's name cannot be used, and the remedies. */
 export function failedHolderText({ spec }: Task): string {
-  return `task ${spec.id} has failed and keeps the name ${spec.options?.name ?? ''}: retry it, or submit a task with that name and replaces`;
+  // A sender that addresses the task by its id may not be allowed to read the name.
+  return `task ${spec.id} has failed and keeps its name: retry it, or submit a task with that name and replaces`;
 }

@@ -20,7 +20,7 @@ import { exactly, examples, shapes } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
 import { explainOlderDelete } from '../../compat/older-leader.ts';
-import { ConclaveError } from '../../domain/base/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { whenOf } from '../schemas/moment-query.ts';
 import { refusingDryRun } from '../requests/stray-dry-run.ts';
 
@@ -283,15 +283,31 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
         skip: asked.skip,
         dryRun: asked.dry_run,
       });
-      const { warnings, plan } = await writes.write({ request, reply }, 'retry', {
-        id,
-        ...how,
-        key: freshKey(),
-      });
+      const { warnings, plan } = await writes
+        .write({ request, reply }, 'retry', {
+          id,
+          ...how,
+          key: freshKey(),
+        })
+        .catch((error: unknown) => {
+          throw request.identity?.scopes.includes('read') === false ? withoutStepNames(error) : error;
+        });
       const task = shapes.task.outward((await latestTask(queries, id)) ?? { id });
       return reads.answer(reply, { ...task, ...given({ warnings, plan }) });
     },
   );
+}
+
+/** The leader explains why it refuses a retry with the names of steps. The code and the field stay. */
+function withoutStepNames(error: unknown): unknown {
+  if (!(error instanceof ConclaveError)) return error;
+  const hint = 'a token that also has the scope read is told why';
+  if (error.code === 'CONFLICT')
+    return new ConclaveError('CONFLICT', `the task cannot be retried in this way; ${hint}`);
+  const wrong = error.fields.find(({ field }) => field === 'from' || field === 'only');
+  return wrong === undefined
+    ? error
+    : invalidField(wrong.field, `does not fit the task or the other options; ${hint}`);
 }
 
 function latestTask(queries: Backend['queries'], id: string): Promise<TaskView | null> {
