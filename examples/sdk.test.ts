@@ -414,6 +414,18 @@ test('fleet.send', async () => {
   expect(await fleet.send(id, { type: 'hint' }, { idempotencyKey: 'hint-7' })).toEqual(first);
 });
 
+test('fleet.request', async () => {
+  const greeter = defineTask('greeter');
+  const handler = greeter.handle(async (_, { accept }) => {
+    const { message, reply } = await accept('name', { schema: z.string() });
+    await reply(`hello, ${message}`);
+  });
+  const host = await joinFleet({ id: 'host', tasks: [handler] });
+  const { id } = await fleet.submit(greeter);
+  expect(await fleet.request(id, 'Grace', { timeoutMs: 5_000 })).toBe('hello, Grace');
+  await host.leave();
+});
+
 test('fleet.named', async () => {
   const nightly = fleet.named(scan, 'nightly');
   const { isStarted } = await nightly.send({ type: 'hint' }, { orStart: { path: '/etc' } });

@@ -28,10 +28,11 @@ const sources = [
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/tasks/task-type.ts',
-  ...['define', 'event-time', 'tag-task', 'actors', 'instance', 'wait-limit', 'chart'].map(
+  ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
   ),
   'src/sdk/options/options.ts',
+  'src/sdk/requests/wait-limit.ts',
   'src/sdk/fleet/proposal.ts',
   'src/sdk/fleet/bulk.ts',
   'src/sdk/options/page.ts',
@@ -84,6 +85,8 @@ const machineFunctions = [
   'named',
   'eventTime',
   'tagTask',
+  'reply',
+  'reject',
   'fromSnapshot',
 ];
 
@@ -96,6 +99,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of defineMachine', '', 'MachineOptions'],
   ['Argument of migrate', '', 'OldInstance'],
   ['Snapshot of an instance', '', 'InstanceSnapshot', 'MachineInstanceSnapshot'],
+  ['Result of a request to an instance', 'A snapshot, and:', 'RequestSnapshot'],
   ['Observer of an instance', '`subscribe` takes this, or only the function `next`.', 'InstanceObserver'],
   ['Options of waitFor', '`request` takes these, and the options of `send`.', 'WaitForOptions'],
   ['Result of check', '', 'CheckReport'],
@@ -106,8 +110,9 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'AttemptContext',
     'Tagging',
     'StepFunctions',
+    'RequestFunctions',
   ],
-  ['Options of receive', '', 'ReceiveOptions'],
+  ['Options of receive', '`accept` takes these too.', 'ReceiveOptions'],
   [
     'Options of durable',
     'From `conclave/ai`; see [the AI SDK in a workflow](../guides/ai-sdk.md).',
@@ -220,10 +225,11 @@ export function sdkReference(): string {
     ...[
       ...new Map(['MachineInstance', 'InstanceHandle'].flatMap((each) => membersOf(named(each), isMethod))),
     ].map(([name, node]) => `#### instance.${name}\n\n${wordsOf(node, name)}`),
-    ...membersOf(named('MachineInstanceSnapshot'), isMethod).map(
-      ([name, node]) => `#### snapshot.${name}\n\n${wordsOf(node, name)}`,
-    ),
   ];
+  const methodsOf = (name: string, as: string): string[] =>
+    membersOf(named(name), isMethod).map(
+      ([method, node]) => `#### ${as}.${method}\n\n${wordsOf(node, method)}`,
+    );
   const objects = given.map(([heading, about, ...names]) => {
     const fields = names.flatMap((name) => membersOf(named(name), isField));
     return `### ${heading}\n\n${about}\n\n${table(fields, names[0] ?? '')}`;
@@ -231,8 +237,12 @@ export function sdkReference(): string {
   if (missing.length > 0) throw new Error(missing.join('\n'));
   return [
     ...calls,
+    '### Accepted requests',
+    '`accept` returns [a request](../guides/workflows.md#requests), whose `message` is what the caller has sent.',
+    ...methodsOf('AcceptedRequest', 'request'),
     '### Statecharts',
     ...machines,
+    ...methodsOf('MachineInstanceSnapshot', 'snapshot'),
     '### Servers and ledger tools',
     ...servers,
     ...objects,

@@ -106,6 +106,7 @@ export type {
   TaskOutcome,
   TaskPage,
   UnfinishedTask,
+  TaskRequestOptions,
 } from './sdk/tasks/task.ts';
 export {
   defineTask,
@@ -114,7 +115,14 @@ export {
   type TaskTypeOptions,
   type TypedTask,
 } from './sdk/tasks/task-type.ts';
-export type { NamedHandle, NamedSendOptions, Workflow, WorkflowOptions } from './sdk/tasks/named.ts';
+export type {
+  NamedHandle,
+  NamedRequestOptions,
+  NamedSendOptions,
+  NamedTask,
+  Workflow,
+  WorkflowOptions,
+} from './sdk/tasks/named.ts';
 export type { StandardSchema } from './sdk/tasks/standard-schema.ts';
 export type { EventKind, EventPattern } from './wire/views/event-kinds.ts';
 export type { EventPlace } from './sdk/requests/event-subscription.ts';
@@ -132,6 +140,7 @@ export { RetryLater, type RetryLaterOptions } from './runtime/agent/attempts/ret
 export type { RetryPlan } from './domain/tasks/decide-retry.ts';
 export { ChildFailed } from './sdk/steps/errors/child-failed.ts';
 export { Cancelled } from './sdk/steps/errors/cancelled.ts';
+export { Unanswered } from './sdk/steps/errors/unanswered.ts';
 export type { Continuation } from './sdk/steps/continuation.ts';
 export type {
   AskResult,
@@ -144,6 +153,8 @@ export type {
   TryInfo,
   WaitOptions,
   WorkflowFunctions,
+  AcceptedRequest,
+  RequestFunctions,
 } from './sdk/steps/steps.ts';
 export type { Stored } from './sdk/steps/stored.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';

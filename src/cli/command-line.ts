@@ -74,6 +74,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   retryMany: { omitted: '`retry` takes a filter' },
   outcomes: { omitted: '`task` shows an outcome' },
   outcomeWaits: { omitted: '`submit --wait` uses it' },
+  answerWaits: { omitted: 'only the SDK makes requests that have answers' },
   instanceWaits: { omitted: '`send` and `snapshot` use it' },
   send: ['Tasks:', addSend],
   workflow: ['Tasks:', addTries],

@@ -57,6 +57,11 @@ export function explainOlderPoll(error: unknown): unknown {
     : error;
 }
 
+/** A leader before 0.5.0 rejects `ticket` in `send`, and stores nothing. */
+export function explainOlderRequest(error: unknown): unknown {
+  return rejects(error, 'ticket') ? needsUpgrade('a request with an answer', error) : error;
+}
+
 /** Whether the error is the reply of a leader before 0.5.0 to a request of a wait session. */
 export function lacksWaitSessions({ code, fields }: ConclaveError): boolean {
   return code === 'INVALID' && fields.some(({ field }) => field === 'session');

@@ -10,6 +10,7 @@ import type { ErrorClass } from '../sdk/steps/steps.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { ActorError } from './actors.ts';
 import { Sources, tablesOf, type MachineTables } from './sources.ts';
+import { givesAnswers } from './answers.ts';
 
 /** An instance as an earlier version stored it. */
 export interface OldInstance {
@@ -78,6 +79,8 @@ export interface CompiledChart extends ChartSettings, MachineTables {
   readonly microstepsMax: number;
   /** The paths of its active states always fit into a report. */
   readonly areStatesReported: boolean;
+  /** Its actions include `reply` or `reject`. */
+  readonly givesAnswers: boolean;
 }
 
 /** About a tenth of a second, for which the agent does nothing else. XState's own default is no limit. */
@@ -98,6 +101,7 @@ export function chartOf(machine: AnyStateMachine, settings: ChartSettings): Comp
       activeLeavesMax(machine.root) <= STATES_MAX &&
       [...tables.paths.keys()].every(({ length }) => length <= NAME_LENGTH_MAX),
     errors: [...settings.errors, ActorError, Cancelled],
+    givesAnswers: givesAnswers(machine),
     sources,
     microstepsMax: Number.isFinite(maxIterations) ? maxIterations + 1 : MICROSTEPS_MAX,
   };

@@ -33,6 +33,9 @@ import { Agenda, type NextInput } from './agenda.ts';
 import { catchUpOf, isFallingBehind } from './catch-up.ts';
 import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
 import { startOf } from './start.ts';
+import { answerAmong } from './answers.ts';
+import { isAboutToForget, withIgnored, type IgnoredRuns } from './ignored.ts';
+import { rejection } from '../sdk/steps/errors/stored-error.ts';
 
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;
@@ -109,6 +112,7 @@ class Batch implements StepSite {
   /** The latest dropped messages, and how many of them this attempt has dropped. */
   #dropped: readonly DroppedEvent[] = [];
   #dropCount = 0;
+  #ignored: IgnoredRuns = [];
 
   constructor(chart: CompiledChart, attempt: InstanceAttempt) {
     this.#chart = chart;
@@ -168,6 +172,7 @@ class Batch implements StepSite {
     const steps = this.#steps;
     let stored = this.#stored;
     this.#dropped = stored?.dropped ?? [];
+    this.#ignored = stored?.ignored ?? [];
     this.#isCleaningUp = stored?.isCleaningUp === true;
     if (stored?.version === this.#chart.version) checkKnown(this.#chart, stored);
     else stored = this.#add(this.#begun(stored, await this.#begin(stored)));
@@ -210,6 +215,7 @@ class Batch implements StepSite {
     const more = given({
       isCleaningUp: this.#isCleaningUp || undefined,
       startedAt: this.#agenda.startedAt,
+      ignored: this.#ignored.length === 0 ? undefined : this.#ignored,
       catchUp: catchUpOf(this.#stored?.catchUp, readable, this.#attempt.durable.at),
     });
     const stored: StoredMachine = Object.keys(more).length === 0 ? readable : { ...readable, ...more };
@@ -258,7 +264,7 @@ class Batch implements StepSite {
 
   /** Returns when there will be more to take, or `cut` if the batch has ended before that. */
   async #takeAll(first: StoredMachine): Promise<number | undefined | 'cut'> {
-    const { changesBytesMax } = this.#attempt.durable;
+    const { changesBytesMax, messages } = this.#attempt.durable;
     let [stateSize, effectsSize, movesSize] = [0, 0, 0];
     for (let stored = first; stored.snapshot.status === 'active';) {
       const planned = this.#agenda.next(stored);
@@ -275,6 +281,7 @@ class Batch implements StepSite {
         movesSize += sizeOf(previous.moves ?? null);
         if (movesSize > BATCH_MOVES_SHARE * changesBytesMax) return 'cut';
         if (this.#dropCount >= DROPS_KEPT) return 'cut';
+        if (isAboutToForget(this.#ignored, messages[0]?.number ?? Infinity)) return 'cut';
       }
       this.suspect = 'message' in next ? next.message.number : undefined;
       this.time = next.time;
@@ -330,9 +337,12 @@ class Batch implements StepSite {
         isIgnored: true,
         error: reason,
       } as const;
-      return this.#moved(stored, { stored, effects: [] }, cause);
+      const answer = message.isRequest === true && { answer: rejection(message.number, error) };
+      return this.#moved(stored, { stored, effects: [], ...answer }, cause);
     }
-    return this.#take(stored, takeEvent(event), message);
+    const step = await this.#take(stored, takeEvent(event), message);
+    const answer = answerAmong(step.effects, message.number, this.#chart.givesAnswers);
+    return answer === undefined || message.isRequest !== true ? step : { answer, ...step };
   }
 
   /** Every step starts from the stored form, so the result cannot depend on how events were batched. */
@@ -346,6 +356,9 @@ class Batch implements StepSite {
     await input.run(tree);
     const step = await save(tree, stored.moves);
     const isIgnored = !tree.isHandled || undefined;
+    // Only an event from outside has no kind.
+    if (isIgnored && input.kind === undefined && number !== undefined)
+      this.#ignored = withIgnored(this.#ignored, number);
     return this.#moved(stored, step, Object.assign(given({ message: number, isIgnored }), input, { at }));
   }
 
@@ -378,8 +391,9 @@ class Batch implements StepSite {
 
 function mayBeRefused(steps: readonly MachineTransition[]): boolean {
   return (
-    steps.some(({ effects }) => effects.some(({ kind }) => kind !== 'cancel' && kind !== 'emit')) ||
-    steps.some((step) => stepSizeOf(step) > SAFE_STATE_MAX)
+    steps.some(({ effects }) =>
+      effects.some(({ kind }) => kind !== 'cancel' && kind !== 'emit' && kind !== 'answer'),
+    ) || steps.some((step) => stepSizeOf(step) > SAFE_STATE_MAX)
   );
 }
 

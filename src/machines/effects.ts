@@ -13,6 +13,7 @@ import {
   type Serialized,
   type StoredMachine,
 } from './stored.ts';
+import type { GivenAnswer } from '../domain/answers/answers-model.ts';
 
 type ItemOf<Field extends keyof Changes> =
   NonNullable<Changes[Field]> extends readonly (infer Item)[] ? Item : never;
@@ -23,6 +24,7 @@ export type StepEffect =
   | { readonly kind: 'send'; readonly send: ItemOf<'sends'> }
   /** `isGraceful`: the leader can let the child start and take its messages first. */
   | { readonly kind: 'cancel'; readonly key: string; readonly isGraceful?: boolean }
+  | { readonly kind: 'answer'; readonly answer: Omit<GivenAnswer<unknown>, 'number'> }
   | { readonly kind: 'tag'; readonly tags: readonly string[] }
   | { readonly kind: 'emit'; readonly event: AnyEventObject };
 
@@ -52,6 +54,8 @@ export interface MachineTransition {
   readonly effects: readonly StepEffect[];
   /** Number of the message that it read. */
   readonly read?: number;
+  /** The answer to that message, if it is a request. */
+  readonly answer?: GivenAnswer<unknown>;
   /** The machine's output, if it is done. */
   readonly output?: unknown;
   /** What it adds to the instance's history. */
@@ -66,7 +70,9 @@ export function changesOf(steps: readonly MachineTransition[]): Changes {
   const read: number[] = [];
   const effects: StepEffect[] = [];
   const moves: InstanceMove[] = [];
+  const answers: GivenAnswer<unknown>[] = [];
   for (const step of steps) {
+    if (step.answer !== undefined) answers.push(step.answer);
     for (const move of step.moves ?? []) moves.push(move);
     if (step.read !== undefined) read.push(step.read);
     for (const effect of step.effects) effects.push(effect);
@@ -88,6 +94,7 @@ export function changesOf(steps: readonly MachineTransition[]): Changes {
         : truncated(`in state ${states.join(', ')}`, NOTE_LENGTH_MAX - 1),
     ...(read.length === 0 ? {} : { read }),
     ...(moves.length === 0 ? {} : { moves }),
+    ...(answers.length === 0 ? {} : { answers }),
     ...(effects.length === 0 ? {} : requestsOf(effects)),
   };
 }

@@ -3,6 +3,7 @@ export type { StateOf } from '../lib/state-paths.ts';
 export { ActorError, fromTask, fromVote, named, type FleetActor, type VoteOutput } from './actors.ts';
 export type { ActorOptions, Migrate, OldInstance } from './chart.ts';
 export { eventTime } from './event-time.ts';
+export { reject, reply } from './answers.ts';
 export { tagTask } from './tag-task.ts';
 export { defineMachine, fromSnapshot, type MachineOptions, type MachineType } from './define.ts';
 export type {
@@ -13,6 +14,7 @@ export type {
   MachineInstance,
   MachineInstanceSnapshot,
   RequestOptions,
+  RequestSnapshot,
 } from './instance.ts';
 export type { HistoryEntry, InstanceHistory } from '../wire/messages/instance-history.ts';
-export type { WaitForOptions } from './wait-limit.ts';
+export type { WaitForOptions } from '../sdk/requests/wait-limit.ts';

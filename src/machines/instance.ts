@@ -14,11 +14,10 @@ import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
 import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
-import { sendByName, sendChecks } from '../sdk/fleet/named.ts';
+import { requestChecks, sendByName } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { followSnapshots, readHistory, untilTaken, type Followed } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
-import { atCall } from '../sdk/requests/stack.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt } from '../sdk/tasks/task.ts';
@@ -31,10 +30,14 @@ import { restoredSnapshot } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';
 import { isStateValue, MACHINE, statePaths, tagsOf, type StoredMachine } from './stored.ts';
-import { waitChecks, withinLimit, type WaitForOptions } from './wait-limit.ts';
+import { waitChecks, type WaitForOptions } from '../sdk/requests/wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
 import { marksOf, withMarks } from './sent-values.ts';
+import { limitedWait } from '../sdk/fleet/request.ts';
+import { replyIn } from '../sdk/steps/errors/reply-in.ts';
+import { isIgnoredIn } from './ignored.ts';
+import type { StoredRequest } from '../sdk/requests/answers.ts';
 
 /** An instance as the ledger has it. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -68,6 +71,19 @@ export interface MachineInstanceSnapshot<
   hasTag(tag: TagsFrom<Machine>): boolean;
   /** Whether the event would take a transition, by this client's guards. False if it has ended, or this client's code lacks its state. */
   can(event: EventFromLogic<Machine>): boolean;
+}
+
+/** What `request` resolves with. The snapshot may include later events, but these two fields concern only the event of the request. */
+export interface RequestSnapshot<
+  Machine extends AnyStateMachine = AnyStateMachine,
+> extends MachineInstanceSnapshot<Machine> {
+  /**
+   * The event has caused no transition. Like the methods, this is not enumerable. It is undefined if the snapshot comes so late, as after
+   * a repeated `idempotencyKey`, that the instance has ignored 16 further runs of events.
+   */
+  readonly isIgnored?: boolean | undefined;
+  /** What the action `reply` gave for the event, or null. Absent if the machine has neither `reply` nor `reject` among its actions. */
+  readonly answer?: unknown;
 }
 
 export interface RequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
@@ -129,9 +145,10 @@ export interface InstanceHandle<
   snapshot(): Promise<MachineInstanceSnapshot<Machine>>;
   /**
    * Sends an event, and resolves with the first stored snapshot that includes it. Throws like `send`; `ALREADY_ENDED` if the instance
-   * fails or ends without taking the event; and `INVALID` if its agent drops the event. A timeout or abort does not withdraw the event.
+   * fails or ends without taking the event; `INVALID` if its agent drops the event; and what the action `reject` gives.
+   * A timeout or abort does not withdraw the event.
    */
-  request(event: Event, options?: RequestOptions<Input>): Promise<MachineInstanceSnapshot<Machine>>;
+  request(event: Event, options?: RequestOptions<Input>): Promise<RequestSnapshot<Machine>>;
   /**
    * Gives the current snapshot, and then each stored one in order, until the instance has completed or was cancelled. If no task has
    * the name yet, it waits for one. After an election or a long outage it continues with the latest snapshot.
@@ -165,15 +182,21 @@ export function instanceOf(
   const members: Omit<InstanceHandle, Exclude<keyof NamedHandle, 'send'>> = {
     send: (event, options) => withChecked(event, (checked) => handle.send(checked, options)),
     request: async (event, options = {}) => {
-      checkNames<RequestOptions>(options, { ...sendChecks, ...waitChecks });
+      checkNames<RequestOptions>(options, requestChecks);
       const { timeoutMs, signal, ...sending } = options;
       const send = (): Promise<Followed> =>
         withChecked(event, (message) =>
           sendByName(session, definition, { type, name, message }, sending, (each) =>
-            session.sends.followed(each),
+            chart.givesAnswers
+              ? session.sends.request({ isFollowed: true, ...each })
+              : session.sends.followed(each),
           ),
         );
-      return snapshotOf(chart, await request(session, `${type} ${name}`, send, { timeoutMs, signal }));
+      const text = (timeout: string): string =>
+        `${type} ${name} did not take the event within ${timeout}; it is not withdrawn, and may be taken later`;
+      return await limitedWait(session, { timeoutMs, signal }, text, (stop) =>
+        send().then((receipt) => outcomeOfRequest(chart, session, receipt, stop)),
+      );
     },
     subscribe: (listener) => subscribe(chart, handle, session, observerOf(listener)),
     history: async (options = {}) => {
@@ -216,20 +239,21 @@ export function instanceOf(
   return Object.assign({}, handle, members);
 }
 
-async function request(
-  session: FleetSession,
-  title: string,
-  send: () => Promise<Followed>,
-  options: WaitForOptions,
-): Promise<InstanceRecord> {
-  const text = (timeout: string): string =>
-    `${title} did not take the event within ${timeout}; it is not withdrawn, and may be taken later`;
-  const taken = (signal?: AbortSignal): Promise<InstanceRecord> =>
-    send().then((receipt) => untilTaken(session.instances, receipt, signal));
+/** Waits for the snapshot that includes the event, and for its answer if one was asked for. */
+async function outcomeOfRequest(
+  chart: CompiledChart,
+  { instances, answers }: FleetSession,
+  receipt: Followed | (Followed & StoredRequest),
+  signal: AbortSignal | undefined,
+): Promise<RequestSnapshot> {
   try {
-    return await session.wait(withinLimit(session.clock, options, text, taken));
-  } catch (error) {
-    throw error === options.signal?.reason ? error : atCall(error);
+    const taken = await untilTaken(instances, receipt, signal);
+    const isIgnored = isIgnoredIn(taken.state as StoredMachine, taken.number);
+    const snapshot = Object.defineProperty(snapshotOf(chart, taken), 'isIgnored', { value: isIgnored });
+    if (!('ticket' in receipt)) return snapshot;
+    return Object.assign(snapshot, { answer: replyIn(await answers.until(receipt, signal)) });
+  } finally {
+    if ('ticket' in receipt) receipt.earlyAnswer.close();
   }
 }
 

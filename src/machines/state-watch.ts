@@ -16,7 +16,7 @@ import type { WorkflowView } from '../wire/messages/send.ts';
 import type { StateResult } from '../wire/messages/waits.ts';
 import { pollStates, type Reading, type WantedStates } from './state-polls.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
-import { withinLimit, type WaitForOptions } from './wait-limit.ts';
+import { withinLimit, type WaitForOptions } from '../sdk/requests/wait-limit.ts';
 
 export interface StateWait extends WaitForOptions {
   readonly type: string;

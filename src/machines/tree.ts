@@ -23,7 +23,7 @@ import * as xstate from './xstate-internals.ts';
 import { withDeadlines, type NewTimer } from './deadlines.ts';
 import { atEventTime } from './event-time.ts';
 import { marksIn, marksOf } from './sent-values.ts';
-import { collectingTags } from './tag-task.ts';
+import { collectingEffects } from './action-effects.ts';
 
 /** Leaves room in a key for its unique suffix. */
 const KEY_ID_LENGTH_MAX = Math.floor((NAME_LENGTH_MAX - 32) / 2);
@@ -85,7 +85,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     this.#newTasks = 0;
     this.#isStepping = true;
     try {
-      collectingTags(this.effects, () => atEventTime(this.site.time?.at, begin));
+      collectingEffects(this.effects, () => atEventTime(this.site.time?.at, begin));
       this.#check();
       while (this.#promises.length > 0) {
         this.#awaitingSince ??= this.site.now();

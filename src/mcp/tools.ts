@@ -37,6 +37,7 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   send: ({ send }) => (send.length === 0 ? null : sendTool(send)),
   workflow: { omitted: 'explain_task outlines it, and read_value reads a step' },
   outcomeWaits: { omitted: 'wait_for_task waits for one task' },
+  answerWaits: { omitted: 'only the SDK makes requests that have answers' },
   instanceWaits: { omitted: 'explain_task shows the state of an instance' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },

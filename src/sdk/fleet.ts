@@ -40,6 +40,7 @@ import type {
   TaskOptions,
   TaskPage,
   TaskViewOptions,
+  TaskRequestOptions,
 } from './tasks/task.ts';
 import type { LimitSpec } from '../domain/limits/decide-limits.ts';
 import type { LimitView } from '../wire/messages/limits.ts';
@@ -60,7 +61,7 @@ import {
   type ScheduleSpec,
 } from './fleet/schedules.ts';
 import { namedHandle, readWorkflow } from './fleet/named.ts';
-import type { NamedHandle, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
+import type { NamedTask, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
 import {
   checkMachine,
   listStatecharts,
@@ -71,6 +72,7 @@ import {
 } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
 import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
+import { requestById } from './fleet/request.ts';
 
 /**
  * Fails to compile if an operation lacks its method, and is not listed in `fleet/operation-methods.ts`.
@@ -165,11 +167,11 @@ export class Fleet {
 
   /** Returns a handle for whichever task of this type has the name. Throws `INVALID`. The name is not looked up until the first call. */
   named<Handle>(type: NamingType<Handle>, name: string): Handle;
-  named<Input, Result, Message = unknown>(
-    type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
+  named<Input, Result, Message = unknown, Answers = unknown>(
+    type: TaskType<Input, unknown, unknown, Result, Message, unknown, Answers>,
     name: string,
-  ): NamedHandle<Input, Result, Message>;
-  named(type: string, name: string): NamedHandle;
+  ): NamedTask<Input, Result, Message, Answers>;
+  named(type: string, name: string): NamedTask;
   named(type: NamingType<unknown> | TaskType | string, name: string): unknown {
     return namedHandle(this.#session, type as TaskType | string, name);
   }
@@ -181,6 +183,15 @@ export class Fleet {
    */
   send(id: string, message: unknown, options: SendOptions = {}): Promise<Receipt> {
     return taskCalls.sendToTask(this.#session, { id }, message, options);
+  }
+
+  /**
+   * Sends a task a message, and resolves with its reply, or throws the error that it was rejected with. It waits across elections and
+   * reconnects; a timeout or abort does not withdraw the request. Throws like `send`; `Unanswered` if the task ends or fails first;
+   * `NOT_FOUND` if the answer is no longer kept; and `CONFLICT` below ledger format 5.
+   */
+  request(id: string, message: unknown, options: TaskRequestOptions = {}): Promise<unknown> {
+    return requestById(this.#session, id, message, options);
   }
 
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */

@@ -7,7 +7,7 @@ import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent, received } from '../sdk/tasks/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
-import type { WorkflowFunctions } from '../sdk/steps/steps.ts';
+import type { WorkflowFunctions, AcceptedRequest, RequestFunctions } from '../sdk/steps/steps.ts';
 import type { TaskHandle } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { checkTags } from '../domain/tags/tags.ts';
@@ -33,8 +33,8 @@ export function fakeTask<Payload = null>(fields: Partial<AssignedTask<Payload>> 
 
 /** Each workflow function with its parameters. It may return its result without a promise, and needs no cast to do so. */
 type Functions = {
-  readonly [Name in Exclude<keyof WorkflowFunctions, 'continueAsNew'>]: (
-    ...args: Parameters<WorkflowFunctions[Name]>
+  readonly [Name in Exclude<keyof WorkflowFunctions | keyof RequestFunctions, 'continueAsNew'>]: (
+    ...args: Parameters<TaskContext[Name]>
   ) => unknown;
 };
 
@@ -45,7 +45,7 @@ export type FakeContextOptions = Partial<
 
 /**
  * Returns the second argument of a handler, with `members` in place of the defaults. `step` calls its function once and returns the
- * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `start` and
+ * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `accept`, `start` and
  * `send` throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
  */
 export function fakeContext(members: FakeContextOptions = {}): TaskContext {
@@ -68,6 +68,7 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     call: needed('call'),
     ask: needed('ask'),
     receive: needed('receive'),
+    accept: needed('accept'),
     start: needed('start'),
     send: needed('send'),
   };
@@ -89,6 +90,30 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     context[name] = async (...args: unknown[]) => await run(...args);
   }
   return context as unknown as TaskContext;
+}
+
+/** A request that keeps its answer for a test to look at. */
+export interface FakeRequest<Message = unknown> extends AcceptedRequest<Message> {
+  /** The first reply, as the caller would get it, or the first error. Null until there is either. */
+  readonly answer: { readonly value: unknown } | { readonly error: unknown } | null;
+}
+
+/** Returns a request with this message, for the `accept` of `fakeContext` to return. */
+export function fakeRequest<Message>(message: Message): FakeRequest<Message> {
+  let answer: FakeRequest['answer'] = null;
+  const give = (make: () => FakeRequest['answer']): Promise<void> =>
+    new Promise((resolve) => {
+      answer ??= make();
+      resolve();
+    });
+  return {
+    message,
+    reply: (value) => give(() => ({ value: asSent(value, 'answer') })),
+    reject: (error) => give(() => ({ error })),
+    get answer() {
+      return answer;
+    },
+  };
 }
 
 /** Returns the handle of a task that has completed with `result` and wrote no output, with `members` in place of the defaults. */

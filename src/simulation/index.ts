@@ -26,4 +26,11 @@ export type { HistoryReport } from '../domain/checks/history.ts';
 export { SimulatedFleet, type SimulatedAgentOptions, type SimulatedFleetOptions } from './fleet.ts';
 export { violations } from '../domain/checks/invariants.ts';
 export { canonical } from '../domain/checks/state-hash.ts';
-export { fakeContext, fakeHandle, fakeTask, type FakeContextOptions } from './fakes.ts';
+export {
+  fakeContext,
+  fakeHandle,
+  fakeRequest,
+  fakeTask,
+  type FakeContextOptions,
+  type FakeRequest,
+} from './fakes.ts';

@@ -31,7 +31,7 @@ import {
   RetrySchema,
   TasksSchema,
 } from './messages/tasks.ts';
-import { ByIdSchema, Count, Id, NothingSchema } from './messages/fields.ts';
+import { ByIdSchema, Count, Id, NothingSchema, Ticket } from './messages/fields.ts';
 import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
 import { MessageDeliverySchema, InstancePollSchema, SnapshotBatchSchema } from './messages/instances.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
@@ -65,7 +65,7 @@ import {
 import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
-import { instanceSession, outcomeSession } from './messages/waits.ts';
+import { instanceSession, outcomeSession, answerSession } from './messages/waits.ts';
 import { StorageQuerySchema, StorageViewSchema } from './views/storage.ts';
 import { TypeSummaryQuerySchema, TypeSummarySchema } from './views/type-summary.ts';
 
@@ -161,7 +161,11 @@ const withOwnSubject = {
     asks: SendOneSchema,
     batch: { field: 'messages', asks: SendManySchema },
     answers: Type.Union([
-      Type.Object({ ...ReceiptSchema.properties, delivery: Type.Optional(MessageDeliverySchema) }),
+      Type.Object({
+        ...ReceiptSchema.properties,
+        delivery: Type.Optional(MessageDeliverySchema),
+        ticket: Type.Optional(Ticket),
+      }),
       Type.Object({ receipts: Type.Array(ReceiptSchema) }),
     ]),
     isNew: true,
@@ -242,6 +246,7 @@ const withSharedSubject = {
   },
   outcomeWaits: { via: { subject: 'outcomes', field: 'session', is: 'present' }, ...outcomeSession },
   instanceWaits: { via: { subject: 'workflow', field: 'session', is: 'present' }, ...instanceSession },
+  answerWaits: { via: { subject: 'send', field: 'session', is: 'present' }, ...answerSession },
   instanceHistory: {
     via: { subject: 'workflow', field: 'history', is: 'present' },
     asks: InstanceHistoryQuerySchema,

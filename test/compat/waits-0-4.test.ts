@@ -53,3 +53,31 @@ test.skipIf(release === null).each(['leader', 'client'])(
     await expect.poll(() => values).toEqual(['open', 'closed']);
   },
 );
+
+test.skipIf(release === null)(
+  'an older leader refuses requests, and an older agent answers them with null',
+  async () => {
+    const old = createRequire(release.index)(release.index);
+    const tasks = { inbox: (_, { receive }) => receive('first') };
+    const join = async (sdk, options) => {
+      const agent = await sdk.joinFleet({
+        servers: server().url,
+        log: silentLog,
+        handleSignals: false,
+        ...options,
+      });
+      onTestFinished(() => agent.leave());
+      return agent.fleet.named('inbox', 'one');
+    };
+    await join(old, { fleet: 'refusing', id: 'ada' });
+    const refusing = await join(current, { fleet: 'refusing', id: 'bob', electable: false, tasks });
+    const refusal = { reason: { code: 'CONFLICT', message: expect.stringContaining('upgrade') } };
+    expect(
+      await Promise.allSettled([1, 2].map((each) => refusing.request(each, { orStart: null }))),
+    ).toMatchObject([refusal, refusal]);
+
+    const mixed = await join(current, { fleet: 'mixed', id: 'ada' });
+    await join(old, { fleet: 'mixed', id: 'bob', electable: false, tasks });
+    expect([await mixed.request('hello', { orStart: null }), await mixed.result()]).toEqual([null, 'hello']);
+  },
+);

@@ -10,6 +10,7 @@ import { startRawServer } from '../support/raw-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { patientSettings } from '../support/patient-settings.ts';
 import { RequestMux } from '../../src/nats/bus/request-mux.ts';
+import { add, desk, deskHandler } from '../simulation/support/request-fleet.ts';
 
 const fleet = 'roles';
 const door = defineMachine(
@@ -36,8 +37,7 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
     ...loginOf('ada'),
     id: 'ada',
     handleSignals: false,
-
-    tasks: [door.handle()],
+    tasks: [door.handle(), deskHandler()],
   });
   onTestFinished(() => ada.leave());
   const doorOf = async (name: string, inbox = 'client') => {
@@ -69,6 +69,10 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
   const reply = await raw.request(`conclave.${fleet}.api.send`, body, { timeout: 30_000 });
   expect(reply.json()).toMatchObject({ number: 3 });
   expect(reply.string()).not.toMatch(/open|shut/);
+
+  const client = await connectFleet({ ...loginOf('shop'), inboxPrefix: `_INBOX_client.${fleet}.shop` });
+  onTestFinished(() => client.close());
+  expect(await client.named(desk, 'one').request(add, { orStart: 0 })).toBe(1);
 
   const [refusal] = await Promise.all([
     new Promise<ConclaveError>((error) => bob.subscribe({ error })),
@@ -110,3 +114,33 @@ test.each(['send', 'workflow'])(
     });
   },
 );
+
+test('the permission to send is enough for an answer, also a large one', async () => {
+  const server = await startRawServer(`
+    jetstream { store_dir: "$FOLDER/js" }
+    authorization { users: [
+      { user: ada, password: a }
+      { user: shop, password: s, permissions: { publish: { allow: "conclave.default.api.send" } } }
+    ] }`);
+  onTestFinished(() => server.stop());
+  const loginOf = (user: string) => ({
+    servers: server.url,
+    log: silentLog,
+    timeoutMs: PATIENCE_MS,
+    user,
+    pass: user[0],
+  });
+  const ada = await joinFleet({
+    ...loginOf('ada'),
+    id: 'ada',
+    handleSignals: false,
+    settings: patientSettings,
+    tasks: [deskHandler()],
+  });
+  onTestFinished(() => ada.leave());
+  const shop = await connectFleet(loginOf('shop'));
+  onTestFinished(() => shop.close());
+  const message = { type: 'echo', text: 'x'.repeat(1_500_000) };
+  expect(await shop.named(desk, 'one').request(message, { orStart: 0 })).toEqual(message);
+  await expect(shop.named(desk, 'one').workflow()).rejects.toMatchObject({ code: 'FORBIDDEN' });
+});

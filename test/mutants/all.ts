@@ -34,6 +34,7 @@ import { waiting } from './waiting.ts';
 import { cold } from './cold.ts';
 import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
+import { requests } from './requests.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -67,4 +68,5 @@ export const mutants: readonly Mutant[] = [
   ...output,
   ...ai,
   ...caches,
+  ...requests,
 ];

@@ -90,7 +90,7 @@ const domainOrder = [
   'cold',
   'keys',
   'workflows',
-  ['statecharts', 'incidents', 'leadership'],
+  ['answers', 'statecharts', 'incidents', 'leadership'],
   'tags',
   'formats',
   'settings',

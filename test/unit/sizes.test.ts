@@ -28,6 +28,7 @@ import { encode } from '../../src/wire/encoding/codec.ts';
 import { digestOf } from '../../src/wire/encoding/digest.ts';
 import { encodeEntry } from '../../src/wire/encoding/entry.ts';
 import { Harness, life, proposalOf } from './harness.ts';
+import { answerRow } from '../../src/domain/answers/answers-model.ts';
 
 const text = (unit: string, minLength: number, maxLength: number) =>
   fc.string({ unit: fc.constantFrom(...Array.from(unit)), minLength, maxLength, size: 'max' });
@@ -131,6 +132,8 @@ describe('a snapshot', () => {
         key(input, { receipts: [] }),
         key(input, { receipts: [{ id: input.id, number: input.count, isStarted: true }] }),
       ),
+    request: ({ id, count, at }) =>
+      encodedBytes(answerRow.write({ ticket: '', id, number: count, status: 'replied', value: '', at })),
     workflow: (input) => growth(input, ofWorkflow({ wokenAt: input.at })),
     enteredAt: (input) => growth(input, ofWorkflow({}), ofWorkflow({ enteredAt: input.at })),
     savedValue: (input) => growth(input, ofWorkflow({}), saved(input)) - utf8(input.label),

@@ -105,7 +105,8 @@ export function keyBytes(
   key: string,
   { digest, tasks, receipts }: Pick<Remembered, 'digest' | 'tasks' | 'receipts'>,
 ): number {
-  const receiptBytes = (receipts?.length ?? 0) * bytesInSnapshot.receipt;
+  const receiptBytes =
+    (receipts?.length ?? 0) * bytesInSnapshot.receipt + (receipts?.[0]?.ticket?.length ?? 0);
   return bytesInSnapshot.key + key.length + digest.length + valueBytes(tasks) + receiptBytes;
 }
 

@@ -109,6 +109,7 @@ export const formatTable = [
       tags: "a task's tags, which its children inherit",
       submitOnce: 'a submit that returns the ended task of its name',
       wideGroups: 'any text in the name of a group',
+      answers: 'messages that are requests, and their answers',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
     },
   },

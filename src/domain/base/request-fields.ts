@@ -24,6 +24,8 @@ export interface MessageReceipt {
   readonly number: number;
   /** The message started the task. */
   readonly isStarted: boolean;
+  /** Only of a request with an idempotency key: the ticket under which a repeat finds the answer. Format 5. */
+  readonly ticket?: string;
 }
 
 /** The tick for which a schedule submitted a task. */

@@ -14,6 +14,8 @@ export const bytesInSnapshot = {
   versions: 50,
   key: 20,
   receipt: 35,
+  /** An open request or an answer, without its ticket, key and value. */
+  request: 50,
   /** The empty state of a task that waits. */
   workflow: 40,
   enteredAt: 24,

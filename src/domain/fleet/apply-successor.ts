@@ -7,6 +7,7 @@ import { passKeysOn } from '../keys/key-lifetimes.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { passRunOn } from '../schedules/apply-schedule.ts';
+import { moveRequest } from '../answers/answer-tables.ts';
 
 /** Call when the successor has been added to the state. */
 export function takeOver(state: FleetState, task: Task, predecessor: TaskId): void {
@@ -35,6 +36,8 @@ function takeMailbox(state: FleetState, task: Task, previous: Task): void {
     // The payload may stand for something to release, so the successor cleans up even if it has not run yet.
     if (cleanupMs !== undefined) durable.cleanupMs = cleanupMs;
   });
+  for (const { number } of unread)
+    moveRequest(state, { id: previous.spec.id, number }, { id: task.spec.id, number });
   changeWorkflow(state, previous, (durable) => {
     for (const message of unread) removeMessage(durable, message);
   });

@@ -20,11 +20,16 @@ import { erasureFeature } from '../retention/erasure-feature.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
 import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
+import { answersFeature } from '../answers/answers-feature.ts';
+import { settleAnswered } from '../workflows/apply-requests.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
   apply: {
-    'task.saved': applySaved,
+    'task.saved': (state, event) => {
+      settleAnswered(state, event);
+      applySaved(state, event);
+    },
     'task.messaged': applyMessaged,
     'task.suspended': (state, event, charts) => applyTask(state, event, charts.task),
     'task.woken': (state, event, charts) => applyTask(state, event, charts.task),
@@ -57,6 +62,7 @@ const features = Object.values({
   cold: coldFeature,
   stops: stopsFeature,
   tags: tagsFeature,
+  answers: answersFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

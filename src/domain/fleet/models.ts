@@ -17,6 +17,7 @@ import { erasureModel } from '../retention/erasure-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
+import { answersModel } from '../answers/answers-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -34,6 +35,7 @@ const models = {
   cold: coldModel,
   stops: stopsModel,
   tags: tagsModel,
+  answers: answersModel,
 };
 
 export type FeatureName = keyof typeof models;

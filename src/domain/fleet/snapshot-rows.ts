@@ -268,6 +268,7 @@ const receiptRow = rowOf<MessageReceipt>('a receipt', {
   id: column.text(),
   number: column.count,
   isStarted: column.flag,
+  ticket: column.added(),
 });
 
 /** Format 3 may append the window, and after it the receipts. */

@@ -38,6 +38,7 @@ import { bytesOfWindows } from '../limits/window.ts';
 import { chartBytes } from '../statecharts/statecharts-model.ts';
 import { TaskTable } from './task-table.ts';
 import { CompressedTask } from '../base/task-store.ts';
+import { recordBytes } from '../answers/answers-model.ts';
 
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
@@ -244,6 +245,8 @@ export function measured(state: Records): KeptBytes {
   for (const { windows } of state.limits.values()) bytes.kept += bytesOfWindows(windows);
   for (const record of state.statecharts.values()) bytes.kept += chartBytes(record);
   for (const backlog of state.backlogs.values()) bytes.kept += backlog.bytes;
+  for (const request of state.openRequests.byTicket.values()) bytes.kept += recordBytes(request);
+  bytes.kept += state.dueAnswers.bytes + state.keyedAnswers.bytes;
   for (const store of [state.requests, state.keys])
     for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
   for (const queue of endedQueues)

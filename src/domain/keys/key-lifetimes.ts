@@ -14,6 +14,7 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { KEYED_MESSAGES_KEPT } from '../base/workflow-bounds.ts';
 import { latestIdOf, latestOf } from '../workflows/chains.ts';
 import type { MessageReceipt, RequestKey } from '../base/request-fields.ts';
+import { dropAnswer } from '../answers/answer-tables.ts';
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;
@@ -101,6 +102,7 @@ function removeKey(state: FleetState, key: string, remembered: Remembered): void
   state.bytes.kept -= keyBytes(key, remembered);
   const receipt = receiptOf(remembered);
   if (receipt !== undefined) {
+    if (receipt.ticket !== undefined) dropAnswer(state, state.keyedAnswers, receipt.ticket);
     const chain = chainOf(receipt.id);
     const keys = state.keysByRecipient.get(chain);
     if (keys?.delete(key) === true && keys.size === 0) state.keysByRecipient.delete(chain);

@@ -50,6 +50,7 @@ import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
 import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
 import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
+import type { GivenAnswer } from '../answers/answers-model.ts';
 
 export interface ChildRequest {
   readonly key: string;
@@ -82,6 +83,8 @@ export interface TaskChanges {
   /** Tasks without a parent. */
   readonly starts?: readonly ChildRequest[];
   readonly sends: readonly ReportedMessage[];
+  readonly answers?: readonly GivenAnswer<RequestValue>[];
+  readonly accepted?: readonly number[];
   readonly note?: string;
   readonly states?: readonly string[];
   readonly moves?: readonly InstanceMove[];
@@ -154,10 +157,12 @@ function valuesOf({
   starts = [],
   sends,
   successor,
+  answers = [],
 }: TaskChanges): (RequestValue | undefined)[] {
   const all: (RequestValue | undefined)[] = values.map(({ value }) => value);
   for (const { task } of [...children, ...starts]) all.push(task.payload);
   for (const send of sends) all.push(...valuesOfMessage(send));
+  for (const { value } of answers) all.push(value);
   if (successor !== undefined) all.push(successor.payload);
   return all;
 }
@@ -462,6 +467,7 @@ function refusalOfGrowth(
   // The edit of a base brings no whole text into memory, so the task grows only as its text does.
   for (const { before } of changes.edits?.values() ?? []) growth -= storedBytes(before) - valueBytes(before);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
+  for (const { value } of changes.answers ?? []) growth += valueBytes(value);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
   const lack = shortfallOf(context, tasks > 0);
   if (lack === null || context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;

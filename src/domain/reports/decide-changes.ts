@@ -32,6 +32,8 @@ import { storeValue } from '../values/decide-values.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
 import { tagsOf } from '../tags/tags.ts';
 import { decideTags } from '../tags/tags-feature.ts';
+import { awaitedAnswers } from '../answers/decide-answers.ts';
+import { requestsTo } from '../answers/answer-tables.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -63,6 +65,14 @@ export function emitChanges(
     read: unlessEmpty(read.map(({ number }) => number)),
     cancel: unlessEmpty(cancelled.map(({ key }) => key)),
     votes: unlessEmpty(votes),
+    answers:
+      changes.answers &&
+      unlessEmpty(
+        awaitedAnswers(context.state, id, changes.answers).map((each) => storeSaved(context, each)),
+      ),
+    accepted:
+      changes.accepted &&
+      unlessEmpty(changes.accepted.filter((number) => requestsTo(context.state, id)?.has(number))),
     note: changes.note,
     states: changes.states,
     moves: keptMoves(context, task, changes),
@@ -145,12 +155,17 @@ function lastReadInOrder(
   return undefined;
 }
 
-function storeSaved(context: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<LedgerValue> {
+type WithValue<Value> = Pick<NamedValue<Value>, 'value'>;
+
+function storeSaved<Saved extends WithValue<DecidedValue>>(
+  context: DecisionContext,
+  saved: Saved,
+): Omit<Saved, 'value'> & WithValue<LedgerValue> {
   return isInLedgerForm(saved) ? saved : { ...saved, value: storeValue(context, saved.value) };
 }
 
 /** Most values are, and need no copy. */
-function isInLedgerForm(saved: NamedValue<DecidedValue>): saved is NamedValue<LedgerValue> {
+function isInLedgerForm(saved: WithValue<DecidedValue>): saved is WithValue<LedgerValue> {
   return ledgerForm(saved.value) === saved.value;
 }
 

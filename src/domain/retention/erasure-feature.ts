@@ -14,6 +14,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { endedActorsOf, keptChainsOf } from './attached-tasks.ts';
 import { dropTasks } from './decide-drops.ts';
+import { dropAnswersOf } from '../answers/decide-answers.ts';
 
 const ROUND_MS = 21_600_000;
 
@@ -32,6 +33,10 @@ export function decideDeletions(context: DecisionContext, tasks: readonly Task[]
   const { state } = context;
   const refusal = requireFormat(context, formatFor.erasure, 'deleting a task');
   if (refusal !== null) return refusal;
+  dropAnswersOf(
+    context,
+    tasks.map(({ spec }) => spec.id),
+  );
   for (const chain of keptChainsOf(state, tasks)) {
     // The latest task goes last, so that a retry finds what a lost entry has left. An actor may have gone with its instance already.
     const ids = chain

@@ -40,6 +40,8 @@ import { latestOf } from '../workflows/chains.ts';
 import { hasChildTasks } from '../capacity/reserve.ts';
 import { refusalOfUploads, storeMessage, valuesOfMessage } from '../values/decide-values.ts';
 import type { Start } from '../workflows/workflows-model.ts';
+import { refusalOfTickets } from '../answers/decide-answers.ts';
+import type { RequestFields } from '../answers/answers-model.ts';
 
 /** A validated message. */
 export interface OutgoingMessage extends VersionFields {
@@ -50,6 +52,7 @@ export interface OutgoingMessage extends VersionFields {
   readonly start: TaskRequest | null;
   /** `start` applies only if no task of the name is kept. */
   readonly once?: true;
+  readonly request?: RequestFields;
 }
 
 export interface AddressedMessage extends OutgoingMessage {
@@ -65,6 +68,11 @@ export function decideSend(
   const repeat = repeatOf(context, request);
   if (repeat !== undefined) {
     if ('kind' in repeat) return repeat;
+    if (messages[0]?.request?.key !== undefined && repeat.receipts?.[0]?.ticket === undefined)
+      return refused(
+        'CONFLICT',
+        `idempotency key ${request.key} was already used for a message that has no answer`,
+      );
     if (repeat.receipts !== undefined) return accepted(repeat.receipts);
     return refused('CONFLICT', `key ${request.key} was already used for a request that is not a message`);
   }
@@ -83,6 +91,10 @@ export function decideSend(
     (starts === 0 ? null : tasksLimitOf(context, starts));
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal =
+    refusalOfTickets(
+      context,
+      messages.flatMap((each) => each.request?.ticket ?? []),
+    ) ??
     refusalOfVersions(context, versionFieldsOf(messages)) ??
     requireFormatOfOptions(
       context,
@@ -231,7 +243,7 @@ export function store(
   const found = recipientOf(state, outgoing);
   if (found.kind === 'refused') return null;
   const task = found.value;
-  const { type, data, start, once } = outgoing;
+  const { type, data, start, once, request } = outgoing;
   const id = task?.spec.id ?? createTask(context, start as TaskRequest);
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
   const number = emitMessage(context, id, {
@@ -240,9 +252,11 @@ export function store(
     data,
     ...(task !== null && start !== null && once !== true && { start }),
     ...(version > FIRST_VERSION && { version }),
+    ...(request !== undefined && { request }),
     ...sender,
   });
-  return { id, number, isStarted: task === null };
+  const receipt = { id, number, isStarted: task === null };
+  return request?.key === undefined ? receipt : { ticket: request.ticket, ...receipt };
 }
 
 /** A fleet that cannot store a message's marks delivers its JSON alone. */

@@ -1,4 +1,4 @@
-/** Who holds large values: tasks, schedules, and the backlogs of delayed messages. */
+/** Who holds large values: tasks, schedules, answers, and the backlogs of delayed messages. */
 import type { FleetState, Task } from '../base/state.ts';
 import { largeValuesNeededBy, type LargeValue } from '../base/stored-value.ts';
 import { holdValue, releaseValue } from './apply-values.ts';
@@ -13,6 +13,11 @@ export function backlogHolder(key: string): string {
   return `backlog ${key}`;
 }
 
+/** Operators get to see the names of holders, so this one leaves out the ticket. */
+export function answerHolder({ id, number }: { readonly id: string; readonly number: number }): string {
+  return `answer ${number} of task ${id}`;
+}
+
 /** Its payload, its result, and those among its saved values and messages. */
 export function largeValuesOf(task: Task | undefined): LargeValue[] {
   const kept = Array.from(task?.durable?.large?.values() ?? [], ({ value }) => value);
@@ -20,12 +25,20 @@ export function largeValuesOf(task: Task | undefined): LargeValue[] {
 }
 
 /** The large values of the holders that are not tasks, by holder. */
-export function otherHoldings({ schedules, backlogs }: FleetState): Map<string, LargeValue[]> {
+export function otherHoldings({
+  schedules,
+  backlogs,
+  dueAnswers,
+  keyedAnswers,
+}: FleetState): Map<string, LargeValue[]> {
   const holdings = new Map<string, LargeValue[]>();
   for (const { name, task } of schedules.values())
     holdings.set(scheduleHolder(name), largeValuesNeededBy([task.payload]));
   for (const { key, messages } of backlogs.values())
     holdings.set(backlogHolder(key), largeValuesNeededBy(messages.flatMap(valuesOfMessage)));
+  for (const { byTicket, largeBytes } of [dueAnswers, keyedAnswers])
+    for (const answer of largeBytes === 0 ? [] : byTicket.values())
+      holdings.set(answerHolder(answer), largeValuesNeededBy([answer.value]));
   return holdings;
 }
 

@@ -33,6 +33,8 @@ import {
 import { fullBytes } from '../base/stored-bytes.ts';
 import { dropChain } from './chains.ts';
 import { awaitChild, noteStopped } from './stops.ts';
+import { moveRequest } from '../answers/answer-tables.ts';
+import { forgetRequests } from './apply-requests.ts';
 
 /** Length of a child's error message if its parent has no room for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
@@ -108,6 +110,7 @@ export function tellParent(state: FleetState, task: Task, thrown?: string): void
 export function relateDropped(state: FleetState, task: Task): void {
   abandonChildren(state, task);
   dropChain(state, task);
+  forgetRequests(state, task.spec.id);
   const record = nameRecordOf(state, task.spec);
   if (record?.latest === task.spec.id) state.names.delete(record.key);
 }
@@ -181,6 +184,11 @@ function succeed(state: FleetState, previous: Task, next: Task, isRestart: boole
       // A message starts at most one task. Otherwise a handler that reads nothing would be started for ever.
       const { start: _, ...starter } = message;
       addMessage(durable, { ...(isRestart && i === 0 ? starter : message), number: durable.numbered + 1 });
+      moveRequest(
+        state,
+        { id: previous.spec.id, number: message.number },
+        { id: next.spec.id, number: durable.numbered },
+      );
     });
   });
   changeWorkflow(state, previous, (durable) => {

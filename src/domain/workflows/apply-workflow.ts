@@ -32,6 +32,7 @@ import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 import { recordKinds } from './step-kinds.ts';
 import { freeSlot } from './slotless.ts';
+import { addRequest } from '../answers/answer-tables.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -132,7 +133,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 }
 
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
-  const { id, number, messageType: type, data, start, version, marks } = event;
+  const { id, number, messageType: type, data, start, version, marks, request } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
@@ -144,7 +145,9 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     data,
     ...(version !== undefined && { version }),
     ...(marks !== undefined && { marks }),
+    ...(request !== undefined && { isRequest: true as const }),
   } as const;
+  if (request !== undefined) addRequest(state, { id, number, ...request });
   changeWorkflow(state, task, (durable) => {
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
     deliver(state, id, durable, start === undefined ? message : { ...message, start });

@@ -51,6 +51,7 @@ export const stepKinds = {
   receive: { waitsFor: 'message', atReturn: 'withdrawn', summary: receiveSummary },
   start: { waitsFor: null, atReturn: 'finished', summary: ({ value }) => textIn(value, 'id') },
   send: { waitsFor: null, atReturn: 'finished', summary: nothing },
+  reply: { waitsFor: null, atReturn: 'finished', summary: nothing },
 } as const satisfies Record<string, StepKindRow>;
 
 export type StepKind = keyof typeof stepKinds;

@@ -8,6 +8,7 @@ import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import type { LedgerValue } from '../base/stored-value.ts';
+import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -148,6 +149,10 @@ export interface WorkflowEvents {
     readonly freesSlot?: true;
     /** Only if an instance has read out of order: the number up to which it has read every message. Format 5. */
     readonly lastRead?: number;
+    /** At most one for each open request. Format 5. */
+    readonly answers?: readonly GivenAnswer[];
+    /** The requests in `read` that stay open, for a later answer. Format 5. */
+    readonly accepted?: readonly number[];
   };
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;
@@ -168,6 +173,8 @@ export interface WorkflowEvents {
     readonly version?: number;
     /** See `SentMessage`. Format 5. */
     readonly marks?: string;
+    /** Format 5. */
+    readonly request?: RequestFields;
     /** The task that sent it, or the client's name if that is known. */
     readonly from?: TaskId;
     readonly by?: string;

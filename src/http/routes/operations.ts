@@ -40,6 +40,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   send: [addSend, addRequests],
   workflow: [addWorkflow, addTries],
   outcomeWaits: { omitted: 'clients read the task or follow the event stream' },
+  answerWaits: { omitted: 'only the SDK makes requests that have answers' },
   instanceWaits: { omitted: 'a request to an instance uses it' },
   instancePoll: { omitted: 'the stream of snapshots follows the replica of this server' },
   instanceHistory: [addInstanceHistory],

@@ -280,7 +280,7 @@ export class Leader {
     this.retention.observe(event);
     this.room.queue.observe(event);
     this.workHealth.observe(event);
-    this.waits.instances.observe(event);
+    this.waits.applied(event);
     this.values.observe(event);
     this.#ownStarts.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);

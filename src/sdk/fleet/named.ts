@@ -6,7 +6,8 @@ import type { WorkflowQuery } from '../../wire/messages/send.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import {
   extendNamed,
-  type NamedHandle,
+  type NamedRequestOptions,
+  type NamedTask,
   type NamedSendOptions,
   type NamingType,
   type Workflow,
@@ -25,9 +26,13 @@ import { untilAborted } from '../requests/awaiter.ts';
 import type { Outbound } from '../requests/sends.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
-import { sendMessage, signalIn, taskHandle } from './tasks.ts';
+import { sendMessage, signalIn, taskHandle, checkedMessage } from './tasks.ts';
 import { flag } from '../options/option-values.ts';
 import { eventMarksFor } from '../tasks/marked-values.ts';
+import { replyTo } from './request.ts';
+import { waitChecks } from '../requests/wait-limit.ts';
+import { answerSchemaFor } from '../tasks/answers.ts';
+import { received } from '../tasks/standard-schema.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -41,7 +46,7 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
     const signal = signalIn(options);
     return untilAborted(current(), signal);
   };
-  const handle: NamedHandle = {
+  const handle: NamedTask = {
     type,
     name,
     current,
@@ -58,18 +63,50 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       sendByName(session, definition, { type, name, message }, options, (outbound) =>
         sendMessage(session, outbound, definition),
       ),
+    request: (message, options = {}) =>
+      requestByName(session, definition, { type, name, message }, options) as never,
   };
   const extend = (definition as Partial<NamingType<unknown>> | null)?.[extendNamed];
   return extend === undefined ? handle : extend.call(definition, handle, session as never);
 }
 
-export const sendChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
+const sendChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
+
+export const requestChecks = { ...sendChecks, ...waitChecks };
+
+interface NamedMessage {
+  readonly type: string;
+  readonly name: string;
+  readonly message: unknown;
+}
+
+async function requestByName(
+  session: FleetSession,
+  definition: TaskType | null,
+  addressed: NamedMessage,
+  options: NamedRequestOptions,
+): Promise<unknown> {
+  checkNames<NamedRequestOptions>(options, requestChecks);
+  const { timeoutMs: _ms, signal: _signal, ...sending } = options;
+  const { messages = null, answers } = definition ?? {};
+  const schema = answerSchemaFor(answers, addressed.message);
+  const send = async (outbound: Outbound) =>
+    session.sends.request(messages === null ? outbound : await checkedMessage(session, outbound, messages));
+  const callee = `${addressed.type} ${addressed.name}`;
+  const reply = await replyTo(
+    session,
+    callee,
+    () => sendByName(session, definition, addressed, sending, send),
+    options,
+  );
+  return schema === null ? reply : await session.wait(received(schema, reply, 'answer'));
+}
 
 /** Checks the options, and gives the message with them to `send`. */
 export async function sendByName<Sent>(
   session: FleetSession,
   definition: TaskType | null,
-  addressed: { readonly type: string; readonly name: string; readonly message: unknown },
+  addressed: NamedMessage,
   options: NamedSendOptions,
   send: (outbound: Outbound) => Promise<Sent>,
 ): Promise<Sent> {

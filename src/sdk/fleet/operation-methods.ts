@@ -7,6 +7,7 @@ type WithoutMethod =
   | 'outcomes'
   | 'outcomeWaits'
   | 'instanceWaits'
+  | 'answerWaits'
   | 'instancePoll'
   | 'instanceHistory'
   | 'storedOutput'

@@ -16,6 +16,7 @@ import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import type { InstanceConnection } from '../requests/instances.ts';
 import { Waits } from '../requests/waits.ts';
 import { Sends } from '../requests/sends.ts';
+import { Answers } from '../requests/answers.ts';
 
 export interface FleetOptions {
   /** How long a call keeps retrying. Default 15 s, extended by up to 45 s while an electable agent is present. */
@@ -48,6 +49,7 @@ export class FleetSession {
   readonly sends: Sends;
   readonly outcomes: Waits<'outcomeWaits'>;
   readonly instances: InstanceConnection;
+  readonly answers: Answers;
   readonly awaiting: OutcomePoller;
   readonly dependencies: Dependencies;
   readonly #closeListeners: ((why: Problem) => void)[] = [];
@@ -83,7 +85,8 @@ export class FleetSession {
     this.submits = new Submits({ clock, random, caller: this.caller });
     this.outcomes = new Waits('outcomeWaits', this.caller, ports);
     this.instances = { clock, caller: this.caller, waits: new Waits('instanceWaits', this.caller, ports) };
-    this.sends = new Sends({ ...this.instances, random });
+    this.answers = new Answers(new Waits('answerWaits', this.caller, ports), this.caller);
+    this.sends = new Sends({ ...this.instances, random, answers: this.answers });
     this.awaiting = pollOutcomes({
       clock,
       wait: this.wait,
@@ -114,6 +117,7 @@ export class FleetSession {
     this.#end = why;
     this.outcomes.close(why);
     this.instances.waits.close(why);
+    this.answers.waits.close(why);
     this.caller.close(why);
     this.submits.close(why);
     this.sends.close(why);

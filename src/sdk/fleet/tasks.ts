@@ -5,7 +5,7 @@ import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
-import { asSent, received } from '../tasks/standard-schema.ts';
+import { asSent, received, type StandardSchema } from '../tasks/standard-schema.ts';
 import { atCall } from '../requests/stack.ts';
 import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../tasks/task-type.ts';
 import {
@@ -189,13 +189,21 @@ export async function sendMessage(
   const schema = type?.messages ?? null;
   try {
     if (schema === null) return await session.wait(session.sends.one(outbound));
-    // A copy, because the caller may change the message while the schema is awaited.
-    const message = asSent(outbound.message, 'message');
-    await session.wait(received(schema, structuredClone(message), 'message'));
-    return await session.wait(session.sends.one({ ...outbound, message }));
+    return await session.wait(session.sends.one(await checkedMessage(session, outbound, schema)));
   } catch (error) {
     throw atCall(error);
   }
+}
+
+/** Returns a copy, because the caller may change the message while the schema is awaited. Throws `INVALID`. */
+export async function checkedMessage(
+  session: FleetSession,
+  outbound: Outbound,
+  schema: StandardSchema,
+): Promise<Outbound> {
+  const message = asSent(outbound.message, 'message');
+  await session.wait(received(schema, structuredClone(message), 'message'));
+  return { ...outbound, message };
 }
 
 export function changeTasks(

@@ -42,6 +42,11 @@ export interface Followed extends Pick<ReceiptView, 'id' | 'number'> {
   readonly earlyWait?: PendingWait<MessageDelivery> | undefined;
 }
 
+export interface TakenRecord extends InstanceRecord {
+  /** The number that the message has in this task, to which an earlier one of the name may have passed it. */
+  readonly number: number;
+}
+
 /**
  * Resolves with the first snapshot that includes the message, decoded. Throws `ALREADY_ENDED` if the instance has ended or failed
  * without it, `INVALID` if it was dropped, `CONFLICT` if the task is no instance, or the signal's reason.
@@ -50,7 +55,7 @@ export async function untilTaken(
   client: InstanceConnection,
   { id, number, earlyWait }: Followed,
   signal?: AbortSignal,
-): Promise<InstanceRecord> {
+): Promise<TakenRecord> {
   let early = earlyWait && (await untilAborted(earlyWait.result, signal, () => earlyWait.close()));
   if (early && hasLargeValues(early)) early = await withLargeStates(client.caller, early).catch(() => null);
   let latest: MessageDelivery = early ?? { id, number, status: 'waiting' };
@@ -60,7 +65,7 @@ export async function untilTaken(
       () => ({ id: latest.id, message: latest.number }),
       signal,
     );
-  return snapshotIn(latest);
+  return Object.assign(snapshotIn(latest), { number: latest.number });
 }
 
 function snapshotIn({ id, number, status, snapshot }: MessageDelivery): InstanceRecord {

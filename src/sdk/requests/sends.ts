@@ -5,21 +5,28 @@ import type { SendMessage } from '../../wire/messages/send.ts';
 import { Timeout } from '../../runtime/messaging/timeout.ts';
 import { Batcher } from './batcher.ts';
 import type { AskOptions, Caller } from './caller.ts';
-import { explainOlderPoll } from '../../compat/older-leader.ts';
+import { explainOlderPoll, explainOlderRequest } from '../../compat/older-leader.ts';
 import type { Clock, Random } from '../../ports.ts';
 import type { MessageDelivery } from '../../wire/messages/instances.ts';
 import type { PendingWait, Waits } from './waits.ts';
 import type { Receipt } from '../tasks/task.ts';
 import type { Followed } from './instances.ts';
 import { plainAwait } from './awaiter.ts';
+import type { Answers, StoredRequest } from './answers.ts';
 
-export type Outbound = Sendable<Omit<SendMessage, 'key'>> & { readonly eventMarks?: string };
+export type Outbound = Sendable<Omit<SendMessage, 'key'>> & {
+  readonly eventMarks?: string;
+  readonly ticket?: string;
+};
+
+type EarlyWaits = Partial<Pick<Followed, 'earlyWait'> & StoredRequest>;
 
 interface SendsOptions {
   readonly clock: Clock;
   readonly random: Pick<Random, 'id'>;
   readonly caller: Pick<Caller, 'ask'>;
   readonly waits: Waits<'instanceWaits'>;
+  readonly answers: Answers;
 }
 
 /** A message that is stored. */
@@ -72,6 +79,11 @@ export class Sends {
     return this.one({ isFollowed: true, ...outbound });
   }
 
+  /** Like `one`, for a sender that passes the receipt to `Answers.until`. */
+  request(outbound: Outbound): Promise<Followed & StoredRequest> {
+    return this.one({ ticket: this.#options.random.id(), ...outbound }) as Promise<Receipt & StoredRequest>;
+  }
+
   /**
    * The number of this client's latest message to the task, or 0 if it has sent none. Null if that is unknown: it may be forgotten,
    * or have been passed on by an earlier task of the name.
@@ -90,7 +102,7 @@ export class Sends {
 
   /** A `request` leaves before a cancellation or a `close` that follows it in the same turn, as it does in release 0.4.0. */
   flushRequests(): void {
-    this.#batcher.flushIf(({ isFollowed }) => isFollowed === true);
+    this.#batcher.flushIf(({ isFollowed, ticket }) => isFollowed === true || ticket !== undefined);
   }
 
   close(why: Problem): void {
@@ -98,10 +110,11 @@ export class Sends {
   }
 
   async #send(messages: readonly Outbound[], options: AskOptions): Promise<readonly (Receipt & Followed)[]> {
-    const { caller, random } = this.#options;
+    const { caller, random, answers } = this.#options;
     const key = random.id();
     const body = messages.length === 1 ? (messages[0] as Outbound) : { messages };
-    const answered = caller.ask('send', { ...body, key }, options);
+    const delivered = messages.some(({ ticket }) => ticket !== undefined) ? answers.takeDelivered() : null;
+    const answered = caller.ask('send', { ...body, ...delivered, key }, options);
     const earlyWaits = this.#earlyWaits(messages, key);
     try {
       const { value, sequence } = await answered;
@@ -113,29 +126,34 @@ export class Sends {
         );
       if (!this.#turnEnd.isSet) this.#turnEnd.set(0, () => (this.#turn += 1));
       return receipts.map((receipt, i) => {
-        const earlyWait = earlyWaits[i];
+        const early = earlyWaits[i];
         this.#remember(messages[i] as Outbound, receipt, sequence);
-        return earlyWait === undefined ? receipt : { earlyWait, ...receipt };
+        return early === undefined ? receipt : Object.assign(early, receipt);
       });
     } catch (error) {
-      for (const wait of earlyWaits) wait?.close();
-      throw explainOlderPoll(error);
+      for (const early of earlyWaits) {
+        early?.earlyWait?.close();
+        early?.earlyAnswer?.close();
+      }
+      throw explainOlderPoll(explainOlderRequest(error));
     }
   }
 
   /**
-   * Waits for the followed messages by their request key, right behind that request. Waiting for the receipts first would cost a round
+   * Waits for the snapshots and answers right behind the request, whose key is `sent`. Waiting for the receipts first would cost a round
    * trip. The snapshots cannot come with the receipts, because whoever may send need not be allowed to read.
    */
-  #earlyWaits(messages: readonly Outbound[], sent: string): (PendingWait<MessageDelivery> | undefined)[] {
-    const { waits } = this.#options;
-    const added = messages.map(({ isFollowed, idempotencyKey }, index) => {
+  #earlyWaits(messages: readonly Outbound[], sent: string): (EarlyWaits | undefined)[] {
+    const { waits, answers } = this.#options;
+    const added = messages.map(({ isFollowed, idempotencyKey, ticket }, index): EarlyWaits | undefined => {
       // The leader does not remember the request key of a message that has an idempotency key.
-      if (isFollowed !== true || idempotencyKey !== undefined) return undefined;
-      const wait = waits.add<MessageDelivery>({ sent, index });
-      return { result: wait.result.catch(() => null), close: () => wait.close() };
+      const isKnown = isFollowed === true && idempotencyKey === undefined;
+      const earlyWait = isKnown ? orNull(waits.add<MessageDelivery>({ sent, index })) : undefined;
+      if (ticket === undefined) return earlyWait && { earlyWait };
+      return { earlyWait, ticket, earlyAnswer: orNull(answers.waits.add({ ticket, isEarly: true })) };
     });
-    if (added.some((wait) => wait !== undefined)) waits.flush();
+    if (added.some((each) => each?.earlyWait !== undefined)) waits.flush();
+    if (added.some((each) => each?.earlyAnswer !== undefined)) answers.waits.flush();
     return added;
   }
 
@@ -156,6 +174,10 @@ export class Sends {
     };
     this.#latest.set(id, stored).set(recipientOf(outbound), stored);
   }
+}
+
+function orNull<Result>(wait: PendingWait<Result>): PendingWait<Result> {
+  return { result: wait.result.catch(() => null), close: () => wait.close() };
 }
 
 function recipientOf({ id, type, name }: Pick<Outbound, 'id' | 'type' | 'name'>): string {

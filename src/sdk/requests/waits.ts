@@ -13,7 +13,7 @@ import { plainAwait, untilAborted } from './awaiter.ts';
 import type { Caller } from './caller.ts';
 import { isFinal } from './pending-results.ts';
 
-type SessionOperation = 'outcomeWaits' | 'instanceWaits';
+type SessionOperation = 'outcomeWaits' | 'instanceWaits' | 'answerWaits';
 type Asked<V extends SessionOperation> = NonNullable<RequestBody<V>['waits']>[number];
 type WaitPorts = Pick<Ports, 'bus' | 'clock' | 'random'>;
 

@@ -1,10 +1,12 @@
 /** What a task's type tells the steps of its handler. */
 import type { StandardSchema } from '../tasks/standard-schema.ts';
+import type { AnswerSchemas } from '../tasks/answers.ts';
 
 export interface Definition {
   readonly cleanupMs?: number | undefined;
   /** The default schema of `receive`. */
   readonly messages?: StandardSchema | undefined;
+  readonly answers?: AnswerSchemas | undefined;
 }
 
 /** The same symbol in every copy of this package. */

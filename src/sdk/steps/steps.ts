@@ -8,6 +8,7 @@ import type { taskType } from '../tasks/task-type-key.ts';
 import type { TaskInput, TaskOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
 import type { Stored } from './stored.ts';
+import type { AnswerFor } from '../tasks/answers.ts';
 
 export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
@@ -64,6 +65,25 @@ export interface WorkflowFunctions<Message = unknown, Payload = unknown> extends
   ) => Promise<void>;
   /** `return continueAsNew(payload)` ends the task and starts its successor, with the same name, options, parent and unread messages. */
   continueAsNew(this: void, payload?: Payload): Continuation;
+}
+
+/** The functions for requests. They are apart from `WorkflowFunctions`, which test doubles of earlier releases implement. */
+export interface RequestFunctions<Message = unknown, Answers = unknown> {
+  /**
+   * `accept(name, options)` waits like `receive`, and returns `{ message, reply, reject }`, or null at its timeout. It rejects a message
+   * that does not match the schema, and waits for the next.
+   */
+  readonly accept: Accept<Message, Answers>;
+}
+
+/** A request that a workflow has taken. Its first answer counts. If it was sent with `send`, nobody gets that answer. */
+export interface AcceptedRequest<Message = unknown, Reply = unknown> {
+  /** What the caller has sent. */
+  readonly message: Message;
+  /** Gives the caller this value, and resolves when that is stored. Throws `INVALID` if it does not match the type's `answers`. */
+  reply(this: void, value?: Reply): Promise<void>;
+  /** Makes the caller throw this error, and resolves when that is stored. */
+  reject(this: void, error: unknown): Promise<void>;
 }
 
 interface Step {
@@ -234,4 +254,28 @@ interface TypedReceive<Message> {
     name: string,
     options: TypedOptions<Type> & { readonly timeoutMs?: number | undefined },
   ): Promise<OfType<Message, Type> | null>;
+}
+
+type NullAfter<Timeout> = Timeout extends number ? null : never;
+type AcceptOptions<Type, Timeout> = WaitOptions & {
+  readonly type?: Type | readonly Type[] | undefined;
+  readonly timeoutMs?: Timeout;
+};
+
+/** It narrows by intersection. A conditional type would keep a typed task type from being assignable to an untyped one. */
+interface Accept<Message, Answers> {
+  <Parsed, Type extends string = string, Timeout extends number | undefined = undefined>(
+    name: string,
+    options: AcceptOptions<Type, Timeout> & { readonly schema: StandardSchema<unknown, Parsed> },
+  ): Promise<AcceptedRequest<Parsed, AnswerFor<Answers, Type, 'input'>> | NullAfter<Timeout>>;
+  <Type extends string = string, Timeout extends number | undefined = undefined>(
+    name: string,
+    options?: AcceptOptions<Type, Timeout>,
+  ): Promise<
+    | AcceptedRequest<
+        Message & (string extends Type ? unknown : { readonly type: Type }),
+        AnswerFor<Answers, Type, 'input'>
+      >
+    | NullAfter<Timeout>
+  >;
 }

@@ -12,12 +12,14 @@ import { definitionKey, type Definition, type TakesDefinition } from './definiti
 import { continueAsNew, send, start } from './kinds/effects.ts';
 import { Journal, journalKey } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
-import type { WorkflowFunctions } from './steps.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
+import { accept } from './kinds/accept.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
-  [Name in StepKind | 'save' | 'continueAsNew']: (...args: Parameters<WorkflowFunctions[Name]>) => unknown;
+  [Name in Exclude<StepKind, 'reply'> | 'accept' | 'save' | 'continueAsNew']: (
+    ...args: Parameters<TaskContext[Name]>
+  ) => unknown;
 };
 
 export function withSteps(handlers: Readonly<Record<string, AnyHandler>>): Record<string, AttemptHandler> {
@@ -40,6 +42,7 @@ function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContex
     call: (name, tasks, options) => call(journal(), name, tasks, options),
     ask: (name, proposal, options) => ask(journal(), name, proposal, options),
     receive: (name, options) => receive(journal(), name, options),
+    accept: (name, options) => accept(journal(), name, options),
     start: (name, task, options) => start(journal(), name, task, options),
     send: (name, to, message, options) => send(journal(), name, to, message, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),

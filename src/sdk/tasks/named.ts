@@ -1,6 +1,8 @@
 /** Client-side types of messages and of tasks that are addressed by name. */
 import type { WorkflowView } from '../../wire/messages/send.ts';
 import type { Receipt, SendOptions, TaskHandle, TaskOptions } from './task.ts';
+import type { WaitForOptions } from '../requests/wait-limit.ts';
+import type { AnswerFor, MessageType } from './answers.ts';
 
 export interface NamedSendOptions<Input = unknown> extends SendOptions {
   /**
@@ -36,6 +38,23 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
   current(): Promise<TaskHandle<Result, Message>>;
   /** Like `fleet.workflow`. */
   workflow(options?: WorkflowOptions): Promise<Workflow>;
+}
+
+/** The options of a request by name. A repeat with the same `idempotencyKey` gets the first answer. */
+export interface NamedRequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
+
+/** What `fleet.named` returns for a task or workflow. Later releases may add members. */
+export interface NamedTask<
+  Input = unknown,
+  Result = unknown,
+  Message = unknown,
+  Answers = unknown,
+> extends NamedHandle<Input, Result, Message> {
+  /** Like `fleet.request`, with the options of `send`. The type's `answers` types and validates the reply. */
+  request<const Sent extends Message>(
+    message: Sent,
+    options?: NamedRequestOptions<Input>,
+  ): Promise<AnswerFor<Answers, MessageType<Sent>, 'output'>>;
 }
 
 /** The key of a method with which a task type extends its named handles. It is the same symbol in every copy of this package. */

@@ -27,6 +27,7 @@ import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
 import { checkSentPayload } from './marked-values.ts';
+import type { AnswerSchemas } from './answers.ts';
 
 export interface TaskTypeOptions<
   PayloadInput,
@@ -35,6 +36,7 @@ export interface TaskTypeOptions<
   Result,
   MessageInput = unknown,
   Message = MessageInput,
+  Answers = unknown,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -55,6 +57,8 @@ export interface TaskTypeOptions<
   readonly version?: number | undefined;
   /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
   readonly messages?: StandardSchema<MessageInput, Message> | undefined;
+  /** Schemas of its replies, by the `type` of the request. They type and validate `reply` and `request`. Default: any value, typed `unknown`. */
+  readonly answers?: (Answers & AnswerSchemas) | undefined;
   /**
    * Makes a cancellation or expiry graceful: waits throw `Cancelled`, and the handler has this long to clean up, at most a year. Each step
    * then costs a second write. Default: the task is cancelled at once.
@@ -84,6 +88,7 @@ export interface TaskType<
   Result = ResultInput,
   MessageInput = unknown,
   Message = MessageInput,
+  Answers = unknown,
 > {
   /** Name of the type. */
   readonly type: string;
@@ -93,6 +98,8 @@ export interface TaskType<
   readonly result: StandardSchema<ResultInput, Result> | null;
   /** Schema of the messages, or null to accept any value. */
   readonly messages?: StandardSchema<MessageInput, Message> | null;
+  /** Schemas of the replies, if any were given. */
+  readonly answers?: Answers;
   /** The version given to `defineTask`. Default 1. */
   readonly version?: number;
   /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
@@ -105,7 +112,7 @@ export interface TaskType<
   handle(
     run: (
       task: AssignedTask<Payload>,
-      context: TaskContext<Message, PayloadInput>,
+      context: TaskContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
   ): TaskHandler;
 }
@@ -127,19 +134,25 @@ export function defineTask<
   Result = ResultInput,
   MessageInput = unknown,
   Message = MessageInput,
+  Answers = unknown,
 >(
   type: string,
-  options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> = {},
-): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> {
+  options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> = {},
+): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const { messages, cleanupMs } = options;
-  const forSteps = { messages, cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs) };
-  const definition: TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> = {
+  const { messages, answers, cleanupMs } = options;
+  const forSteps = {
+    messages,
+    answers,
+    cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
+  };
+  const definition: TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> = {
     type,
     payload,
     result,
     messages: messages ?? null,
+    ...(answers !== undefined && { answers }),
     version,
     task: (sent, more = {}) => ({
       ...versionFieldsOf(definition),
@@ -158,7 +171,7 @@ export function defineTask<
           payload: await received(payload, task.payload, 'payload'),
         });
         define(context, forSteps);
-        const returned = await run(taken, context as TaskContext<Message, PayloadInput>);
+        const returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
         if (returned instanceof Continuation)
           await received(payload, structuredClone(returned.payload), 'payload');
         else if (result !== null) await checkResult(result, returned);
@@ -184,6 +197,10 @@ function checkDefinition(type: string, options: object): void {
     defaults: true,
     version: positiveNumber,
     messages: true,
+    answers: (schemas: unknown) =>
+      isRecord(schemas) && !isStandardSchema(schemas) && Object.values(schemas).every(isStandardSchema)
+        ? null
+        : 'must be an object with a Standard Schema for each type of request',
     cleanupMs: cleanupTime,
   });
   const fields: FieldProblem[] = [];

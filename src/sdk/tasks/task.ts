@@ -9,6 +9,7 @@ import type { PeopleInput } from '../fleet/proposal.ts';
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
+import type { WaitForOptions } from '../requests/wait-limit.ts';
 
 export interface TaskInput extends TaskOptionValues {
   /** Type of the task, which selects the handler: a name like `scan` or `email.send`. */
@@ -133,6 +134,9 @@ export interface SendOptions {
   /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Default none. */
   readonly idempotencyKey?: string | undefined;
 }
+
+/** The options of a request. A repeat with the same `idempotencyKey` gets the first answer. */
+export interface TaskRequestOptions extends SendOptions, WaitForOptions {}
 
 /** The reply to `send`: the task that got the message, the message's number there, and whether it started the task. */
 export type Receipt = ReceiptView;

@@ -64,3 +64,6 @@ export const preview = Type.Optional(
   }),
 );
 export const NothingSchema = Closed({});
+
+/** Names a request. Whoever knows it can fetch the answer, so its caller chooses it at random. */
+export const Ticket = Type.String({ pattern: '^[A-Za-z0-9_-]{16,63}$' });

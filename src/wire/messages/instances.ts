@@ -114,6 +114,8 @@ export interface ReadableState {
   readonly tags?: readonly string[];
   /** The latest ones, oldest first. */
   readonly dropped?: readonly DroppedEvent[];
+  /** The latest runs of consecutive events that caused no transition, each as its first and last number, oldest first. */
+  readonly ignored?: readonly (readonly [number, number])[];
 }
 
 /** Any handler can save a value under the name `machine`. */

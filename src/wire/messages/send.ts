@@ -3,7 +3,7 @@ import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
 import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
 import { Label, StartSchema, uploadFields, versionFields, WakeSchema } from './workflows.ts';
-import { Id, key, page, preview, TypeName } from './fields.ts';
+import { Id, key, page, preview, TypeName, Ticket } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
   Closed,
@@ -39,13 +39,19 @@ const messageFields = {
 /** The sender will wait for the snapshot. The reply does not have it, since a user who may send need not be allowed to read. */
 const isFollowed = Type.Optional(Type.Literal(true));
 
+/** Makes the message a request. Format 5. */
+const ticket = Type.Optional(Ticket);
+/** The tickets of earlier requests whose answers the sender has, so that the fleet need not keep them. */
+const delivered = Type.Optional(Type.Array(Ticket, { maxItems: SENDS_MAX }));
+
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
-  messages: Type.Array(Closed({ ...messageFields, ...uploadFields, isFollowed }), {
+  messages: Type.Array(Closed({ ...messageFields, ...uploadFields, isFollowed, ticket }), {
     minItems: 1,
     maxItems: SENDS_MAX,
   }),
   key,
+  delivered,
 });
 
 export const SendSchema = Closed({
@@ -64,7 +70,7 @@ export const SendSchema = Closed({
 export type SendMessage = Static<typeof SendSchema>;
 
 /** A message as the leader gets it, which may name uploads. */
-export const SendOneSchema = Closed({ ...SendSchema.properties, ...uploadFields });
+export const SendOneSchema = Closed({ ...SendSchema.properties, ...uploadFields, ticket, delivered });
 
 /** Marks an object in a machine's data as the address of a task. Its value names the task. */
 export const ADDRESS_KEY = 'conclave$$to';

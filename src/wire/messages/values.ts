@@ -43,10 +43,10 @@ export const UploadReplySchema = Type.Object({ received: Count, partBytes: Type.
 export type UploadReply = Static<typeof UploadReplySchema>;
 
 export const ReadValueSchema = Closed({
-  /** The task's id, or the schedule's name. */
+  /** The task's id, the schedule's name, or the ticket of an answer. */
   task: Type.String({ minLength: 1, maxLength: 255 }),
   /** `workflow` is the saved value or message with `hash`, and `schedule` the payload of a schedule's task. */
-  field: Type.Enum(['payload', 'result', 'workflow', 'schedule']),
+  field: Type.Enum(['payload', 'result', 'workflow', 'schedule', 'answer']),
   hash: Type.Optional(Hash),
   offset: Count,
   attempt,
@@ -59,6 +59,7 @@ export const readOperations = {
   result: 'task',
   workflow: 'workflow',
   schedule: 'schedules',
+  answer: 'send',
 } as const satisfies Record<ReadValueMessage['field'], string>;
 
 export const ValuePartSchema = Type.Object({ data: Base64 });

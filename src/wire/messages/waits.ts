@@ -6,9 +6,11 @@ import { STATES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { Type, type Static, type TSchema } from '../validation/schema.ts';
 import { Closed, OutcomeViewSchema, type Shown } from '../views/views.ts';
 import { ProblemSchema } from './answers.ts';
-import { Count, Id, key, Text, TypeName } from './fields.ts';
+import { Count, Id, key, Text, TypeName, Ticket } from './fields.ts';
 import { MessageDeliverySchema, SnapshotBatchSchema } from './instances.ts';
 import { Label } from './workflows.ts';
+import { LargeSchema } from './values.ts';
+import { answerStatuses } from '../../domain/answers/answers-model.ts';
 
 /** The most waits that one request adds or removes, and that one reply ends. */
 export const WAITS_PER_MESSAGE_MAX = 1_000;
@@ -82,3 +84,22 @@ export const instanceSession = sessionOf(
   InstanceWaitSchema,
   Type.Union([MessageDeliverySchema, StateResultSchema, SnapshotBatchSchema]),
 );
+
+const AnswerWaitSchema = Closed({
+  ticket: Ticket,
+  /** The caller has no receipt yet, so an unknown ticket may be that of a request which is still on its way. */
+  isEarly: Type.Optional(Type.Literal(true)),
+});
+export type AnswerWait = Static<typeof AnswerWaitSchema>;
+
+const AnswerViewSchema = Closed({
+  /** The task that had the request last. */
+  id: Id,
+  status: Type.Enum([...answerStatuses]),
+  /** The reply or the stored error, encoded like a payload. Null for any other status, and beside `large`. */
+  value: Type.Unknown(),
+  large: Type.Optional(LargeSchema),
+});
+export type AnswerView = Shown<typeof AnswerViewSchema>;
+
+export const answerSession = sessionOf(AnswerWaitSchema, AnswerViewSchema);

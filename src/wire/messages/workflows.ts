@@ -165,6 +165,19 @@ export const ChangesSchema = Closed({
       }),
     ),
   ),
+  /** Answers to requests, by the numbers of their messages. With `isError`, the value is what the caller throws. Only in format 5. */
+  answers: Type.Optional(
+    Type.Array(
+      Closed({
+        number: Count,
+        value: Type.Unknown(),
+        valueUpload: upload,
+        isError: Type.Optional(Type.Literal(true)),
+      }),
+    ),
+  ),
+  /** The requests in `read` that will be answered later. Any other that has no answer gets null. Only in format 5. */
+  accepted: Type.Optional(Type.Array(Count)),
   /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
   successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload })),
   /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
@@ -245,6 +258,7 @@ export const MessageSchema = Type.Union([
     type: Type.Union([Type.String(), Type.Null()]),
     data: Type.Unknown(),
     marks: Type.Optional(Type.String()),
+    isRequest: Type.Optional(Type.Boolean()),
     large,
   }),
   Type.Object({

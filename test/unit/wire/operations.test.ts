@@ -21,6 +21,7 @@ test.each([
   ['retry', { type: 'scan' }, 'retryMany'],
   ['workflow', { id }, 'workflow'],
   ['workflow', { id, waitMs: 0 }, 'instancePoll'],
+  ['send', { session: 'a-session', request: 1 }, 'answerWaits'],
   ['workflow', { session: 'a-session', request: 1 }, 'instanceWaits'],
   ['outcomes', { session: 'a-session', request: 1 }, 'outcomeWaits'],
   ['workflow', { id, history: true }, 'instanceHistory'],

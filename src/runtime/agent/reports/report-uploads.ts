@@ -186,7 +186,7 @@ function isAbove(text: unknown, bytesMax: number): text is Text {
 
 /** A copy of changes in their stored form, in which uploads stand for the large values. */
 function withUploads(changes: Changes, swap: Swap): Changes {
-  const { values, children, starts, sends, successor } = changes;
+  const { values, children, starts, sends, successor, answers } = changes;
   const withPayload = <Task extends { readonly payload?: unknown }>(task: Task): Task => {
     const payloadUpload = swap(task, task.payload);
     if (payloadUpload === undefined) return task;
@@ -201,6 +201,11 @@ function withUploads(changes: Changes, swap: Swap): Changes {
   if (values !== undefined)
     copy.values = values.map((each) => {
       const valueUpload = each.edit === undefined ? swap(each, each.value, 'saved') : undefined;
+      return valueUpload === undefined ? each : { ...each, value: 'null', valueUpload };
+    });
+  if (answers !== undefined)
+    copy.answers = answers.map((each) => {
+      const valueUpload = swap(each, each.value);
       return valueUpload === undefined ? each : { ...each, value: 'null', valueUpload };
     });
   if (children !== undefined) copy.children = children.map(withTask);

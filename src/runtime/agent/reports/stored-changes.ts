@@ -25,6 +25,7 @@ import { validatorFor, type Admitted } from '../../../wire/validation/validator.
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import type { AgentReport } from './reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
+import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 
 type StoredForm = ReturnType<typeof toJsonText>;
 
@@ -75,6 +76,12 @@ function limited<Text extends string | Uint8Array>(stored: Text, field: string, 
 
 /** Returns a copy. `bytesMax` limits each saved value. Throws `INVALID` or `TOO_LARGE`. */
 export function storedChanges(given: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
+  if (given.answers !== undefined) {
+    const { answers, ...rest } = given;
+    return Object.assign(storedChanges(rest, bytesMax), {
+      answers: answers.map((each) => storedAnswer(each, bytesMax)),
+    });
+  }
   if (isOnlyTransitions(given))
     return { ...given, values: given.values.map((each) => storedItem(each, bytesMax)) };
   const { values, ...others } = given;
@@ -94,13 +101,15 @@ export function changesBytesOf(changes: Changes = {}): number {
       3 * name.length +
       2 * journalBytes(journal) +
       Buffer.byteLength(value as StoredForm);
+  for (const { value } of changes.answers ?? [])
+    bytes += bytesInMessage.savedValue + Buffer.byteLength(value as StoredForm);
   return bytes;
 }
 
 function otherBytesOf(changes: Changes): number {
   if (isOnlyTransitions(changes))
     return valueBytes([transitionFields, changes.states, changes.note, changes.read, changes.moves]);
-  const { values: _, ...others } = changes;
+  const { values: _, answers: _answers, ...others } = changes;
   return Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
 }
 
@@ -110,10 +119,11 @@ const transitionFields: readonly string[] = [
   'note',
   'read',
   'moves',
+  'answers',
 ] satisfies (keyof Changes)[];
 
 /**
- * Whether an instance has only taken events. Apart from its state, such changes have nothing that the user's code has made at run time,
+ * Whether an instance has only taken events. Apart from its state and answers, such changes have nothing that the user's code has made at run time,
  * so the leader's check of them is enough.
  */
 function isOnlyTransitions(changes: Changes): changes is Changes & Required<Pick<Changes, 'values'>> {
@@ -141,6 +151,11 @@ function storedItem(
   const result = { ...each, value: stored };
   if (stored.length >= COPY_KEPT_LENGTH_MIN || each.kind === recordKinds.machine) copies.set(result, copy);
   return result;
+}
+
+function storedAnswer(answer: GivenAnswer<unknown>, bytesMax: number): GivenAnswer<StoredForm> {
+  const copy = plain(answer.value ?? null, { field: 'answer', bytesMax: copyBytesMax(bytesMax) });
+  return { ...answer, value: limited(toJsonText(copy), 'answer', bytesMax) };
 }
 
 /** The private copy from which `storedChanges` made this value's text, if that is long or the state of an instance. It saves parsing the text again. */

@@ -118,7 +118,7 @@ function largeField(
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
-      const { kind, number, at, type, data, marks } = message;
+      const { kind, number, at, type, data, marks, isRequest } = message;
       return {
         kind,
         number,
@@ -127,6 +127,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         data: encodedFor(format, data),
         ...largeField(data),
         ...(marks !== undefined && { marks }),
+        ...(isRequest && { isRequest }),
       };
     }
     case 'child':

@@ -98,6 +98,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   },
   outcomeWaits: ({ waits }, body, message) => waits.outcomeSessions.serve(message, body),
   instanceWaits: ({ waits }, body, message) => waits.instanceSessions.serve(message, body),
+  answerWaits: ({ waits }, body, message) => waits.answerSessions.serve(message, body),
   instancePoll: ({ waits }, poll, message) => waits.longPolls.forInstance(message, poll),
   instanceHistory: list(({ queries }, query, limit) => queries.history(query, fitting(limit))),
   // JSON escapes the stored text once more, and a character takes up to three bytes.

@@ -16,18 +16,25 @@ import { nameOf } from '../requests/submission.ts';
 import { firstIdOf } from '../../../domain/workflows/chains.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { holderOf } from '../../../domain/workflows/names.ts';
-import type { MessageReceipt } from '../../../domain/base/request-fields.ts';
+import type { MessageReceipt, Address } from '../../../domain/base/request-fields.ts';
 import { isUploaded, type JsonText } from '../../../domain/base/stored-value.ts';
+import { decideDelivered } from '../../../domain/answers/decide-answers.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
   const upload = leader.values.uploadsOf(message);
-  const read = (sent: SendMessage, at: string): AddressedMessage => {
+  const read = (sent: SendMessage & { readonly ticket?: string }, at: string): AddressedMessage => {
     const fields = wrongAddress(sent).map((each) => ({ ...each, field: at + each.field }));
     if (fields.length > 0) throw invalidFields(fields);
-    const { id, type = '', name = '' } = sent;
+    const { id, type = '', name = '', ticket } = sent;
     const to = id === undefined ? { type, name } : { id: id as TaskId };
-    return { to, ...readOutgoing({ to, ...sent }, at, { message, settings, upload }) };
+    const outgoing = readOutgoing({ to, ...sent }, at, { message, settings, upload });
+    if (ticket === undefined) return { to, ...outgoing };
+    const { idempotencyKey } = sent;
+    const key = idempotencyKey !== undefined && {
+      key: keyAt(keyedAddress(leader.state, to), idempotencyKey),
+    };
+    return { to, request: { ticket, ...key }, ...outgoing };
   };
   let messages: AddressedMessage[];
   let bytes = 0;
@@ -51,8 +58,12 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   if (starts.length > 0) leader.retention.makeRoom(starts.length);
   leader.requestQueue.decide<readonly MessageReceipt[]>(message, {
     bytes,
-    decide: (context) => decideSend(context, request, messages),
-    view: (receipts) => ('messages' in body ? { receipts } : receipts[0]),
+    decide: (context) => {
+      const verdict = decideSend(context, request, messages);
+      if (body.delivered !== undefined) decideDelivered(context, body.delivered);
+      return verdict;
+    },
+    view: (receipts) => ('messages' in body ? { receipts } : receiptFor(body, receipts[0] as MessageReceipt)),
     onCommitted: (receipts) => {
       const sent = 'messages' in body ? body.messages : [body];
       receipts.forEach((receipt, i) => {
@@ -62,10 +73,25 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   });
 }
 
-/** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. A task's successors share its address. */
+/** A plain message that repeats the idempotency key of a request gets a plain receipt. */
+function receiptFor({ ticket }: { readonly ticket?: string }, receipt: MessageReceipt): MessageReceipt {
+  const { id, number, isStarted } = receipt;
+  return ticket === undefined ? { id, number, isStarted } : receipt;
+}
+
+/** A task's successors share its address. */
+function keyedAddress(state: FleetState, to: Address): Address {
+  return 'id' in to ? { id: firstIdOf(state, to.id) } : to;
+}
+
+/** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. */
+function keyAt(to: Address, idempotencyKey: string): string {
+  return `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
+}
+
 function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: AddressedMessage): NamedRequest {
-  const to = 'id' in outgoing.to ? { id: firstIdOf(state, outgoing.to.id) } : outgoing.to;
-  const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
+  const to = keyedAddress(state, outgoing.to);
+  const key = keyAt(to, idempotencyKey);
   const { data } = outgoing;
   const content = isUploaded(data) ? { hash: data.hash } : { message: fromJsonText(data satisfies JsonText) };
   return { key, digest: digestOfValue({ to, ...content }), isIdempotency: true };

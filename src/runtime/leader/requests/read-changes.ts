@@ -119,6 +119,12 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       chart: changes.chart,
       shown: changes.shown,
       stop: changes.stop,
+      answers: changes.answers?.map(({ number, value, valueUpload: upload, isError }) => ({
+        number,
+        value: readValue({ value, upload }, `the answer to message ${number}`, source),
+        ...(isError && { isError }),
+      })),
+      accepted: changes.accepted,
       keepsFailures: changes.keepsFailures,
       freesSlot: changes.freesSlot,
       tags: changes.tags && distinctTags(changes.tags),
@@ -179,6 +185,8 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       2 * journalBytes(journal) +
       valueBytes(copies) +
       bytesOfValue(value);
+  for (const { value } of changes.answers ?? []) bytes += bytesInEntry.item + bytesOfValue(value);
+  if (changes.accepted !== undefined) bytes += bytesInEntry.field + valueBytes(changes.accepted);
   if (changes.tags !== undefined) bytes += bytesInEntry.event + valueBytes(changes.tags);
   if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
@@ -222,11 +230,21 @@ export function inheritedBytesOf(
   );
 }
 
-export function bytesOfOutgoing({ type, data, start, marks }: OutgoingMessage, state: FleetState): number {
+export function bytesOfOutgoing(
+  { type, data, start, marks, request }: OutgoingMessage,
+  state: FleetState,
+): number {
   const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
   const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
+  const requestBytes = request === undefined ? 0 : bytesInEntry.field + valueBytes(request);
   return (
-    bytesInEntry.event + bytesInEntry.field + valueBytes(type) + bytesOfValue(data) + startBytes + marksBytes
+    bytesInEntry.event +
+    bytesInEntry.field +
+    valueBytes(type) +
+    bytesOfValue(data) +
+    startBytes +
+    marksBytes +
+    requestBytes
   );
 }
 

@@ -254,7 +254,7 @@ export class LeaderValues {
     else if (this.#reads >= READS_MAX) requestQueue.refuse(message, busy);
     else {
       // Retention must not drop the task between two parts.
-      if (agent === null) retention.awaited.add(message, [body.task as TaskId], 0);
+      if (agent === null && body.field !== 'answer') retention.awaited.add(message, [body.task as TaskId], 0);
       this.#send(agent, found.value, body, message);
     }
   }

@@ -15,6 +15,8 @@ import type { Incoming } from '../../../ports.ts';
 import { asksForOneValue, type WorkflowQuery, type WorkflowView } from '../../../wire/messages/send.ts';
 import { VALUE_HEADER, type ReadValueMessage, type UploadMessage } from '../../../wire/messages/values.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
+import { answerOf } from '../../../domain/answers/answer-tables.ts';
+import { answerGone } from '../../../domain/answers/decide-answers.ts';
 
 /** A byte of a value: its record, and its offset there. */
 export interface ValuePlace {
@@ -24,6 +26,7 @@ export interface ValuePlace {
 
 /** For messages: `the payload of task t-1`. */
 export function valueText({ task, field }: ReadValueMessage): string {
+  if (field === 'answer') return 'the answer to the request';
   if (field === 'schedule') return `the payload of schedule ${task}`;
   return field === 'workflow' ? `a saved value or message of task ${task}` : `the ${field} of task ${task}`;
 }
@@ -31,6 +34,7 @@ export function valueText({ task, field }: ReadValueMessage): string {
 /** The records of the value, which are none if it was lost. */
 export function recordsOf(state: FleetState, read: ReadValueMessage): Verdict<readonly Reference[]> {
   const { task: id, field } = read;
+  if (field === 'answer') return recordsOfAnswer(state, id);
   let { hash } = read;
   if (field === 'schedule' && !state.schedules.has(id)) return refused('NOT_FOUND', noSchedule(id));
   if (field !== 'workflow') {
@@ -49,6 +53,15 @@ export function recordsOf(state: FleetState, read: ReadValueMessage): Verdict<re
   )
     return accepted(value.records);
   return refused('CONFLICT', `${valueText(read)} has been replaced or removed`);
+}
+
+function recordsOfAnswer(state: FleetState, ticket: string): Verdict<readonly Reference[]> {
+  const answer = answerOf(state, ticket);
+  if (answer === undefined) return { kind: 'refused', problem: answerGone };
+  const value = state.values.get(largeIn(answer.value)?.hash ?? '');
+  return value === undefined
+    ? refused('CONFLICT', 'the answer to the request is not large')
+    : accepted(value.records);
 }
 
 export function placeIn(records: readonly Reference[], read: ReadValueMessage): Verdict<ValuePlace> {
@@ -94,7 +107,7 @@ export function isCurrent(
 
 /** An agent reads the values of its current attempts, and the payload of a task on whose approval it votes. */
 export function mayRead(state: FleetState, agent: AgentId, read: ReadValueMessage): boolean {
-  if (read.field === 'schedule') return false;
+  if (read.field === 'schedule' || read.field === 'answer') return false;
   if (read.attempt !== undefined) return read.attempt.id === read.task && isCurrent(state, agent, read);
   const gate = state.tasks.get(read.task as TaskId)?.spec.proposal ?? null;
   const proposal = gate === null ? undefined : state.proposals.get(gate);

@@ -1,20 +1,23 @@
 /** Everything that clients wait for in one term. Each subject has sessions of its own, so a result needs the right to that subject. */
-import type { Entry } from '../../../domain/base/events.ts';
+import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import type { InstanceWait } from '../../../wire/messages/waits.ts';
+import type { InstanceWait, AnswerWait } from '../../../wire/messages/waits.ts';
 import type { AwaitedResults } from '../dispatch/awaited-results.ts';
 import { InstanceWaits } from './instance-waits.ts';
 import { LongPolls } from './long-polls.ts';
 import { OutcomeWaits } from './outcome-waits.ts';
 import { WaitSessions, type SessionLeader } from './sessions.ts';
+import { AnswerWaits } from './answer-waits.ts';
 
 export class ClientWaits {
   readonly instances: InstanceWaits;
   readonly outcomeSessions: WaitSessions<{ readonly id: string }>;
   readonly instanceSessions: WaitSessions<InstanceWait>;
+  readonly answerSessions: WaitSessions<AnswerWait>;
   readonly longPolls: LongPolls;
   readonly #outcomes: OutcomeWaits;
+  readonly #answers: AnswerWaits;
   readonly #awaited: AwaitedResults;
 
   constructor(leader: SessionLeader, state: FleetState, awaited: AwaitedResults) {
@@ -29,16 +32,25 @@ export class ClientWaits {
     this.instanceSessions = new WaitSessions(leader, (wait, waiter, message) =>
       instances.open(wait, waiter, requestQueue.limitFor(message)),
     );
+    this.#answers = new AnswerWaits(state);
+    this.answerSessions = new WaitSessions(leader, (wait, waiter) => this.#answers.open(wait, waiter));
     this.longPolls = new LongPolls({ clock, outcomes, instances, requestQueue, awaited });
   }
 
   /** Whether retention must keep the task for a client. */
   readonly isAwaited = (id: TaskId): boolean => this.#outcomes.has(id) || this.#awaited.has(id);
 
+  applied(event: LedgerEvent): void {
+    this.instances.observe(event);
+    this.#answers.observe(event);
+  }
+
   /** Call before an entry is sent. */
   sealed(): void {
     this.instances.flush();
     this.instanceSessions.flush();
+    this.#answers.flush();
+    this.answerSessions.flush();
   }
 
   committed({ events, at }: Entry): void {
@@ -50,6 +62,7 @@ export class ClientWaits {
     this.longPolls.stop();
     this.outcomeSessions.stop();
     this.instanceSessions.stop();
+    this.answerSessions.stop();
     this.instances.stop();
   }
 }

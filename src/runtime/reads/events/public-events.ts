@@ -149,10 +149,11 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
   return { kind, item, agent, type };
 }
 
-/** Saved values and messages may be large, so their events name them only. */
+/** Saved values and messages may be large, so their events name them only. Tickets and answers are for their callers alone. */
 function withoutValues(event: TaskEvent): object {
   if (event.type === 'task.messaged' || event.type === 'task.messageDelayed') {
-    const { data: _, marks: _marks, start: _start, ...fields } = event;
+    const message: typeof event & { readonly request?: unknown } = event;
+    const { data: _, marks: _marks, start: _start, request: _request, ...fields } = message;
     return fields;
   }
   if (event.type !== 'task.saved') return event;
@@ -165,6 +166,8 @@ function withoutValues(event: TaskEvent): object {
     commit: _commit,
     shown: _shown,
     moves: _moves,
+    answers: _answers,
+    accepted: _accepted,
     freesSlot: _freesSlot,
     ...fields
   } = event;

@@ -9,6 +9,8 @@ import { giveClass } from './classes.ts';
 import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
 import { copyOfThrown } from '../../../runtime/agent/errors/copy.ts';
 import { CLASSES, MARKS, withMarksApplied, type FieldMark } from '../../../runtime/agent/errors/marks.ts';
+import { Unanswered } from './unanswered.ts';
+import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 
 export { unmatchedClassOf } from './classes.ts';
 export { isError } from '../../../runtime/agent/errors/copy.ts';
@@ -28,12 +30,17 @@ const builtIn: readonly ErrorClass[] = [
     AggregateError,
     DOMException,
   ],
-  ...[ConclaveError, DoNotRetry, ChildFailed, Cancelled],
+  ...[ConclaveError, DoNotRetry, ChildFailed, Cancelled, Unanswered],
 ];
 
 /** Never throws. What is not data, such as sockets and functions, is left out. */
 export function storedError(thrown: unknown): unknown {
   return copyOfThrown(thrown, false);
+}
+
+/** The answer that makes the caller of this request throw. */
+export function rejection(number: number, thrown: unknown): GivenAnswer<unknown> {
+  return { number, value: storedError(thrown) ?? null, isError: true };
 }
 
 /** An error in a step's result, whose fields have the types that `Stored` gives them. */

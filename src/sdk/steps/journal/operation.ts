@@ -22,7 +22,7 @@ export interface End {
   /** What is saved, or null if later attempts derive the end from what stays unread. */
   readonly record: EndRecord | null;
   /** Stored with the record. */
-  readonly changes?: Pick<Changes, 'read' | 'cancel'>;
+  readonly changes?: Pick<Changes, 'read' | 'cancel' | 'answers' | 'accepted'>;
   /** Estimated size of the record's value. */
   readonly bytes?: number;
   /**

@@ -128,7 +128,7 @@ export class PendingChanges {
 function merged(items: readonly Changes[]): Changes {
   if (items.length <= 1) return items[0] ?? {};
   const all: Changes = Object.assign({}, ...items) as Changes;
-  for (const list of ['values', 'read', 'cancel', 'children', 'votes'] as const)
+  for (const list of ['values', 'read', 'cancel', 'children', 'votes', 'answers', 'accepted'] as const)
     if (all[list] !== undefined)
       Object.assign(all, { [list]: items.flatMap((each): readonly unknown[] => each[list] ?? []) });
   if (all.values === undefined) return all;

@@ -17,6 +17,9 @@ import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
 import { warnOfImpossibleTypes } from './impossible-types.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { errorMessage } from '../../../lib/error-message.ts';
+import { rejection } from '../errors/stored-error.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
 
@@ -149,36 +152,70 @@ const receiveChecks = {
 /** An option of `receive` that is not public. See `Behaviour.isBackground`. */
 export const inBackground = Symbol.for('conclave.inBackground');
 
-export function receive(journal: Journal, name: string, options: ReceiveOptions = {}): Promise<unknown> {
+/** How `accept` differs from `receive`. Their records are the same, so a deployment may replace one with the other. */
+interface Acceptance {
+  /** Throws `INVALID`. */
+  readonly checkName: () => void;
+  /** What the handler gets for a message. `number` is undefined if that is certainly no request. */
+  readonly valueFor: (message: unknown, number: number | undefined) => unknown;
+}
+
+export function receive(
+  journal: Journal,
+  name: string,
+  options: ReceiveOptions = {},
+  acceptance?: Acceptance,
+): Promise<unknown> {
   return journal.begin(name, 'receive', () => {
     const {
       type,
       timeoutMs,
       schema = journal.definition.messages,
     } = checkedOptions(options, receiveChecks, "{ type: 'closed' }");
+    acceptance?.checkName();
     const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
-    const check = (message: unknown): Promise<unknown> => received(schema ?? null, message, 'message');
+    const check: Check = (message, number) => {
+      const checked = received(schema ?? null, message, 'message');
+      return acceptance === undefined ? checked : checked.then((value) => acceptance.valueFor(value, number));
+    };
     // A spread with added fields would be most of the cost of a replay.
     const { signal, cancellable, needsOrder } = waitFields(options, 'receive');
     return {
       signal,
       cancellable,
-      needsOrder,
+      needsOrder: acceptance === undefined ? needsOrder : 'accept',
       isBackground: inBackground in options,
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         const found = messageIn(journal, saved);
-        if (found === null || schema === undefined) return { value: found?.message ?? null };
-        return replayedInput(journal, operation, saved, check(found.message));
+        if (found === null || (schema ?? acceptance) === undefined) return { value: found?.message ?? null };
+        const number = mayHaveRequests(journal) ? saved.journal?.message?.number : undefined;
+        return replayedInput(journal, operation, saved, check(found.message, number));
       },
       run: async (operation) => {
         if (operation.saved === undefined && type !== undefined && schema !== undefined)
           void warnOfImpossibleTypes(journal.attempt, name, [type].flat(), schema);
-        const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
-        return sent === null ? timedOut(journal, operation) : taken(journal, name, sent, check);
+        for (;;) {
+          const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
+          if (sent === null) return timedOut(journal, operation);
+          const end = await taken(journal, name, sent, check, acceptance !== undefined);
+          if (acceptance === undefined || 'value' in end.outcome) return end;
+          // One caller's bad request must not fail the task for all others.
+          journal.attempt.warn(
+            `accept ${name} has rejected message ${sent.number}: ${errorMessage(end.outcome.error)}`,
+          );
+          journal.outbox.add({ ...end.changes }, 'soon', bytesOf(end.changes));
+        }
       },
     };
   });
+}
+
+type Check = (message: unknown, number: number | undefined) => Promise<unknown>;
+
+/** Neither a record nor a message that a retry has restored says whether it is a request. The leader ignores a needless answer. */
+function mayHaveRequests({ attempt }: Journal): boolean {
+  return attempt.format >= formatFor.answers;
 }
 
 /** Null if the wait timed out. */
@@ -255,17 +292,23 @@ async function taken(
   journal: Journal,
   name: string,
   sent: MessageOf<'sent'>,
-  check: (message: unknown) => Promise<unknown>,
+  check: Check,
+  isAccepted: boolean,
 ): Promise<End> {
   const { number, at, type, data } = sent;
   journal.mailbox.take(sent);
+  const isRequest = sent.isRequest === true || (isAccepted && mayHaveRequests(journal));
   // The handler may change its message before the record is stored.
-  const outcome = await outcomeOf(check(structuredClone(data)));
+  const outcome = await outcomeOf(check(structuredClone(data), isRequest ? number : undefined));
   const isRefused = 'error' in outcome;
   const bytes = bytesOf(data);
   const end = {
     outcome,
-    changes: { read: [number] },
+    changes: {
+      read: [number],
+      ...(isRequest && isRefused && { answers: [rejection(number, outcome.error)] }),
+      ...(isRequest && !isRefused && isAccepted && { accepted: [number] }),
+    },
     bytes,
     stored: isRefused ? 'ifHandled' : 'lazily',
   } as const;

@@ -1,10 +1,10 @@
-/** The timeout and the signal of a client's wait for an instance. */
-import { ConclaveError } from '../domain/base/errors.ts';
-import { isRecord } from '../domain/base/fields.ts';
-import { fullDuration } from '../lib/duration.ts';
-import type { Clock, TimerHandle } from '../ports.ts';
-import { duration } from '../sdk/options/option-values.ts';
-import { untilAborted } from '../sdk/requests/awaiter.ts';
+/** The timeout and the signal of a client's wait for an instance or an answer. */
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { fullDuration } from '../../lib/duration.ts';
+import type { Clock, TimerHandle } from '../../ports.ts';
+import { duration } from '../options/option-values.ts';
+import { untilAborted } from './awaiter.ts';
 
 export interface WaitForOptions {
   /** How long to wait before throwing `TIMEOUT`. Default: no limit. */

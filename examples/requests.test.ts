@@ -1,0 +1,48 @@
+/** The examples of requests in the guides to workflows and statecharts. They run in a simulated fleet. */
+import { expect, test } from 'vitest';
+import { assign, setup } from 'xstate';
+import { z } from 'zod';
+import { defineTask } from 'conclave';
+import { defineMachine, reply } from 'conclave/machines';
+import { simulateFleet } from 'conclave/testing';
+
+const DAY = 86_400_000;
+const warehouse = { isPacked: (): boolean => false };
+class TooLate extends Error {}
+
+const checkout = defineTask('checkout', {
+  messages: z.object({ type: z.literal('change'), quantity: z.number() }),
+  answers: { change: z.object({ total: z.number() }) },
+});
+const handler = checkout.handle(async (_, { accept, step }) => {
+  const order = await accept('change', { type: 'change', timeoutMs: DAY });
+  if (order === null) return;
+  const isPacked = await step('check', () => warehouse.isPacked());
+  await (isPacked ? order.reject(new TooLate()) : order.reply({ total: 5 * order.message.quantity }));
+});
+
+test('a workflow answers a request', async () => {
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'shop', tasks: [handler] });
+  await fleet.submit(checkout, null, { name: 'order-17' });
+  const { total } = await fleet.named(checkout, 'order-17').request({ type: 'change', quantity: 2 });
+  expect(total).toBe(10);
+});
+
+const machine = setup({ types: { context: {} as { last: number } }, actions: { reply } }).createMachine({
+  context: { last: 0 },
+  on: {
+    draw: {
+      actions: [
+        assign({ last: ({ context }) => context.last + 1 }),
+        { type: 'reply', params: ({ context }) => context.last },
+      ],
+    },
+  },
+});
+
+test('each request to a machine gets its own answer', async () => {
+  const numbers = defineMachine('numbers', machine);
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'desk', tasks: [numbers.handle()] });
+  const draw = () => fleet.named(numbers, 'today').request({ type: 'draw' }, { orStart: {} });
+  expect(await Promise.all([draw(), draw()])).toMatchObject([{ answer: 1 }, { answer: 2 }]);
+});

@@ -1,0 +1,74 @@
+/**
+ * How the events of a task settle the requests that it was sent. These are effects of `apply`, so no decision can forget a caller, and
+ * an agent that knows nothing of requests still answers those that it reads.
+ */
+import { present } from '../../lib/assert.ts';
+import { addAnswer, removeRequest, requestsTo } from '../answers/answer-tables.ts';
+import type { AnswerStatus, OpenRequest } from '../answers/answers-model.ts';
+import type { EventOf } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import type { LedgerValue } from '../base/stored-value.ts';
+import { nameRecordOf } from './names.ts';
+
+/**
+ * A request that is read, and neither answered nor accepted, is answered with null. Call it before the messages are removed, since an
+ * answer may be the same large value as one of them.
+ */
+export function settleAnswered(state: FleetState, event: EventOf<'task.saved'>): void {
+  const open = requestsTo(state, event.id);
+  if (open === undefined) return;
+  for (const { number, value, isError } of event.answers ?? [])
+    settle(
+      state,
+      present(open.get(number), 'request to task ', event.id),
+      isError === true ? 'rejected' : 'replied',
+      value,
+    );
+  for (const number of event.read ?? []) {
+    const request = open.get(number);
+    if (request !== undefined && event.accepted?.includes(number) !== true) settle(state, request, 'replied');
+  }
+}
+
+/** Call when the task has ended, and a task that waited for its name has got that. A failed task keeps its requests for a retry. */
+export function settleUnanswered(state: FleetState, task: Task): void {
+  const { spec, status, durable } = task;
+  const open = requestsTo(state, spec.id);
+  if (open === undefined || (status !== 'completed' && status !== 'cancelled')) return;
+  for (const request of open.values())
+    if (!isPassedOn(state, task, request))
+      settle(state, request, durable?.successor === undefined ? status : 'continued');
+}
+
+/** Whether the same entry goes on to start a task that takes the request: a successor, or the next task of the name. */
+function isPassedOn(state: FleetState, { spec, durable }: Task, { number }: OpenRequest): boolean {
+  const message = durable?.mailbox.get(number);
+  if (message?.kind !== 'sent') return false;
+  return (
+    durable?.successor !== undefined ||
+    (message.start !== undefined && nameRecordOf(state, spec)?.latest === spec.id)
+  );
+}
+
+export function settleSkipped(state: FleetState, { id, dropped = [] }: EventOf<'task.retried'>): void {
+  for (const number of dropped) {
+    const request = requestsTo(state, id)?.get(number);
+    if (request !== undefined) settle(state, request, 'skipped');
+  }
+}
+
+/** Call when the task is dropped. Only a failed one still has requests, and their callers have been told of the failure. */
+export function forgetRequests(state: FleetState, id: TaskId): void {
+  for (const request of requestsTo(state, id)?.values() ?? []) removeRequest(state, request);
+}
+
+function settle(
+  state: FleetState,
+  request: OpenRequest,
+  status: AnswerStatus,
+  value: LedgerValue = 'null',
+): void {
+  removeRequest(state, request);
+  addAnswer(state, request, status, value);
+}

@@ -1,0 +1,54 @@
+/** Sends a request to a task, and waits for its answer. */
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { StoredRequest } from '../requests/answers.ts';
+import { atCall } from '../requests/stack.ts';
+import { waitChecks, withinLimit, type WaitForOptions } from '../requests/wait-limit.ts';
+import { replyIn } from '../steps/errors/reply-in.ts';
+import type { TaskRequestOptions } from '../tasks/task.ts';
+import type { FleetSession } from './session.ts';
+
+export async function requestById(
+  session: FleetSession,
+  id: string,
+  message: unknown,
+  options: TaskRequestOptions,
+): Promise<unknown> {
+  checkNames<TaskRequestOptions>(options, { idempotencyKey: true, ...waitChecks });
+  const { idempotencyKey } = options;
+  return await replyTo(
+    session,
+    `task ${id}`,
+    () => session.sends.request({ id, message, idempotencyKey }),
+    options,
+  );
+}
+
+/** Returns the reply to the request that `send` stores, or throws its rejection. `callee` is for the text of a timeout. */
+export async function replyTo(
+  session: FleetSession,
+  callee: string,
+  send: () => Promise<StoredRequest>,
+  options: WaitForOptions,
+): Promise<unknown> {
+  const text = (timeout: string): string =>
+    `${callee} did not answer within ${timeout}; the request is not withdrawn, and may be taken later`;
+  return replyIn(
+    await limitedWait(session, options, text, (signal) =>
+      send().then((stored) => session.answers.until(stored, signal)),
+    ),
+  );
+}
+
+/** `withinLimit`, for a call that a user awaits. */
+export async function limitedWait<T>(
+  session: FleetSession,
+  options: WaitForOptions,
+  timeoutText: (timeout: string) => string,
+  wait: (signal?: AbortSignal) => Promise<T>,
+): Promise<T> {
+  try {
+    return await session.wait(withinLimit(session.clock, options, timeoutText, wait));
+  } catch (error) {
+    throw error === options.signal?.reason ? error : atCall(error);
+  }
+}

@@ -1,0 +1,25 @@
+/** What a request throws if its task gives no answer. */
+import type { UnansweredReason } from '../../../domain/answers/answers-model.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+
+const texts: Readonly<Record<UnansweredReason, string>> = {
+  completed: 'has completed without answering the request',
+  continued: 'has continued as new without answering the request that it had accepted',
+  cancelled: 'was cancelled before it answered the request',
+  failed: 'has failed before it answered the request, which it keeps for a retry',
+  skipped: 'was retried with skip, which has dropped the request',
+};
+
+/** Thrown by a request whose task has ended or failed without answering it. Its code is `ALREADY_ENDED`. */
+export class Unanswered extends ConclaveError {
+  /** Id of the task that had the request last. */
+  readonly task: string;
+  /** Only after `failed` can the request still take effect, if the task is retried. */
+  readonly reason: UnansweredReason;
+
+  constructor(task: string, reason: UnansweredReason) {
+    super('ALREADY_ENDED', `task ${task} ${texts[reason]}`);
+    this.task = task;
+    this.reason = reason;
+  }
+}
