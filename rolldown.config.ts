@@ -15,8 +15,9 @@ const server = defineConfig({
     machines: 'src/machines/index.ts',
     ai: 'src/ai/index.ts',
     command: 'src/cli/main.ts',
-    // `index` requires it when a program first uses a chart.
+    // `index` requires each of these when a program first uses it.
     charts: 'src/sdk/protocol-charts.ts',
+    errors: 'src/sdk/steps/errors/load-errors.ts',
     // Each runs in a thread of its own.
     bodies: 'src/http/requests/body-thread.ts',
     past: 'src/http/past/thread.ts',
@@ -49,14 +50,16 @@ const browser = (['esm', 'cjs'] as const).map((format) =>
 
 export default [server, ...browser];
 
-/** Puts `infra/lazy-modules.ts` in the place of the two files that it replaces, and leaves its `require` for run time. */
+/** Puts `infra/lazy-modules.ts` in the place of the files that it replaces, and leaves its `require` for run time. */
 function lazyModules(): Plugin {
   return {
     name: 'lazy-modules',
     resolveId: {
-      filter: { id: /(^\.\/sdk\/protocol-charts\.ts|\/load-pino\.ts|^\.\/charts\.cjs)$/ },
+      filter: {
+        id: /(^\.\/sdk\/protocol-charts\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\.\/(charts|errors)\.cjs)$/,
+      },
       handler: (id) =>
-        id === './charts.cjs' ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),
+        id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),
     },
   };
 }

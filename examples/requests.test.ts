@@ -7,7 +7,7 @@ import { defineMachine, reply } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
 const DAY = 86_400_000;
-const warehouse = { isPacked: (): boolean => false };
+const warehouse = { hasPacked: false, isPacked: (): boolean => warehouse.hasPacked };
 class TooLate extends Error {}
 
 const checkout = defineTask('checkout', {
@@ -26,6 +26,10 @@ test('a workflow answers a request', async () => {
   await fleet.submit(checkout, null, { name: 'order-17' });
   const { total } = await fleet.named(checkout, 'order-17').request({ type: 'change', quantity: 2 });
   expect(total).toBe(10);
+
+  warehouse.hasPacked = true;
+  const late = fleet.named(checkout, 'order-18').request({ type: 'change', quantity: 2 }, { orStart: null });
+  await expect(late).rejects.toBeInstanceOf(TooLate);
 });
 
 const machine = setup({ types: { context: {} as { last: number } }, actions: { reply } }).createMachine({

@@ -1,17 +1,22 @@
 /**
- * Replaces two source files in the built package, so that pino, XState and the charts load only when a program uses them. Their
+ * Replaces source files in the built package, so that pino, XState and code that few clients need load only when a program uses them. Their
  * users are synchronous and cannot wait for `import()`. That leaves `require`, which the sources lack because they are ES modules.
  */
 import type Pino from 'pino';
 import type * as Charts from '../src/sdk/protocol-charts.ts';
+import type * as Errors from '../src/sdk/steps/errors/load-errors.ts';
 
 declare function require(name: 'pino'): typeof Pino;
 declare function require(file: './charts.cjs'): Record<keyof typeof Charts, object>;
+declare function require(file: './errors.cjs'): typeof Errors;
 
 // In place of `src/sdk/options/load-pino.ts`.
 export function loadPino(): typeof Pino {
   return require('pino');
 }
+
+// In place of `src/sdk/steps/errors/load-errors.ts`.
+export const restored: typeof Errors.restored = (...given) => require('./errors.cjs').restored(...given);
 
 // In place of `src/sdk/protocol-charts.ts`.
 export const agentMachine = lazyChart('agentMachine');

@@ -119,7 +119,7 @@ export type {
   NamedHandle,
   NamedRequestOptions,
   NamedSendOptions,
-  NamedTask,
+  NamedTaskHandle,
   Workflow,
   WorkflowOptions,
 } from './sdk/tasks/named.ts';

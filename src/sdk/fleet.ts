@@ -53,23 +53,12 @@ import { listFailures, listTypes, type FailureFilter, type TypeFilter } from './
 import { readTries, type TaskTries, type TriesOptions } from './fleet/tries.ts';
 import { setLimit } from './fleet/limits.ts';
 import type { ScheduleView } from '../wire/messages/schedules.ts';
-import {
-  listSchedules,
-  runSchedule,
-  setSchedule,
-  type ScheduleFilter,
-  type ScheduleSpec,
-} from './fleet/schedules.ts';
+import * as scheduleCalls from './fleet/schedules.ts';
+import type { ScheduleFilter, ScheduleSpec } from './fleet/schedules.ts';
 import { namedHandle, readWorkflow } from './fleet/named.ts';
-import type { NamedTask, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
-import {
-  checkMachine,
-  listStatecharts,
-  type CheckedType,
-  type CheckOptions,
-  type CheckReport,
-  type StatechartFilter,
-} from './fleet/statecharts.ts';
+import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
+import * as chartCalls from './fleet/statecharts.ts';
+import type { CheckedType, CheckOptions, CheckReport, StatechartFilter } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
 import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
 import { requestById } from './fleet/request.ts';
@@ -170,8 +159,8 @@ export class Fleet {
   named<Input, Result, Message = unknown, Answers = unknown>(
     type: TaskType<Input, unknown, unknown, Result, Message, unknown, Answers>,
     name: string,
-  ): NamedTask<Input, Result, Message, Answers>;
-  named(type: string, name: string): NamedTask;
+  ): NamedTaskHandle<Input, Result, Message, Answers>;
+  named(type: string, name: string): NamedTaskHandle;
   named(type: NamingType<unknown> | TaskType | string, name: string): unknown {
     return namedHandle(this.#session, type as TaskType | string, name);
   }
@@ -308,12 +297,12 @@ export class Fleet {
     spec: ScheduleSpec | null,
     options: OrderOptions = {},
   ): Promise<ScheduleView | null> {
-    return setSchedule(this.#session, name, spec, options);
+    return scheduleCalls.setSchedule(this.#session, name, spec, options);
   }
 
   /** Returns the schedules, sorted by name, with their latest tasks, skipped ticks and coming ticks. */
   schedules(filter: ScheduleFilter = {}): Promise<readonly ScheduleView[]> {
-    return listSchedules(this.#session, filter);
+    return scheduleCalls.listSchedules(this.#session, filter);
   }
 
   /**
@@ -321,12 +310,12 @@ export class Fleet {
    * `LIMIT_REACHED` like `submit`.
    */
   runSchedule(name: string, options: OrderOptions = {}): Promise<TaskHandle> {
-    return runSchedule(this.#session, name, options);
+    return scheduleCalls.runSchedule(this.#session, name, options);
   }
 
   /** Returns the machines that have run in the fleet, sorted by type, with their numbers of instances. */
   statecharts(filter: StatechartFilter = {}): Promise<readonly StatechartView[]> {
-    return listStatecharts(this.#session, filter);
+    return chartCalls.listStatecharts(this.#session, filter);
   }
 
   /**
@@ -334,7 +323,7 @@ export class Fleet {
    * instances of the machines in its `fromTask`. It runs `migrate` on a copy of each instance, runs no action, and changes nothing.
    */
   check(type: CheckedType, options: CheckOptions = {}): Promise<CheckReport> {
-    return checkMachine(this.#session, type, options);
+    return chartCalls.checkMachine(this.#session, type, options);
   }
 
   /** Opens a proposal and waits for the decision. Throws what `openProposal` and `decision` throw. */

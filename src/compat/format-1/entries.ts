@@ -3,7 +3,7 @@
  * chain covers the stored bytes.
  */
 import type { LedgerEvent, Loss, RequestKey } from '../../domain/base/events.ts';
-import { markedDigest } from './keys.ts';
+import { markedDigest } from './marked-digest.ts';
 import { jsonText, jsonValue } from './values.ts';
 
 /** Formats 1 and 2 both say `v: 1`. Only format 1 starts with a MessagePack map of 16-bit size. */

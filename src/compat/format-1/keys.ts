@@ -9,14 +9,7 @@ import type { NamedRequest } from '../../domain/keys/request-keys.ts';
 import { digestOfValue } from '../../wire/encoding/digest.ts';
 import type { ProposeMessage } from '../../wire/messages/votes.ts';
 import type { TaskMessage } from '../../wire/messages/submit.ts';
-
-/** Not in the alphabet of a digest. */
-const MARK = '1:';
-
-/** Marks a digest as one of format 1 when it is read, so that no later key is matched by the old rules. */
-export function markedDigest(digest: string): string {
-  return MARK + digest;
-}
+import { MARK, markedDigest } from './marked-digest.ts';
 
 /** `sent(i)` returns task `i` as the client sent it, with its payload decoded. Called only if a format 1 key is found. */
 export function withFormat1SubmitKeys(

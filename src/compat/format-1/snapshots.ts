@@ -1,7 +1,7 @@
 /** Reads snapshots of format 1 (release 0.1.0, snapshot version 2) by converting them to the shape of format 2. */
 import { Fields, isRecord } from '../../domain/base/fields.ts';
 import { lossOf } from './entries.ts';
-import { markedDigest } from './keys.ts';
+import { markedDigest } from './marked-digest.ts';
 import { jsonText, jsonValue } from './values.ts';
 
 type Row = readonly unknown[];

@@ -7,7 +7,7 @@ import { checkNames } from '../../wire/validation/unknown-name.ts';
 import {
   extendNamed,
   type NamedRequestOptions,
-  type NamedTask,
+  type NamedTaskHandle,
   type NamedSendOptions,
   type NamingType,
   type Workflow,
@@ -46,7 +46,7 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
     const signal = signalIn(options);
     return untilAborted(current(), signal);
   };
-  const handle: NamedTask = {
+  const handle: NamedTaskHandle = {
     type,
     name,
     current,

@@ -3,7 +3,7 @@
  * succeeds or fails independently: a refused batch stores nothing, and its items are then resent one by one. At a limit, items
  * that need the same room wait in line, since thousands of retries would flood the leader.
  */
-import { valueBytes } from '../../domain/base/bytes.ts';
+import { valueBytes } from '../../domain/base/value-bytes.ts';
 import { errorOf, NOT_DONE, problemOf, type ErrorCode, type Problem } from '../../domain/base/errors.ts';
 import type { Clock } from '../../ports.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';

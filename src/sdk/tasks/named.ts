@@ -44,7 +44,7 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
 export interface NamedRequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
 
 /** What `fleet.named` returns for a task or workflow. Later releases may add members. */
-export interface NamedTask<
+export interface NamedTaskHandle<
   Input = unknown,
   Result = unknown,
   Message = unknown,

@@ -1,6 +1,6 @@
 /** What an answer means for its caller. */
 import type { AnswerView } from '../../../wire/messages/waits.ts';
-import { restored } from './stored-error.ts';
+import { restored } from './load-errors.ts';
 import { Unanswered } from './unanswered.ts';
 
 /** Returns the reply, or throws the rejection or `Unanswered`. The value must be parsed. */
