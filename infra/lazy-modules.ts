@@ -3,11 +3,13 @@
  * users are synchronous and cannot wait for `import()`. That leaves `require`, which the sources lack because they are ES modules.
  */
 import type Pino from 'pino';
+import type * as Actors from '../src/plain-actors/define.ts';
 import type * as Charts from '../src/sdk/protocol-charts.ts';
 import type * as Errors from '../src/sdk/steps/errors/load-errors.ts';
 
 declare function require(name: 'pino'): typeof Pino;
 declare function require(file: './charts.cjs'): Record<keyof typeof Charts, object>;
+declare function require(file: './actors.cjs'): typeof Actors;
 declare function require(file: './errors.cjs'): typeof Errors;
 
 // In place of `src/sdk/options/load-pino.ts`.
@@ -17,6 +19,10 @@ export function loadPino(): typeof Pino {
 
 // In place of `src/sdk/steps/errors/load-errors.ts`.
 export const restored: typeof Errors.restored = (...given) => require('./errors.cjs').restored(...given);
+
+// In place of `src/plain-actors/define.ts`.
+export const defineActor: typeof Actors.defineActor = (type, definition) =>
+  require('./actors.cjs').defineActor(type, definition);
 
 // In place of `src/sdk/protocol-charts.ts`.
 export const agentMachine = lazyChart('agentMachine');

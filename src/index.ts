@@ -154,7 +154,17 @@ export type {
   WaitOptions,
   WorkflowFunctions,
   AcceptedRequest,
+  AnswerWaitOptions,
   RequestFunctions,
 } from './sdk/steps/steps.ts';
 export type { Stored } from './sdk/steps/stored.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';
+export { defineActor } from './plain-actors/define.ts';
+export type {
+  ActorDefinition,
+  ActorHandle,
+  ActorMethods,
+  ActorType,
+  CallMessage,
+  MethodContext,
+} from './plain-actors/types.ts';

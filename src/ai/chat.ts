@@ -7,7 +7,7 @@ import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
-import { journalKey, type Journal } from '../sdk/steps/journal/journal.ts';
+import type { Journal } from '../sdk/steps/journal/journal.ts';
 import { misuse } from '../sdk/steps/journal/names.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
@@ -27,6 +27,7 @@ import {
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
 import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
+import { journalKey } from '../sdk/steps/definition.ts';
 
 export interface ChatOptions {
   /** What the page shows for the error of a model or a tool. The error itself goes to the log. Default `An error occurred.` */

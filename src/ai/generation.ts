@@ -3,7 +3,7 @@ import { ConclaveError } from '../domain/base/errors.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
-import { journalKey, type Journal } from '../sdk/steps/journal/journal.ts';
+import type { Journal } from '../sdk/steps/journal/journal.ts';
 import type { StepOptions, TryInfo } from '../sdk/steps/steps.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import type { Chat } from './chat.ts';
@@ -16,6 +16,7 @@ import type { DurableOptions } from './options.ts';
 import type { SdkOptions } from './sdk.ts';
 import { loaded } from './stored.ts';
 import { TimeLimits } from './time-limits.ts';
+import { journalKey } from '../sdk/steps/definition.ts';
 
 export interface TimedStep extends Omit<StepOptions, 'retryAfter' | 'schema'> {
   /** Names the result in errors. */

@@ -24,7 +24,8 @@ import {
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorOptionNames, chartOf, type ActorOptions, type CompiledChart, type Migrate } from './chart.ts';
-import { checkInstances } from './check.ts';
+import { loaderFor } from './check.ts';
+import { checkInstances } from './check-instances.ts';
 import { cleanupOf } from './cleanup.ts';
 import { tablesOf } from './sources.ts';
 import { runInstance } from './driver.ts';
@@ -163,7 +164,11 @@ export function defineMachine<
   };
   charts.set(definition, chart);
   const check: MachineCheck = (session, checkOptions) =>
-    checkInstances(session, chartsFrom(type, chart), checkOptions);
+    checkInstances(
+      session,
+      Array.from(chartsFrom(type, chart), ([name, each]) => [name, loaderFor(each)] as const),
+      checkOptions,
+    );
   const marking: Marking = {
     eventMarks: (event) => marksOf(event, 'event'),
     checkPayload: (json, task, field) =>

@@ -7,7 +7,6 @@ export { reject, reply } from './answers.ts';
 export { tagTask } from './tag-task.ts';
 export { defineMachine, fromSnapshot, type MachineOptions, type MachineType } from './define.ts';
 export type {
-  HistoryOptions,
   InstanceHandle,
   InstanceObserver,
   InstanceSnapshot,
@@ -16,5 +15,6 @@ export type {
   RequestOptions,
   RequestSnapshot,
 } from './instance.ts';
+export type { HistoryOptions } from '../sdk/fleet/history.ts';
 export type { HistoryEntry, InstanceHistory } from '../wire/messages/instance-history.ts';
 export type { WaitForOptions } from '../sdk/requests/wait-limit.ts';

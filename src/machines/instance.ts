@@ -16,7 +16,7 @@ import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
 import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
 import { requestChecks, sendByName } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { followSnapshots, readHistory, untilTaken, type Followed } from '../sdk/requests/instances.ts';
+import { followSnapshots, untilTaken, type Followed } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
@@ -38,6 +38,7 @@ import { limitedWait } from '../sdk/fleet/request.ts';
 import { replyIn } from '../sdk/steps/errors/reply-in.ts';
 import { isIgnoredIn } from './ignored.ts';
 import type { StoredRequest } from '../sdk/requests/answers.ts';
+import { historyOf, type HistoryOptions } from '../sdk/fleet/history.ts';
 
 /** An instance as the ledger has it. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -87,17 +88,6 @@ export interface RequestSnapshot<
 }
 
 export interface RequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
-
-export interface HistoryOptions {
-  /** Default `newest`. */
-  readonly order?: 'oldest' | 'newest' | undefined;
-  /** At most 500, and fewer if they are large. Default 100. */
-  readonly limit?: number | undefined;
-  /** `next` of the previous page, or the number of the entry to continue behind, as text. */
-  readonly cursor?: string | undefined;
-  /** Data whose JSON text has more characters than this is null, beside a `preview`. Default: no limit. */
-  readonly preview?: number | undefined;
-}
 
 export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMachine> {
   /** Gets each snapshot. */
@@ -199,10 +189,7 @@ export function instanceOf(
       );
     },
     subscribe: (listener) => subscribe(chart, handle, session, observerOf(listener)),
-    history: async (options = {}) => {
-      checkNames<HistoryOptions>(options, { order: true, limit: true, cursor: true, preview: true });
-      return await readHistory(session.caller, { ...options, type, name });
-    },
+    history: (options = {}) => historyOf(session, handle, options),
     snapshot: async () => {
       let answer = await read();
       while (storedIn(answer.value) === undefined) {

@@ -55,8 +55,8 @@ import { setLimit } from './fleet/limits.ts';
 import type { ScheduleView } from '../wire/messages/schedules.ts';
 import * as scheduleCalls from './fleet/schedules.ts';
 import type { ScheduleFilter, ScheduleSpec } from './fleet/schedules.ts';
-import { namedHandle, readWorkflow } from './fleet/named.ts';
-import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
+import { namedHandle, readWorkflow, actorHandle } from './fleet/named.ts';
+import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions, CallableType } from './tasks/named.ts';
 import * as chartCalls from './fleet/statecharts.ts';
 import type { CheckedType, CheckOptions, CheckReport, StatechartFilter } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
@@ -163,6 +163,11 @@ export class Fleet {
   named(type: string, name: string): NamedTaskHandle;
   named(type: NamingType<unknown> | TaskType | string, name: string): unknown {
     return namedHandle(this.#session, type as TaskType | string, name);
+  }
+
+  /** Returns a handle for the actor of this type and name. Throws `INVALID`. The actor is created by its first call. */
+  actor<Handle>(type: CallableType<Handle>, name: string): Handle {
+    return actorHandle(this.#session, type, name);
   }
 
   /**
@@ -322,7 +327,7 @@ export class Fleet {
    * Before a deployment, finds the open instances that this code of a machine could not continue. It covers child machines, and all
    * instances of the machines in its `fromTask`. It runs `migrate` on a copy of each instance, runs no action, and changes nothing.
    */
-  check(type: CheckedType, options: CheckOptions = {}): Promise<CheckReport> {
+  check(type: CheckedType | CallableType<unknown>, options: CheckOptions = {}): Promise<CheckReport> {
     return chartCalls.checkMachine(this.#session, type, options);
   }
 

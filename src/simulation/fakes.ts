@@ -45,7 +45,7 @@ export type FakeContextOptions = Partial<
 
 /**
  * Returns the second argument of a handler, with `members` in place of the defaults. `step` calls its function once and returns the
- * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `accept`, `start` and
+ * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `accept`, `request`, `start` and
  * `send` throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
  */
 export function fakeContext(members: FakeContextOptions = {}): TaskContext {
@@ -69,6 +69,7 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     ask: needed('ask'),
     receive: needed('receive'),
     accept: needed('accept'),
+    request: needed('request'),
     start: needed('start'),
     send: needed('send'),
   };

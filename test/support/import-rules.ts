@@ -155,6 +155,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/simulation/': [
     ...belowSdk,
     ...belowAdapters,
+    'src/plain-actors/',
+    'src/machines/sent-values.ts',
     'src/sdk/',
     'npm:xstate',
     'type:pino',
@@ -163,6 +165,14 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
   'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
+  // These files of machines load no XState.
+  'src/plain-actors/': [
+    ...belowSdk,
+    'src/sdk/',
+    ...['values', 'deserialize', 'sent-values', 'stored', 'check-instances'].map(
+      (name) => `src/machines/${name}.ts`,
+    ),
+  ],
   'src/ai/': [
     ...belowSdk,
     'src/sdk/',

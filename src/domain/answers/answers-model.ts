@@ -36,6 +36,8 @@ export interface RequestFields {
   readonly ticket: string;
   /** Its key in `FleetState.keys`, if it has an idempotency key. */
   readonly key?: string;
+  /** The task that waits for the answer, and its key for the request. It gets the answer as a message. */
+  readonly caller?: { readonly id: TaskId; readonly key: string };
 }
 
 /** A request that is unread, or that its task has accepted and not answered yet. */
@@ -44,7 +46,7 @@ export interface OpenRequest extends RequestFields {
   readonly number: number;
 }
 
-export interface StoredAnswer extends RequestFields, Pick<OpenRequest, 'id' | 'number'> {
+export interface StoredAnswer extends Omit<OpenRequest, 'caller'> {
   readonly status: AnswerStatus;
   /** The JSON text `null` unless the status is `replied` or `rejected`. */
   readonly value: LedgerValue;
@@ -85,9 +87,14 @@ export interface AnswersEvents {
   'answers.dropped': { readonly tickets: readonly string[] };
 }
 
+/** The ticket of a task's request is no secret. It has a space, so no client can name it. */
+export function requestFrom(id: TaskId, key: string): RequestFields {
+  return { ticket: `${id} ${key}`, caller: { id, key } };
+}
+
 export function recordBytes(record: OpenRequest | StoredAnswer): number {
   const bytes = bytesInSnapshot.request + record.ticket.length + (record.key?.length ?? 0);
-  return 'value' in record ? bytes + valueBytes(record.value) : bytes;
+  return bytes + valueBytes('value' in record ? record.value : record.caller);
 }
 
 export function largeBytesOf({ value }: StoredAnswer): number {
@@ -130,7 +137,7 @@ const requestColumns = {
   id: column.text<TaskId>(),
   number: column.count,
 };
-const requestRow = rowOf<OpenRequest>('an open request', requestColumns);
+const requestRow = rowOf<OpenRequest>('an open request', { ...requestColumns, caller: column.added() });
 
 export const answerRow = rowOf<StoredAnswer>('an answer', {
   ...requestColumns,

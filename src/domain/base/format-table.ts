@@ -110,6 +110,7 @@ export const formatTable = [
       submitOnce: 'a submit that returns the ended task of its name',
       wideGroups: 'any text in the name of a group',
       answers: 'messages that are requests, and their answers',
+      actorCalls: 'the call that a plain actor is in, whose records go when it ends',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
     },
   },

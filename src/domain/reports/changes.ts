@@ -3,11 +3,10 @@ import { isXStateType, type ActorRole } from '../base/actor-tasks.ts';
 import { formatFor, FORMAT_LATEST } from '../base/format-table.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat, reachableFormat } from '../formats/format.ts';
-import { liveKey } from '../keys/key-lifetimes.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
-import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import type { Task } from '../base/state.ts';
 import type { ReportedChart } from '../statecharts/statecharts-model.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
 import { refusalOf, type ProposalRequest } from '../votes/decide-proposals.ts';
@@ -21,7 +20,6 @@ import {
 } from '../base/workflow-bounds.ts';
 import { requireFormatOfOptions } from '../tasks/decide-tasks.ts';
 import { shortfallOf, shortfallText } from '../capacity/capacity.ts';
-import { namesakeOf, refusalOfName } from '../tasks/decide-names.ts';
 import {
   deliveriesOf,
   mailboxLimitOf,
@@ -33,14 +31,12 @@ import {
   contentBytes,
   emptyWorkflow,
   isEnd,
-  isStopping,
   taskBytesOf,
   type Child,
   type WorkflowState,
   type StoredMessage,
 } from '../workflows/workflow-state.ts';
 import type { InstanceMove, NamedValue } from '../workflows/workflows-model.ts';
-import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import { reasonToWait } from '../messages/decide-messages.ts';
 import type { Address } from '../base/request-fields.ts';
 import type { RequestValue, AnyValue, NoValue } from '../base/stored-value.ts';
@@ -51,6 +47,9 @@ import { keyedIn, planOf } from '../tasks/submit-task.ts';
 import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
 import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
 import type { GivenAnswer } from '../answers/answers-model.ts';
+import { isInCall } from '../workflows/call-cycles.ts';
+import { refusalOfDuplicates } from './duplicate-children.ts';
+import { callBytesOf, refusalOfCall, refusalOfCycles } from './actor-calls.ts';
 
 export interface ChildRequest {
   readonly key: string;
@@ -85,6 +84,8 @@ export interface TaskChanges {
   readonly sends: readonly ReportedMessage[];
   readonly answers?: readonly GivenAnswer<RequestValue>[];
   readonly accepted?: readonly number[];
+  readonly call?: number;
+  readonly endsCall?: true;
   readonly note?: string;
   readonly states?: readonly string[];
   readonly moves?: readonly InstanceMove[];
@@ -140,6 +141,7 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
   const removals = removalsOf(task, changes);
   return (
     refusalOfEdits(context.state, task, changes.edits) ??
+    refusalOfCall(task, changes) ??
     refusalOfUploads(context.state, valuesOf(changes)) ??
     refusalOfValues(context, task, changes, removals) ??
     refusalOfChildren(context, task, changes, removals) ??
@@ -183,6 +185,10 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if ((changes.call ?? changes.endsCall) !== undefined)
+    return requireFormat(context, formatFor.actorCalls, 'a step in the method of an actor');
+  if (sends.some(({ request }) => request !== undefined))
+    return requireFormat(context, formatFor.answers, 'a request with an answer');
   if (children.some(({ cancellable }) => cancellable === 'awaited'))
     return requireFormat(context, formatFor.awaitedChildren, 'a child that a cleanup waits for');
   if (
@@ -222,6 +228,7 @@ export function finalChangesOf(context: DecisionContext, task: Task, changes: Ta
 export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   return (
     refusalOfUploads(context.state, valuesOf(changes)) ??
+    refusalOfCall(task, changes) ??
     refusalOfChildren(context, task, changes, removalsOf(task, changes)) ??
     refusalOfStarts(context, task, changes, false) ??
     refusalOfSends(context, task, changes, false) ??
@@ -289,7 +296,8 @@ function refusalOfChildren(
   removals: Removals,
 ): Refusal | null {
   const { children, votes } = changes;
-  if (children.length + votes.length === 0) return null;
+  const requests = changes.sends.flatMap(({ request }) => request?.caller ?? []);
+  if (children.length + votes.length + requests.length === 0) return null;
   const durable = task.durable ?? empty;
   if (children.length > 0 && (task.spec.parent?.level ?? 0) >= LEVELS_MAX)
     return refused(
@@ -297,7 +305,7 @@ function refusalOfChildren(
       `a task has at most ${LEVELS_MAX} levels of descendants; submit deeper work as a task of its own`,
     );
   const cancelled = removals.cancelled.filter(({ status }) => status === 'open');
-  const open = durable.open - cancelled.length + children.length + votes.length;
+  const open = durable.open - cancelled.length + children.length + votes.length + requests.length;
   if (open > OPEN_CHILDREN_MAX)
     return refused(
       'TOO_LARGE',
@@ -305,7 +313,7 @@ function refusalOfChildren(
     );
   const freed = new Set([...removals.read.filter(isEnd), ...removals.cancelled].map(({ key }) => key));
   const keys = new Set<string>();
-  for (const { key } of [...children, ...votes]) {
+  for (const { key } of [...children, ...votes, ...requests]) {
     if (keys.has(key) || (durable.children.has(key) && !freed.has(key)))
       return refused('CONFLICT', `the task already has a child or vote with the key ${key}`);
     keys.add(key);
@@ -315,65 +323,6 @@ function refusalOfChildren(
     refusalOfDuplicates(context, task, children, new Set(cancelled.map(({ id }) => id))) ??
     refusalOf(context, [...approvals, ...votes.map(({ proposal }) => proposal)])
   );
-}
-
-/** A child is always a new task, so it cannot have the key or the name of another. It may wait for the name of one that is being cancelled. */
-function refusalOfDuplicates(
-  { state, at }: DecisionContext,
-  parent: Task,
-  children: readonly ChildRequest[],
-  cancelled: ReadonlySet<string>,
-): Refusal | null {
-  const [keys, names] = [new Set<string>(), new Set<string>()];
-  for (const { key, task } of children) {
-    const { idempotencyKey, type, options } = task;
-    if (idempotencyKey !== null) {
-      const known = liveKey(state, idempotencyKey, at);
-      const isUsed =
-        known !== undefined && !isEarlierRun(state.tasks.get(known.tasks[0] as TaskId), parent, key);
-      if (keys.has(idempotencyKey) || isUsed)
-        return refused(
-          'CONFLICT',
-          `child ${key} must be a new task, but its idempotency key ${idempotencyKey} is in use`,
-        );
-      keys.add(idempotencyKey);
-    }
-    if (options?.name === undefined) continue;
-    const holder = namesakeOf(state, task);
-    const isLeaving =
-      holder !== undefined && options.once !== true && (isStopping(holder) || cancelled.has(holder.spec.id));
-    if (
-      names.has(nameKeyOf(type, options.name)) ||
-      (holder !== undefined && !(isLeaving && task.approval === null))
-    )
-      return refused(
-        'CONFLICT',
-        `child ${key} must be a new task, but another task is named ${options.name}`,
-      );
-    names.add(nameKeyOf(type, options.name));
-    if (options.replaces === true && isNamedAbove(state, parent, task))
-      return refused(
-        'CONFLICT',
-        `child ${key} would wait for ever for the name ${options.name}, which its own ancestor holds; give it another name`,
-      );
-    const refusal = isEarlierRun(holderOf(state, task), parent, key) ? null : refusalOfName(state, task);
-    if (refusal !== null) return refusal;
-  }
-  return null;
-}
-
-/** Whether the task is the child that a retry with `skip`, `from` or `fresh` has discarded, and that is now submitted again. */
-function isEarlierRun(task: Task | undefined, parent: Task, key: string): boolean {
-  const { id, key: earlierKey } = task?.spec.parent ?? {};
-  return id === parent.spec.id && earlierKey === key && parent.durable?.children.has(key) !== true;
-}
-
-/** Whether the task, or an open ancestor of it, holds the request's name. */
-function isNamedAbove(state: FleetState, task: Task | undefined, request: TaskRequest): boolean {
-  if (task === undefined || isEnded(task)) return false;
-  const { parent } = task.spec;
-  if (holderOf(state, request) === task) return true;
-  return parent !== undefined && isNamedAbove(state, state.tasks.get(parent.id), request);
 }
 
 /** Keys and names behave as in a client's submit. */
@@ -451,7 +400,12 @@ function refusalOfSends(
   const found = deliveriesOf(context.state, sends);
   if (found.kind === 'refused') return found;
   const limit = hasLimits ? mailboxLimitOf(found.value) : null;
-  return limit === null ? null : refused('LIMIT_REACHED', limit);
+  if (limit === null) return refusalOfCycles(context.state, task, sends);
+  // Actors that wait for room in each other's mailboxes, or in their own, would never make any.
+  const mayBeMutual = isInCall(task) && found.value.some((each) => isInCall(each.task));
+  return (
+    refusalOfCycles(context.state, task, sends) ?? refused(mayBeMutual ? 'CONFLICT' : 'LIMIT_REACHED', limit)
+  );
 }
 
 /** Changes that make the fleet keep no more than before are never refused. */
@@ -468,6 +422,7 @@ function refusalOfGrowth(
   for (const { before } of changes.edits?.values() ?? []) growth -= storedBytes(before) - valueBytes(before);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
   for (const { value } of changes.answers ?? []) growth += valueBytes(value);
+  if (changes.endsCall === true) growth -= callBytesOf(task);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
   const lack = shortfallOf(context, tasks > 0);
   if (lack === null || context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;

@@ -73,6 +73,8 @@ export function emitChanges(
     accepted:
       changes.accepted &&
       unlessEmpty(changes.accepted.filter((number) => requestsTo(context.state, id)?.has(number))),
+    call: changes.call,
+    endsCall: changes.endsCall,
     note: changes.note,
     states: changes.states,
     moves: keptMoves(context, task, changes),

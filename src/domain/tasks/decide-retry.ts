@@ -218,7 +218,7 @@ function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): R
   const obstacle = obstacleOf(state, task);
   const isRestart = from !== undefined || fresh === true;
   const dropsCause =
-    (only !== undefined || (skip === true && blameOf(task)?.message !== undefined)) &&
+    (only !== undefined || (skip === true && (task.durable?.call ?? blameOf(task)?.message) !== undefined)) &&
     task.durable?.cleanup === undefined;
   if (obstacle !== null && (obstacle.allows === 'none' || !(isRestart || dropsCause)))
     return refused('CONFLICT', obstacle.text);
@@ -296,6 +296,7 @@ function blamesChildren(task: Task): boolean {
 
 /** The numbers of the messages that `skip` drops. A `call` submits a child again if its end is dropped. */
 function skippedOf(state: FleetState, task: Task): number[] {
+  if (task.durable?.call !== undefined) return [task.durable.call];
   if (blamesChildren(task))
     return unreadFailuresOf(state, task).flatMap((end) =>
       'spec' in childToRetry(state, end) ? [] : end.number,
@@ -340,6 +341,8 @@ function descendantsOf(
 ): Descendants {
   const { durable } = task;
   if (durable === undefined || task.status !== 'failed' || discards.fresh === true) return found;
+  // The children of an actor's call go with it.
+  if (durable.call !== undefined && discards.skip === true) return found;
   // The task failed on a message, and has yet to see what it makes of its children's failures.
   if (!blamesChildren(task) && durable.mailbox.get(blameOf(task)?.message ?? 0)?.kind === 'sent')
     return found;

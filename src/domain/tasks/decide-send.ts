@@ -53,6 +53,7 @@ export interface OutgoingMessage extends VersionFields {
   /** `start` applies only if no task of the name is kept. */
   readonly once?: true;
   readonly request?: RequestFields;
+  readonly cancellable?: false;
 }
 
 export interface AddressedMessage extends OutgoingMessage {
@@ -252,7 +253,7 @@ export function store(
     data,
     ...(task !== null && start !== null && once !== true && { start }),
     ...(version > FIRST_VERSION && { version }),
-    ...(request !== undefined && { request }),
+    ...(request !== undefined && given({ request, cancellable: outgoing.cancellable })),
     ...sender,
   });
   const receipt = { id, number, isStarted: task === null };

@@ -10,6 +10,9 @@ import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { LedgerValue } from '../base/stored-value.ts';
 import { nameRecordOf } from './names.ts';
+import { tellOwner } from './apply-workflow.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { IN_MEMORY_BYTES_MAX } from '../base/workflow-bounds.ts';
 
 /**
  * A request that is read, and neither answered nor accepted, is answered with null. Call it before the messages are removed, since an
@@ -31,11 +34,14 @@ export function settleAnswered(state: FleetState, event: EventOf<'task.saved'>):
   }
 }
 
-/** Call when the task has ended, and a task that waited for its name has got that. A failed task keeps its requests for a retry. */
+/** Call when the task has ended, and a task that waited for its name has got that. A failed task keeps the requests of clients for a retry. */
 export function settleUnanswered(state: FleetState, task: Task): void {
   const { spec, status, durable } = task;
   const open = requestsTo(state, spec.id);
-  if (open === undefined || (status !== 'completed' && status !== 'cancelled')) return;
+  if (open === undefined) return;
+  if (status === 'failed')
+    for (const request of open.values()) if (request.caller !== undefined) settle(state, request, status);
+  if (status !== 'completed' && status !== 'cancelled') return;
   for (const request of open.values())
     if (!isPassedOn(state, task, request))
       settle(state, request, durable?.successor === undefined ? status : 'continued');
@@ -70,5 +76,21 @@ function settle(
   value: LedgerValue = 'null',
 ): void {
   removeRequest(state, request);
-  addAnswer(state, request, status, value);
+  const { caller, id } = request;
+  if (caller === undefined) {
+    addAnswer(state, request, status, value);
+    return;
+  }
+  // The caller lists the request under the task that got it first.
+  const listed = present(
+    state.tasks.get(caller.id)?.durable?.children.get(caller.key),
+    'request ',
+    caller.key,
+  );
+  tellOwner(state, caller.id, caller.key, listed.id, ({ endBytes }) => {
+    const end = { kind: 'child', id, status: 'completed', answer: status } as const;
+    if (endBytes + valueBytes(value) <= IN_MEMORY_BYTES_MAX) return { result: value, ...end };
+    const message = `the answer of task ${id} would take its caller past ${IN_MEMORY_BYTES_MAX} bytes of unread results; make fewer requests at once`;
+    return { error: { message, code: 'TOO_LARGE' }, ...end };
+  });
 }

@@ -6,7 +6,7 @@ import { formatFor } from '../base/format-table.ts';
 import { CHILD_FAILED, type Discards, type EventOf, type TaskError } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
-import { changeWorkflow, giveUp } from './apply-workflow.ts';
+import { changeWorkflow, giveUp, endCall } from './apply-workflow.ts';
 import { tellParent } from './apply-relations.ts';
 import { OPEN_CHILDREN_MAX } from '../base/workflow-bounds.ts';
 import {
@@ -37,6 +37,8 @@ export function prepareRetry(
     const message = durable.mailbox.get(number);
     if (message !== undefined) removeMessage(durable, message);
   }
+  if (durable.call !== undefined && (fresh === true || !durable.mailbox.has(durable.call)))
+    endCall(state, durable);
   if (fresh === true || from !== undefined) delete durable.late;
   if (fresh !== true) return;
   durable.note = null;

@@ -16,6 +16,8 @@ import {
   setValue,
   wakes,
   wakingMessage,
+  removeStart,
+  removeValue,
   type Child,
   type ChildMessage,
   type VoteMessage,
@@ -32,7 +34,8 @@ import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 import { recordKinds } from './step-kinds.ts';
 import { freeSlot } from './slotless.ts';
-import { addRequest } from '../answers/answer-tables.ts';
+import { addRequest, removeRequest } from '../answers/answer-tables.ts';
+import { given } from '../base/fields.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -92,8 +95,29 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (state.format >= formatFor.enteredTimes && !areSameStates(states, durable.states))
       durable.enteredAt = state.at;
     durable.states = states;
+    if (event.endsCall === true) endCall(state, durable);
+    if (event.call !== undefined) beginCall(durable, event.call);
     if (event.freesSlot === true) freeSlot(state, task);
   });
+}
+
+/** The call may have effects from now on, so the next actor of the name must not run it again if this one is cancelled. */
+function beginCall(durable: WorkflowState, number: number): void {
+  const message = durable.mailbox.get(number);
+  assert(message?.kind === 'sent', 'an actor begins a call that it was not sent');
+  removeStart(durable, message);
+  durable.call = number;
+}
+
+/** Leaves a plain actor with only its state and its unread calls. */
+export function endCall(state: FleetState, durable: WorkflowState): void {
+  for (const child of durable.children.values()) giveUp(state, durable, child);
+  if (durable.mailbox.size > durable.sent)
+    for (const message of durable.mailbox.values())
+      if (message.kind !== 'sent') removeMessage(durable, message);
+  for (const value of durable.saved.values())
+    if (value.kind !== recordKinds.machine) removeValue(durable, value);
+  delete durable.call;
 }
 
 /** The record of a step's tries passes its errors on: to the next such record, and to the step's result or failure. */
@@ -152,6 +176,18 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
     deliver(state, id, durable, start === undefined ? message : { ...message, start });
   });
+  if (request?.caller === undefined) return;
+  const { ticket, caller } = request;
+  changeWorkflow(state, present(state.tasks.get(caller.id), 'task ', caller.id), (durable) =>
+    addChild(durable, {
+      key: caller.key,
+      kind: 'request',
+      id,
+      type: task.spec.type,
+      ticket,
+      ...given({ cancellable: event.cancellable }),
+    }),
+  );
 }
 
 export function deliver(state: FleetState, id: TaskId, durable: WorkflowState, message: StoredMessage): void {
@@ -200,6 +236,11 @@ export function giveUp(state: FleetState, durable: WorkflowState, child: Child):
   const ended: Child = { ...child, status: child.kind === 'vote' ? 'withdrawn' : 'cancelled' };
   setChild(durable, ended);
   retireChild(durable, ended);
+  if (child.ticket !== undefined) {
+    // The callee keeps the message, and nobody gets its answer.
+    removeRequest(state, present(state.openRequests.byTicket.get(child.ticket), 'request ', child.key));
+    return;
+  }
   const task = state.tasks.get(child.id as TaskId);
   // An awaited child stays open after its end, until its descendants have ended too.
   if (task === undefined ? child.kind === 'vote' : !isStopping(task) && !isEnded(task))

@@ -79,7 +79,8 @@ function usesText(large: WorkflowState['large']): string {
     .join();
 }
 
-function isOpenChildOf(state: FleetState, { spec }: Task, { kind, id }: Child): boolean {
+function isOpenChildOf(state: FleetState, { spec }: Task, { kind, id, ticket = '' }: Child): boolean {
+  if (kind === 'request') return state.openRequests.byTicket.get(ticket)?.caller?.id === spec.id;
   if (kind === 'vote') return state.voteOwners.get(id as ProposalId)?.task === spec.id;
   if (stopOf(state, id as TaskId)?.parent?.id === spec.id) return true;
   const child = state.tasks.get(id as TaskId);

@@ -8,7 +8,7 @@ import { NOTE_LENGTH_MAX } from '../base/workflow-bounds.ts';
 /** A name may contain a semicolon too, so a note is only split before the first words of a part. */
 const SEPARATOR = /; (?=waits (?:at|for|to) |sleeps at |is cancelled|then continues |and \d+ more$)/;
 const nameInside = [
-  /^waits at (.+?) for (?:a message|a child|\d+ children)(?: of type .*)?$/s,
+  /^waits at (.+?) for (?:a message|an answer|a child|\d+ children)(?: of type .*)?$/s,
   /^waits to try step (.+) again$/s,
 ];
 const nameAtEnd = /^(?:sleeps at|waits for (?:room to open )?the vote) (.+)$/s;

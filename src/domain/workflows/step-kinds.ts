@@ -17,7 +17,7 @@ export interface ShownRecord {
 
 interface StepKindRow {
   /** What the task suspends for, or null if it is not a wait. The record of a wait for `time` begins with `until`. */
-  readonly waitsFor: 'time' | 'children' | 'vote' | 'message' | null;
+  readonly waitsFor: 'time' | 'children' | 'vote' | 'message' | 'answer' | null;
   /** What becomes of it if it is open when the handler returns. */
   readonly atReturn: 'finished' | 'finishedIfUnawaited' | 'withdrawn';
   /** Its result, in one line. */
@@ -51,6 +51,11 @@ export const stepKinds = {
   receive: { waitsFor: 'message', atReturn: 'withdrawn', summary: receiveSummary },
   start: { waitsFor: null, atReturn: 'finished', summary: ({ value }) => textIn(value, 'id') },
   send: { waitsFor: null, atReturn: 'finished', summary: nothing },
+  request: {
+    waitsFor: 'answer',
+    atReturn: 'finishedIfUnawaited',
+    summary: ({ isOpen, line }) => (isOpen ? '' : line),
+  },
   reply: { waitsFor: null, atReturn: 'finished', summary: nothing },
 } as const satisfies Record<string, StepKindRow>;
 

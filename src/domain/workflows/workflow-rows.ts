@@ -31,12 +31,13 @@ const valueRow = rowOf<DurableValue>('a saved value', {
 
 const childRow = rowOf<Child>('a child', {
   key: column.text(),
-  kind: column.oneOf(['child', 'vote']),
+  kind: column.oneOf(['child', 'vote', 'request']),
   id: column.text(),
   type: column.text(),
   status: column.oneOf([...endStatuses, ...proposalStatuses]),
   message: column.numberOrNull,
   cancellable: column.added(),
+  ticket: column.added(),
 });
 
 /** Messages are immutable and of several shapes, so they are stored as they are. */
@@ -79,6 +80,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   successor: column.added(),
   enteredAt: column.added(),
   hasFreedSlot: column.added(),
+  call: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

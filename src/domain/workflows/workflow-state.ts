@@ -22,6 +22,7 @@ import {
 import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
+import type { AnswerStatus } from '../answers/answers-model.ts';
 
 export interface DurableValue extends NamedValue<StoredValue> {
   /** Ledger time at which it was saved. */
@@ -56,6 +57,8 @@ export interface ChildMessage extends Stored {
   readonly status: (typeof endStatuses)[number];
   readonly result?: StoredValue | NoValue;
   readonly error?: TaskError;
+  /** Only of a request, whose `status` is always `completed`. `result` has the reply or the stored error. Format 5. */
+  readonly answer?: AnswerStatus;
 }
 
 export interface VoteMessage extends Stored {
@@ -81,10 +84,10 @@ export function isEnd(message: StoredMessage): message is ChildMessage | VoteMes
   return message.kind === 'child' || message.kind === 'vote';
 }
 
-/** A child task or a vote. */
+/** A child task, a vote, or from format 5 a request to another task. */
 export interface Child {
   readonly key: string;
-  readonly kind: 'child' | 'vote';
+  readonly kind: 'child' | 'vote' | 'request';
   readonly id: TaskId | ProposalId;
   readonly type: string;
   readonly status: 'open' | ChildMessage['status'] | ProposalOutcome;
@@ -92,6 +95,8 @@ export interface Child {
   readonly message: number | null;
   /** When the task begins to clean up, `false` spares it (format 4), and `awaited` keeps it open until it has stopped (format 5). */
   readonly cancellable?: false | 'awaited';
+  /** Only of a request. */
+  readonly ticket?: string;
 }
 
 /** Totals that follow from the collections. */
@@ -163,6 +168,8 @@ export interface WorkflowState extends Totals {
   enteredAt?: number;
   /** Its current attempt runs without a slot. Format 5. */
   hasFreedSlot?: true;
+  /** Of a plain actor: the number of the unread message whose method has begun a step. Format 5. */
+  call?: number;
 }
 
 const none: readonly never[] = [];
@@ -272,6 +279,14 @@ export function removeMessage(durable: WorkflowState, message: StoredMessage): v
   if (child !== undefined) retireChild(durable, child);
 }
 
+/** Keeps an unread message from going to the next task of the name. */
+export function removeStart(durable: WorkflowState, message: SentMessage): void {
+  const { start: _, ...kept } = message;
+  countMessage(durable, message, -1);
+  durable.mailbox.set(message.number, kept);
+  countMessage(durable, kept, 1);
+}
+
 /** Lowers the version of the unread messages that have a higher one. */
 export function lowerMessages({ mailbox }: WorkflowState, version: number): void {
   for (const message of mailbox.values())
@@ -286,9 +301,13 @@ export function setChild(durable: WorkflowState, child: Child): void {
   countChild(durable, child, 1);
 }
 
-/** Moves a child that is no longer open to `past`. */
+/** Moves a child that is no longer open to `past`, which does not list requests. */
 export function retireChild(durable: WorkflowState, child: Child): void {
   durable.children.delete(child.key);
+  if (child.kind === 'request') {
+    countChild(durable, child, -1);
+    return;
+  }
   const [oldest] = durable.past;
   if (oldest !== undefined && durable.past.length >= ENDED_CHILDREN_KEPT) countChild(durable, oldest, -1);
   durable.past = [...durable.past.slice(1 - ENDED_CHILDREN_KEPT), child];
@@ -370,8 +389,8 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   countLarge(totals, message.start?.payload, sign, 0);
 }
 
-function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): void {
-  totals.otherBytes += sign * (bytesInSnapshot.child + valueBytes(key) + type.length);
+function countChild(totals: Totals, { key, type, status, ticket = '' }: Child, sign: Sign): void {
+  totals.otherBytes += sign * (bytesInSnapshot.child + valueBytes(key) + type.length + ticket.length);
   if (status === 'open') totals.open += sign;
 }
 

@@ -153,6 +153,10 @@ export interface WorkflowEvents {
     readonly answers?: readonly GivenAnswer[];
     /** The requests in `read` that stay open, for a later answer. Format 5. */
     readonly accepted?: readonly number[];
+    /** A plain actor's method for the message with this number is about to begin its first step. Format 5. */
+    readonly call?: number;
+    /** That call has ended, and its records go. Format 5. */
+    readonly endsCall?: true;
   };
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;
@@ -175,6 +179,8 @@ export interface WorkflowEvents {
     readonly marks?: string;
     /** Format 5. */
     readonly request?: RequestFields;
+    /** The request of a task stays open when that task begins to clean up. */
+    readonly cancellable?: false;
     /** The task that sent it, or the client's name if that is known. */
     readonly from?: TaskId;
     readonly by?: string;

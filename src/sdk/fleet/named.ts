@@ -6,12 +6,15 @@ import type { WorkflowQuery } from '../../wire/messages/send.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import {
   extendNamed,
+  actorKey,
+  defaultStartOf,
   type NamedRequestOptions,
   type NamedTaskHandle,
   type NamedSendOptions,
   type NamingType,
   type Workflow,
   type WorkflowOptions,
+  type CallableType,
 } from '../tasks/named.ts';
 import {
   asStart,
@@ -70,6 +73,12 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
   return extend === undefined ? handle : extend.call(definition, handle, session as never);
 }
 
+export function actorHandle<Handle>(session: FleetSession, type: CallableType<Handle>, name: string): Handle {
+  if (!isTaskType(type) || !(actorKey in type))
+    throw invalidField('type', 'must be what defineActor returns');
+  return type[actorKey](namedHandle(session, type, name) as NamedTaskHandle, session as never);
+}
+
 const sendChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
 
 export const requestChecks = { ...sendChecks, ...waitChecks };
@@ -112,7 +121,7 @@ export async function sendByName<Sent>(
 ): Promise<Sent> {
   checkNames<NamedSendOptions>(options, sendChecks);
   const { type } = addressed;
-  const { orStart: payload, startOptions, idempotencyKey } = options;
+  const { orStart: payload = defaultStartOf(definition), startOptions, idempotencyKey } = options;
   const once = options.once === true && { once: true };
   if (once && payload === undefined) throw invalidField('once', 'requires orStart');
   const outgoing = {

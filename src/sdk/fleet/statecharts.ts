@@ -69,10 +69,10 @@ export type MachineCheck = (session: FleetSession, options: CheckOptions) => Pro
 
 export async function checkMachine(
   session: FleetSession,
-  type: CheckedType,
+  type: object,
   options: CheckOptions,
 ): Promise<CheckReport> {
   const check = (type as { readonly [checkKey]?: MachineCheck } | null | undefined)?.[checkKey];
-  if (check === undefined) throw invalidField('type', 'must be what defineMachine returns');
+  if (check === undefined) throw invalidField('type', 'must be what defineMachine returns, or defineActor');
   return await check(session, { signal: signalIn(options) });
 }

@@ -6,11 +6,16 @@ export interface Definition {
   readonly cleanupMs?: number | undefined;
   /** The default schema of `receive`. */
   readonly messages?: StandardSchema | undefined;
+  /** What the keys of its steps begin with. Default: the task's id. */
+  readonly keyPrefix?: string;
   readonly answers?: AnswerSchemas | undefined;
 }
 
 /** The same symbol in every copy of this package. */
 export const definitionKey: unique symbol = Symbol.for('conclave.definition');
+
+/** The member of a handler's context that returns its journal. The same symbol in every copy of this package. */
+export const journalKey: unique symbol = Symbol.for('conclave.journal');
 
 export interface TakesDefinition {
   readonly [definitionKey]: (definition: Definition) => void;

@@ -8,7 +8,7 @@ import type { taskType } from '../tasks/task-type-key.ts';
 import type { TaskInput, TaskOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
 import type { Stored } from './stored.ts';
-import type { AnswerFor } from '../tasks/answers.ts';
+import type { AnswerFor, MessageType } from '../tasks/answers.ts';
 
 export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
@@ -74,6 +74,21 @@ export interface RequestFunctions<Message = unknown, Answers = unknown> {
    * that does not match the schema, and waits for the next.
    */
   readonly accept: Accept<Message, Answers>;
+  /**
+   * `request(name, to, message, options)` sends a request once, and suspends until it is answered. Returns the reply. Throws the rejection,
+   * `Unanswered`, `TIMEOUT` after `timeoutMs`, `CONFLICT` if actors would wait for each other, and what `send` throws.
+   */
+  readonly request: <const Sent extends Taken, Input = unknown, Taken = unknown, Replies = unknown>(
+    name: string,
+    to: Recipient<Input, Taken, Replies>,
+    message: Sent,
+    options?: AnswerWaitOptions,
+  ) => Promise<AnswerFor<Replies, MessageType<Sent>, 'output'>>;
+}
+
+export interface AnswerWaitOptions extends WaitOptions {
+  /** Time after which it throws `TIMEOUT`. Like the signal, this ends only the wait, and the callee keeps the request. Default none. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** A request that a workflow has taken. Its first answer counts. If it was sent with `send`, nobody gets that answer. */
@@ -130,12 +145,12 @@ export interface WaitOptions extends CancellableOptions {
 }
 
 /** A task's id, or its type and name. */
-export type Recipient<Input = unknown, Sent = unknown> =
+export type Recipient<Input = unknown, Sent = unknown, Answers = unknown> =
   | string
   | { readonly id: string }
-  | NamedRecipient<Input, Sent>;
+  | NamedRecipient<Input, Sent, Answers>;
 
-export interface NamedRecipient<Input = unknown, Sent = unknown> {
+export interface NamedRecipient<Input = unknown, Sent = unknown, Answers = unknown> {
   /** The name of a type, or what `defineTask` returned. */
   readonly type:
     | string
@@ -143,6 +158,7 @@ export interface NamedRecipient<Input = unknown, Sent = unknown> {
         readonly type: string;
         readonly payload: StandardSchema<Input, unknown> | null;
         readonly messages?: StandardSchema<Sent, unknown> | null;
+        readonly answers?: Answers;
       };
   readonly name: string;
   /** The payload of a task to start if no task has the name. Default: `send` throws `NOT_FOUND` instead. */

@@ -8,12 +8,13 @@ import type {
 } from '../../runtime/agent/attempts/handler-context.ts';
 import type { TaskContext, AnyHandler } from '../tasks/handler.ts';
 import { call } from './kinds/call.ts';
-import { definitionKey, type Definition, type TakesDefinition } from './definition.ts';
+import { definitionKey, journalKey, type Definition, type TakesDefinition } from './definition.ts';
 import { continueAsNew, send, start } from './kinds/effects.ts';
-import { Journal, journalKey } from './journal/journal.ts';
+import { Journal } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
 import { accept } from './kinds/accept.ts';
+import { request } from './kinds/request.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -37,12 +38,13 @@ function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContex
   const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition));
   const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
-    step: (name, fn, options) => step(journal(), taskId, name, fn, options),
+    step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),
     sleep: (name, ms, options) => sleep(journal(), name, ms, options),
     call: (name, tasks, options) => call(journal(), name, tasks, options),
     ask: (name, proposal, options) => ask(journal(), name, proposal, options),
     receive: (name, options) => receive(journal(), name, options),
     accept: (name, options) => accept(journal(), name, options),
+    request: (name, to, message, options) => request(journal(), name, to, message, options),
     start: (name, task, options) => start(journal(), name, task, options),
     send: (name, to, message, options) => send(journal(), name, to, message, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),

@@ -65,6 +65,19 @@ export interface NamingType<Handle> {
   [extendNamed](handle: NamedHandle, session: never): Handle;
 }
 
+/** The key of the method with which the type of a plain actor makes its handles. It is the same symbol in every copy of this package. */
+export const actorKey: unique symbol = Symbol.for('conclave.actor');
+
+/** What `defineActor` returns, whose handles are of the type `Handle`. */
+export interface CallableType<Handle> {
+  [actorKey](handle: NamedTaskHandle, session: never): Handle;
+}
+
+/** The default of `orStart`: any message creates a plain actor, which has no payload. */
+export function defaultStartOf(type: object | null): null | undefined {
+  return type !== null && actorKey in type ? null : undefined;
+}
+
 export interface WorkflowOptions {
   /** Lists only the saved value of this name, and no messages or children. Default: lists everything. */
   readonly value?: string | undefined;

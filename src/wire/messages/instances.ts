@@ -61,7 +61,7 @@ const InstanceRecordSchema = Closed({
 export type InstanceRecord = Shown<typeof InstanceRecordSchema>;
 
 /** Whether no snapshot can follow. A failed instance may be retried. */
-export function isLast({ status }: InstanceRecord): boolean {
+export function isLast({ status }: Pick<InstanceRecord, 'status'>): boolean {
   return status === 'completed' || status === 'cancelled';
 }
 

@@ -23,6 +23,7 @@ import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
 import { SubmittedTaskSchema, TaskSchema } from './submit.ts';
 import { LargeSchema, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
+import { answerStatuses } from '../../domain/answers/answers-model.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
 export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
@@ -162,6 +163,8 @@ export const ChangesSchema = Closed({
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
         isActorMessage: Type.Optional(Type.Literal(true)),
+        /** Makes it a request, which counts as a child with this key until a message brings its answer. Not with `states`. Format 5. */
+        request: Type.Optional(Closed({ key: Label, cancellable })),
       }),
     ),
   ),
@@ -178,6 +181,10 @@ export const ChangesSchema = Closed({
   ),
   /** The requests in `read` that will be answered later. Any other that has no answer gets null. Only in format 5. */
   accepted: Type.Optional(Type.Array(Count)),
+  /** For a plain actor: the number of the unread message whose method is about to begin its first step. Format 5. */
+  call: Type.Optional(Count),
+  /** That call has ended. Its children go, and all saved values but the state. Format 5. */
+  endsCall: Type.Optional(Type.Literal(true)),
   /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
   successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload })),
   /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
@@ -268,6 +275,7 @@ export const MessageSchema = Type.Union([
     id: Id,
     status: Type.Enum([...endStatuses]),
     result: Type.Optional(Type.Unknown()),
+    answer: Type.Optional(Type.Enum([...answerStatuses])),
     large,
     error: Type.Optional(Type.Object({ ...cause, causes: Type.Optional(Type.Array(Type.Object(cause))) })),
   }),
@@ -327,13 +335,17 @@ const DelayedActorSchema = Type.Object({
 });
 export type DelayedActor = Shown<typeof DelayedActorSchema>;
 
-/** Part of the assignment of a statechart's instance. */
+/** Part of the assignment of a statechart's instance, or of a plain actor. */
 export const InstanceInputSchema = Type.Object({
   /** Until it has stored a state: the ledger time at which it became due, and its task options of these names. */
   dueAt: Type.Optional(Type.Number()),
   inputMarks: Type.Optional(Type.String()),
   fromSnapshot: Type.Optional(Type.Boolean()),
   delayedActors: Type.Optional(Type.Array(DelayedActorSchema)),
+  /** For a plain actor: the method of its first message has begun a step. */
+  isInCall: Type.Optional(Type.Boolean()),
+  /** Present if an attempt was lost or ran too long since the task last suspended: how many of those count against the task. */
+  crashes: Type.Optional(Count),
 });
 export type InstanceInput = Shown<typeof InstanceInputSchema>;
 

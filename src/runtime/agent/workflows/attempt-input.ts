@@ -55,7 +55,9 @@ export class AttemptInput {
   }
 
   /** Call with changes that the ledger has, in their stored form. */
-  stored({ values = [] }: Changes): void {
+  stored({ values = [], endsCall }: Changes): void {
+    // The end of an actor's call leaves only the state, which comes with it.
+    if (endsCall === true && this.#records !== null) this.#records = new SavedRecords();
     for (const each of values) this.#records?.set(new SavedRecord(each, copyBehind(each)));
     if ((this.#records?.memoryBytes ?? 0) > this.#host.cache.bytesMax) this.#records = null;
   }
@@ -72,10 +74,12 @@ export class AttemptInput {
     const { format = FORMAT_UNKNOWN } = formats;
     const isSuspended = report.kind === 'suspended';
     const goesOn = isSuspended || (report.kind === 'failed' && !report.isFinal);
-    const records = this.#records;
-    if (!goesOn || records === null || attemptToken === undefined || format === FORMAT_UNKNOWN) return report;
-    const sent = format >= formatFor.valueEdits ? withEdits(report, records) : report;
+    const before = this.#records;
+    if (!goesOn || before === null || attemptToken === undefined || format === FORMAT_UNKNOWN) return report;
+    const sent = format >= formatFor.valueEdits ? withEdits(report, before) : report;
     if (isSuspended) this.stored(report.changes ?? {});
+    const records = this.#records;
+    if (records === null) return sent;
     const stays = isSuspended && isInstanceState(records.byName);
     const resident = stays ? { assignment: keptOf(assignment), format, isIdle: false } : undefined;
     this.#host.cache.keep(id, { attempt, attemptToken, isSuspended, records, resident });

@@ -1,4 +1,4 @@
-/** What an instance of a statechart needs from the leader to start, and to order its events. All of it follows from the state. */
+/** What an instance of a statechart needs from the leader to start and to order its events, and what a plain actor needs to resume. All of it follows from the state. */
 import { ACTOR_WAIT_MS, LATE_ACTOR_MS, runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -12,6 +12,7 @@ import {
 import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
 import type { DelayedActor, InstanceInput } from '../../../wire/messages/workflows.ts';
+import { countsAsFailure } from '../../../domain/tasks/running-alone.ts';
 
 /** Bounds the size of an assignment. */
 const DELAYED_ACTORS_MAX = 50;
@@ -21,8 +22,27 @@ interface Facts {
   readonly versions: AnnouncedVersions | null;
 }
 
-/** Undefined for any other task, and if there is nothing to tell. */
-export function instanceInputOf(task: Task, { state, versions }: Facts): InstanceInput | undefined {
+/** Undefined if there is nothing to tell. */
+export function instanceInputOf(task: Task, facts: Facts): InstanceInput | undefined {
+  const ofMachine = machineInputOf(task, facts);
+  // Until its first step, nothing tells a plain actor from another task that has messages.
+  if (task.durable === undefined || task.durable.sent === 0) return ofMachine;
+  const [isInCall, crashes] = [task.durable.call !== undefined || undefined, crashesOf(task)];
+  return (isInCall ?? crashes) === undefined ? ofMachine : { ...ofMachine, ...given({ isInCall, crashes }) };
+}
+
+function crashesOf({ attempts, failures }: Task): number | undefined {
+  let crashes: number | undefined;
+  for (let i = attempts.length - 1; i >= 0 && attempts[i]?.end !== 'suspended'; i -= 1) {
+    const attempt = attempts[i] as Attempt;
+    if (attempt.end === 'timedOut' || countsAsFailure(attempt))
+      crashes = Math.min((crashes ?? 0) + 1, failures);
+    else if (attempt.end === 'lost') crashes ??= 0;
+  }
+  return crashes;
+}
+
+function machineInputOf(task: Task, { state, versions }: Facts): InstanceInput | undefined {
   const { spec, durable } = task;
   if (durable?.saved.get(MACHINE)?.kind === MACHINE) {
     const delayedActors = durable.children.size === 0 ? [] : delayedActorsOf(state, task);

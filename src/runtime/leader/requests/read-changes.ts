@@ -32,6 +32,7 @@ import { bytesOfProposals, bytesOfTasks, bytesOfValue } from './request-bytes.ts
 import { proposalRequest, readNestedTask } from './submission.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { tagsOf, distinctTags } from '../../../domain/tags/tags.ts';
+import { requestFrom } from '../../../domain/answers/answers-model.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
@@ -77,6 +78,8 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       'TOO_LARGE',
       `one report sends at most ${SENDS_MAX} messages, this one has ${sends.length}`,
     );
+  if (sends.some(({ request, to }) => request !== undefined && (states !== undefined || 'child' in to)))
+    throw invalidField('changes.sends', 'may have a request only to an id or a name, and not beside states');
   const stored = values.map(({ valueUpload: upload, ...each }) => ({
     ...each,
     value: readValue({ value: each.value, upload }, `the value ${each.name}`, source, SAVED_VALUE_BYTES_MAX),
@@ -107,6 +110,8 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     sends: sends.map((send, i): ReportedMessage => ({
       to: send.to as ReportedMessage['to'],
       ...readOutgoing(send, `sends.${i}.`, source),
+      ...(send.request &&
+        given({ request: requestFrom(id, send.request.key), cancellable: send.request.cancellable })),
     })),
     ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
     ...(payload !== undefined && { successor: { payload } }),
@@ -125,6 +130,8 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
         ...(isError && { isError }),
       })),
       accepted: changes.accepted,
+      call: changes.call,
+      endsCall: changes.endsCall,
       keepsFailures: changes.keepsFailures,
       freesSlot: changes.freesSlot,
       tags: changes.tags && distinctTags(changes.tags),

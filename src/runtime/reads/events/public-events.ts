@@ -168,6 +168,8 @@ function withoutValues(event: TaskEvent): object {
     moves: _moves,
     answers: _answers,
     accepted: _accepted,
+    call: _call,
+    endsCall: _endsCall,
     freesSlot: _freesSlot,
     ...fields
   } = event;

@@ -105,7 +105,7 @@ export function workflowView(
     totals: {
       saved: durable?.saved.size ?? 0,
       messages: messagesOf(durable).length,
-      children: (durable?.past.length ?? 0) + (durable?.children.size ?? 0),
+      children: shownChildrenOf(durable).length,
     },
     saved: page.flatMap((each) => ('saved' in each ? each.saved : [])),
     messages: page.flatMap((each) => ('message' in each ? each.message : [])),
@@ -131,17 +131,26 @@ function messagesOf(durable: WorkflowState | undefined): ShownMessage[] {
   return [...(durable?.mailbox.values() ?? [])].filter((each) => each.kind !== 'started');
 }
 
+type ShownChild = Child & { readonly kind: ChildView['kind'] };
+
+/** The callee of a request is no descendant, and the request has a record among the saved values. */
+function shownChildrenOf(durable: WorkflowState | undefined): ShownChild[] {
+  return [...(durable?.past ?? []), ...(durable?.children.values() ?? [])].filter(
+    (each): each is ShownChild => each.kind !== 'request',
+  );
+}
+
 function listsOf(
   durable: WorkflowState | undefined,
   { value, message, saved: hasSaved = true }: WorkflowQuery,
-): { readonly saved: DurableValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
+): { readonly saved: DurableValue[]; readonly messages: ShownMessage[]; readonly children: ShownChild[] } {
   if (durable === undefined) return { saved: [], messages: [], children: [] };
-  const { saved, past, children } = durable;
+  const { saved } = durable;
   if (value === undefined && message === undefined)
     return {
       saved: hasSaved ? [...saved.values()] : [],
       messages: messagesOf(durable),
-      children: [...past, ...children.values()],
+      children: shownChildrenOf(durable),
     };
   return {
     saved: [saved.get(value ?? '') ?? []].flat(),
@@ -181,7 +190,7 @@ function messageView(message: ShownMessage, preview: number | undefined): Messag
   return { ...view, ...shownValue(message.result, preview), ...(message.error && { error: message.error }) };
 }
 
-function childView({ tasks, proposals }: FleetState, child: Child, hasDetails: boolean): ChildView {
+function childView({ tasks, proposals }: FleetState, child: ShownChild, hasDetails: boolean): ChildView {
   const { key, kind, id, type } = child;
   const kept = kind === 'vote' ? proposals.get(id as ProposalId) : tasks.get(id as TaskId);
   const view = { key, kind, id, type, status: kept?.status ?? child.status };

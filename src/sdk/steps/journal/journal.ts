@@ -26,9 +26,8 @@ import { StepRecords } from './records.ts';
 import type { Scopes } from './scopes.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { WaitSignals } from './wait-signals.ts';
-
-/** The member of a handler's context that returns its journal. The same symbol in every copy of this package. */
-export const journalKey: unique symbol = Symbol.for('conclave.journal');
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import type { NamedFormat } from '../../../domain/base/format-table.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
@@ -151,6 +150,17 @@ export class Journal implements JournalParts {
   /** Ends the attempt where no `catch` sees it. */
   fail(error: unknown, operation?: Operation): Promise<never> {
     return this.work.fail(error, operation ?? this.scopes.current?.operation, operation !== undefined);
+  }
+
+  /** Ends the attempt if the fleet cannot reach this format. Its leader may then be of a release that rejects the whole report. */
+  requireFormat(format: NamedFormat, what: string): Promise<never> | null {
+    if (this.attempt.reachableFormat >= format) return null;
+    return this.fail(
+      new ConclaveError(
+        'CONFLICT',
+        `${what} needs ledger format ${format}: upgrade every electable agent, and raise any formatMax`,
+      ),
+    );
   }
 
   cancelledAt(operation: Operation): number | null {

@@ -14,6 +14,7 @@ import type { End, Operation } from '../journal/operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
 import type { CancellableOptions, NamedRecipient, Recipient } from '../steps.ts';
 import { eventMarksFor } from '../../tasks/marked-values.ts';
+import { defaultStartOf } from '../../tasks/named.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 
@@ -93,9 +94,14 @@ function cancelFields(options: CancellableOptions): CancellableOptions {
 }
 
 /** Returns the failure if the leader refuses the changes for good, for example because the recipient has ended. */
-async function stored(journal: Journal, operation: Operation, changes: Changes): Promise<End | null> {
+export async function stored(
+  journal: Journal,
+  operation: Operation,
+  changes: Changes,
+  record: unknown = null,
+): Promise<End | null> {
   try {
-    await journal.commit({ ...changes, values: [journal.recorder.open(operation, null)] });
+    await journal.commit({ ...changes, values: [journal.recorder.open(operation, record)] });
     return null;
   } catch (error) {
     journal.records.refused(operation);
@@ -104,7 +110,7 @@ async function stored(journal: Journal, operation: Operation, changes: Changes):
 }
 
 /** Throws `INVALID`. */
-async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
+export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
   const message = asSent(content, 'message');
   const given: unknown = to;
   if (typeof to === 'string') return { to: { id: to }, message };
@@ -117,8 +123,8 @@ async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
     startOptions: true,
     once: flagCheck,
   });
-  const { name, orStart: payload, startOptions, once } = to;
   const definition = isTaskType(to.type) ? to.type : null;
+  const { name, orStart: payload = defaultStartOf(definition), startOptions, once } = to;
   const type = definition?.type ?? (to.type as string);
   await received(definition?.messages ?? null, structuredClone(message), 'message');
   const outgoing = {

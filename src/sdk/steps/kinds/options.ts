@@ -22,6 +22,10 @@ export const schemaCheck = must(
   isStandardSchema,
   'a Standard Schema, such as a zod, valibot or arktype schema',
 );
+export const classesCheck = must(
+  (list) => Array.isArray(list) && list.every((each) => typeof each === 'function' && 'prototype' in each),
+  'a list of error classes',
+);
 export const waitChecks = {
   signal: must((value) => value instanceof AbortSignal, 'an AbortSignal'),
   cancellable: flagCheck,
@@ -40,8 +44,6 @@ export function checkedOptions<Options extends object>(
 }
 
 export function checkedStepOptions(options: StepOptions): StepOptions {
-  const isClasses = (list: unknown): boolean =>
-    Array.isArray(list) && list.every((each) => typeof each === 'function' && 'prototype' in each);
   const isBackoff = (value: unknown): boolean =>
     isRecord(value) &&
     Object.entries(value).every(
@@ -55,7 +57,7 @@ export function checkedStepOptions(options: StepOptions): StepOptions {
     backoff: must(isBackoff, 'like { firstMs: 500, maxMs: 60_000 }, with times above 0'),
     retryAfter: must((value) => typeof value === 'function', 'a function'),
     timeoutMs: durationCheck,
-    errors: must(isClasses, 'a list of error classes'),
+    errors: classesCheck,
     schema: schemaCheck,
     cancellable: flagCheck,
   };

@@ -1,0 +1,45 @@
+/** The checks of a report that concern the calls of plain actors. */
+import { sumOf } from '../../lib/sum.ts';
+import { refused, type Refusal } from '../base/decision.ts';
+import { invalid } from '../base/errors.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { taskAt, type AddressedMessage } from '../tasks/decide-send.ts';
+import { cycleThrough } from '../workflows/call-cycles.ts';
+import { recordKinds } from '../workflows/step-kinds.ts';
+
+export function refusalOfCycles(
+  state: FleetState,
+  caller: Task,
+  sends: readonly AddressedMessage[],
+): Refusal | null {
+  for (const outgoing of sends) {
+    const callee = outgoing.request && taskAt(state, outgoing);
+    const cycle = callee === undefined ? null : cycleThrough(state, caller, callee);
+    if (cycle !== null)
+      return refused(
+        'CONFLICT',
+        `the request would close a cycle of actors that wait for each other: ${cycle}; use send, or let a workflow call both`,
+      );
+  }
+  return null;
+}
+
+export function refusalOfCall(
+  { durable }: Task,
+  { call, read }: { readonly call?: number; readonly read: readonly number[] },
+): Refusal | null {
+  if (call === undefined || (durable?.mailbox.get(call)?.kind === 'sent' && !read.includes(call)))
+    return null;
+  return {
+    kind: 'refused',
+    problem: invalid([{ field: 'changes.call', message: 'must be the number of an unread message' }]),
+  };
+}
+
+/** What the records of an actor's call take in memory, or less. */
+export function callBytesOf({ durable }: Task): number {
+  return sumOf(durable?.saved.values() ?? [], ({ kind, value }) =>
+    kind === recordKinds.machine ? 0 : valueBytes(value),
+  );
+}

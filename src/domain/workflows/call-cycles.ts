@@ -1,0 +1,45 @@
+/**
+ * Finds the request that would leave plain actors waiting for each other for ever. An actor that is in a call takes no other, so whoever
+ * has made a request to it waits for all that this call waits for. A workflow or machine can answer while it waits, so a request to one
+ * continues no cycle. Only a new request can close a cycle, because a call waits for nothing when it begins, and nor does a new child.
+ */
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+
+/** How many tasks the text of a cycle names. */
+const NAMED_MAX = 10;
+
+export function isInCall(task: Task | null | undefined): boolean {
+  return task?.durable?.call !== undefined;
+}
+
+/** The cycle that a request from `caller` to `callee` would close, as `account a → account b → account a`, or null. */
+export function cycleThrough(state: FleetState, caller: Task, callee: Task): string | null {
+  if (!isInCall(callee)) return null;
+  // Each task that the callee waits for, with the one through which it does. The iteration visits the additions.
+  const waiters = new Map<Task, Task | undefined>([[callee, undefined]]);
+  for (const task of waiters.keys()) {
+    if (task === caller) return cycleText(caller, waiters);
+    for (const awaited of awaitedBy(state, task)) if (!waiters.has(awaited)) waiters.set(awaited, task);
+  }
+  return null;
+}
+
+function* awaitedBy({ tasks, openRequests }: FleetState, { durable }: Task): Iterable<Task> {
+  for (const { kind, id, status, ticket = '' } of durable?.children.values() ?? []) {
+    if (status !== 'open' || kind === 'vote') continue;
+    const task = tasks.get(openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
+    if (task !== undefined && (kind === 'child' || isInCall(task))) yield task;
+  }
+}
+
+function cycleText(caller: Task, waiters: ReadonlyMap<Task, Task | undefined>): string {
+  const backwards: Task[] = [];
+  for (let task: Task | undefined = caller; task !== undefined; task = waiters.get(task))
+    backwards.push(task);
+  const names = [caller, ...backwards.reverse()].map(
+    ({ spec }) => `${spec.type} ${spec.options?.name ?? spec.id}`,
+  );
+  const omitted = names.length - 1 - NAMED_MAX;
+  return (omitted > 0 ? names.toSpliced(NAMED_MAX, omitted, `${omitted} more`) : names).join(' → ');
+}

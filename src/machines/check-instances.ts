@@ -1,0 +1,123 @@
+/** Finds the open instances of machines or plain actors that some code could not continue. It only reads. */
+import { ConclaveError } from '../domain/base/errors.ts';
+import { endStatuses } from '../domain/base/statuses.ts';
+import { getOrMake } from '../lib/get-or-make.ts';
+import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
+import type { FleetSession } from '../sdk/fleet/session.ts';
+import type { CheckOptions, CheckReport, StuckInstance } from '../sdk/fleet/statecharts.ts';
+import { readTask } from '../sdk/fleet/tasks.ts';
+import { type TaskView, PAGE_ITEMS_MAX } from '../wire/views/views.ts';
+import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+
+const EXAMPLES_MAX = 5;
+/** Instances that are read at once. */
+const READS_MAX = 16;
+
+interface Stuck {
+  readonly states: readonly string[];
+  readonly example: StuckInstance;
+}
+
+interface Group {
+  readonly type: string;
+  readonly states: readonly string[];
+  count: number;
+  readonly examples: StuckInstance[];
+}
+
+/** `task` is given if the instance has no state yet. */
+export type InstanceLoader = (
+  id: string,
+  stored: StoredMachine | undefined,
+  task: TaskView | undefined,
+) => Promise<unknown>;
+
+/** Throws if the state is of a later version than the checked code. */
+export function checkNotNewer(stored: { readonly version: number }, version: number): void {
+  if (stored.version > version)
+    throw new Error(
+      `it was stored by version ${stored.version}, and waits for that until it is lowered to ${version}`,
+    );
+}
+
+/** `loaders` are by task type. Each throws what an agent would throw before the instance's next message. */
+export async function checkInstances(
+  session: FleetSession,
+  loaders: Iterable<readonly [string, InstanceLoader]>,
+  { signal }: CheckOptions,
+): Promise<CheckReport> {
+  const groups = new Map<string, Group>();
+  let [checked, stuck] = [0, 0];
+  for (const [type, load] of loaders)
+    for await (const ids of openIds(session, type)) {
+      signal?.throwIfAborted();
+      for (const verdict of await Promise.all(ids.map((id) => verdictOn(session, load, id)))) {
+        if (verdict !== 'ended') checked += 1;
+        if (typeof verdict === 'string') continue;
+        const { states, example } = verdict;
+        stuck += 1;
+        const key = JSON.stringify([type, states]);
+        add(
+          getOrMake(groups, key, () => ({ type, states, count: 0, examples: [] })),
+          example,
+        );
+      }
+    }
+  return { checked, stuck, states: [...groups.values()].sort((a, b) => b.count - a.count) };
+}
+
+async function* openIds({ caller }: FleetSession, type: string): AsyncGenerator<string[]> {
+  const query = { type, status: 'open', limit: PAGE_ITEMS_MAX, preview: 1 } as const;
+  for (let cursor: string | null | undefined; cursor !== null;) {
+    const page = await caller.call('tasks', { ...query, ...(cursor !== undefined && { cursor }) });
+    const ids = page.tasks.map(({ id }) => id);
+    while (ids.length > 0) yield ids.splice(0, READS_MAX);
+    cursor = page.next;
+  }
+}
+
+/** Once there are enough examples, one with a new reason replaces one whose reason is repeated. */
+function add(group: Group, example: StuckInstance): void {
+  const { examples } = group;
+  const reasons = examples.map(({ reason }) => reason);
+  const repeated = reasons.findLastIndex((reason, i) => reasons.indexOf(reason) < i);
+  group.count += 1;
+  if (examples.length < EXAMPLES_MAX) examples.push(example);
+  else if (repeated >= 0 && !reasons.includes(example.reason)) examples[repeated] = example;
+}
+
+async function verdictOn(
+  session: FleetSession,
+  load: InstanceLoader,
+  id: string,
+): Promise<Stuck | 'fits' | 'ended'> {
+  const instance = await readInstance(session, id);
+  if (instance === null) return 'ended';
+  const { name, stored, task } = instance;
+  try {
+    await session.wait(load(id, stored, task));
+    return 'fits';
+  } catch (error) {
+    return {
+      states: stored === undefined ? [] : statePaths(stored.snapshot.value),
+      example: { id, name, version: stored?.version ?? null, reason: taskErrorOf(error).message },
+    };
+  }
+}
+
+/** Null if the instance has ended since it was listed. `task` is read only if it has not started. */
+async function readInstance(
+  session: FleetSession,
+  id: string,
+): Promise<{ name: string | null; stored: StoredMachine | undefined; task: TaskView | undefined } | null> {
+  try {
+    const view = await session.caller.call('workflow', { id, value: MACHINE });
+    if ((endStatuses as readonly string[]).includes(view.status)) return null;
+    const stored = view.saved[0]?.value as StoredMachine | undefined;
+    const task = stored === undefined ? await readTask(session, id) : undefined;
+    return { name: view.name, stored, task };
+  } catch (error) {
+    if (error instanceof ConclaveError && error.code === 'NOT_FOUND') return null;
+    throw error;
+  }
+}

@@ -1,0 +1,82 @@
+/** The calls that an attempt has taken and not stored yet. They share one write, with the state that the last of them has left. */
+import type { GivenAnswer } from '../domain/answers/answers-model.ts';
+import { bytesInEntry } from '../domain/base/sizes.ts';
+import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
+import { MACHINE } from '../wire/messages/instances.ts';
+import type { Changes } from '../wire/messages/workflows.ts';
+import type { StoredActorState } from './code.ts';
+
+/** What came of one call. */
+export interface TakenCall {
+  readonly number: number;
+  readonly state: StoredActorState;
+  /** Undefined for a one-way call. */
+  readonly answer: GivenAnswer<unknown> | undefined;
+  /** For the history, if it was rejected. */
+  readonly error?: string;
+  /** The sizes of the state and of the answer as JSON. */
+  readonly stateBytes: number;
+  readonly answerBytes: number;
+}
+
+/** A batch ends when it has copied this many bytes of state, so that a backlog does not block the agent. */
+const COPIED_BYTES_MAX = 2_000_000;
+/** What a call adds to an entry apart from its answer. */
+const CALL_BYTES = 2 * bytesInEntry.item;
+
+export class CallBatch {
+  state: StoredActorState;
+  singlyUpTo: number | undefined;
+  readonly #bytesMax: number;
+  #read: number[] = [];
+  #answers: GivenAnswer<unknown>[] = [];
+  #moves: InstanceMove[];
+  #bytes = 0;
+  #copiedBytes = 0;
+
+  /** `moves`: the start or migration that has led to the state. `bytesMax`: what one report can safely carry. */
+  constructor(state: StoredActorState, moves: InstanceMove[], bytesMax: number) {
+    this.state = state;
+    this.#moves = moves;
+    this.#bytesMax = bytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#read.length + this.#moves.length === 0;
+  }
+
+  get isFull(): boolean {
+    return 2 * this.#bytes > this.#bytesMax || this.#copiedBytes > COPIED_BYTES_MAX;
+  }
+
+  /** Whether no limit can refuse the batch with this call. */
+  hasRoomFor({ stateBytes, answerBytes }: TakenCall): boolean {
+    return this.#bytes + stateBytes + answerBytes <= this.#bytesMax;
+  }
+
+  add({ number, state, answer, error, stateBytes, answerBytes }: TakenCall): void {
+    this.state = state;
+    this.#read.push(number);
+    this.#moves.push(error === undefined ? { message: number } : { message: number, error });
+    if (answer !== undefined) this.#answers.push(answer);
+    this.#bytes += CALL_BYTES + answerBytes;
+    this.#copiedBytes += stateBytes;
+  }
+
+  /** The caller takes over what it holds. */
+  take(): Changes {
+    if (this.isEmpty) return {};
+    const { version, snapshot, timers } = this.state;
+    const changes = {
+      values: [
+        { name: MACHINE, kind: MACHINE, value: { version, snapshot, timers, singlyUpTo: this.singlyUpTo } },
+      ],
+      states: [],
+      read: this.#read,
+      moves: this.#moves,
+      ...(this.#answers.length > 0 && { answers: this.#answers }),
+    };
+    [this.#read, this.#answers, this.#moves, this.#bytes] = [[], [], [], 0];
+    return changes;
+  }
+}

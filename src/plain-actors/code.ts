@@ -1,0 +1,112 @@
+/** The code of an actor's type, and how it meets stored states and calls. Agents, clients and the fake all go through it. */
+import { invalidField } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { deserialize, withoutActors } from '../machines/deserialize.ts';
+import { withMarks } from '../machines/sent-values.ts';
+import type { Serialized } from '../machines/stored.ts';
+import { serialize } from '../machines/values.ts';
+import type { ErrorClass } from '../sdk/steps/steps.ts';
+import { received, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import type { ReadableState } from '../wire/messages/instances.ts';
+import { unknownText } from '../wire/validation/unknown-name.ts';
+import type { MethodContext } from './types.ts';
+import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
+
+export interface ActorCode {
+  readonly version: number;
+  readonly state: (name: string) => unknown;
+  readonly methods: ReadonlyMap<string, (context: MethodContext, argument: unknown) => unknown>;
+  readonly schemas: ReadonlyMap<string, StandardSchema>;
+  readonly migrate: ((old: unknown, fromVersion: number) => unknown) | undefined;
+  readonly errors: readonly ErrorClass[];
+}
+
+/** The key under which an `ActorType` has its code. It is the same symbol in every copy of this package. */
+export const actorCodeKey: unique symbol = Symbol.for('conclave.actorCode');
+
+/**
+ * An actor saves its state as a machine without states saves its context. So it stays resident, goes cold, is saved as an edit and can be
+ * followed by a page, without any of those mechanisms knowing of actors.
+ */
+export interface StoredActorState extends ReadableState {
+  readonly snapshot: ReadableState['snapshot'] & Pick<Serialized, 'marks'>;
+  /** The calls up to this number were waiting when an agent was lost, so each gets an attempt of its own. */
+  readonly singlyUpTo?: number | undefined;
+}
+
+/** The saved value has two levels around the state. */
+const STATE_DEPTH_MAX = VALUE_DEPTH_MAX - 2;
+
+/** Throws `INVALID`, naming the place, for what cannot be stored. */
+export function storedStateOf(
+  { version, errors }: ActorCode,
+  state: unknown,
+  log?: (text: string) => void,
+): StoredActorState {
+  if (typeof state !== 'object' || state === null || state instanceof Promise)
+    throw invalidField('state', 'must be an object, such as { count: 0 }');
+  const losesClass = (name: string, field: string): void =>
+    log?.(`${field} is stored without its class ${name}: keep it as plain data`);
+  const { value: context, marks } = serialize(
+    state,
+    'state',
+    { referenceIn: () => undefined, losesClass },
+    errors,
+  );
+  if (isDeeperThan(STATE_DEPTH_MAX, context))
+    throw invalidField('state', `is nested more than ${STATE_DEPTH_MAX} levels deep`);
+  return { version, snapshot: { value: {}, context, ...(marks && { marks }) }, timers: [] };
+}
+
+function isDeeperThan(levels: number, json: unknown): boolean {
+  if (typeof json !== 'object' || json === null) return false;
+  return levels === 0 || Object.values(json).some((each) => isDeeperThan(levels - 1, each));
+}
+
+/** Returns a new object each time, which a method may change. */
+export function stateIn({ errors }: ActorCode, { snapshot: { context, marks } }: StoredActorState): object {
+  return deserialize({ value: context, ...(marks && { marks }) }, 'state', withoutActors(errors)) as object;
+}
+
+/** The state that this code works with: the initial one if there is none, and a migrated one if a lower version has stored it. */
+export async function upToDate(
+  code: ActorCode,
+  name: string,
+  stored: StoredActorState | undefined,
+): Promise<StoredActorState> {
+  const { version, migrate } = code;
+  if (stored === undefined) return storedStateOf(code, code.state(name));
+  if (stored.version >= version || migrate === undefined) return { ...stored, version };
+  return storedStateOf(code, await migrate(stateIn(code, stored), stored.version));
+}
+
+/** Throws `INVALID` unless the actor has a method of this name. */
+export function methodNamed(
+  { methods }: ActorCode,
+  name: unknown,
+): (context: MethodContext, argument: unknown) => unknown {
+  if (typeof name !== 'string')
+    throw invalidField(
+      'method',
+      "must be a name, which a message has as in { type: 'deposit', argument: 50 }",
+    );
+  const method = methods.get(name);
+  if (method === undefined) throw invalidField('method', `${name} ${unknownText(name, [...methods.keys()])}`);
+  return method;
+}
+
+/** The method that this message calls, bound to its validated argument. Throws `INVALID`. */
+export async function boundMethod(
+  code: ActorCode,
+  json: unknown,
+  marks: string | undefined,
+): Promise<(context: MethodContext) => unknown> {
+  const message = withMarks({ json, marks, field: 'message' }, code.errors);
+  const { type, argument, ...others } = isRecord(message) ? message : {};
+  const method = methodNamed(code, type);
+  const [stray] = Object.keys(others);
+  if (stray !== undefined)
+    throw invalidField(`message.${stray}`, 'is unknown: a call has only type and argument');
+  const checked = await received(code.schemas.get(type as string) ?? null, argument, 'argument');
+  return (context) => method(context, checked);
+}

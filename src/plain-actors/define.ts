@@ -1,0 +1,95 @@
+/** Makes a task type of a state and its methods. */
+import { isXStateType } from '../domain/base/actor-tasks.ts';
+import { invalidField } from '../domain/base/errors.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
+import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
+import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import { checkInstances, checkNotNewer, type InstanceLoader } from '../machines/check-instances.ts';
+import { marksOf } from '../machines/sent-values.ts';
+import type { FleetSession } from '../sdk/fleet/session.ts';
+import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
+import { callback, positiveNumber } from '../sdk/options/option-values.ts';
+import { classesCheck, schemaCheck } from '../sdk/steps/kinds/options.ts';
+import { withCode } from '../sdk/tasks/handler-version.ts';
+import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
+import { markingKey, type Marking } from '../sdk/tasks/marked-values.ts';
+import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
+import { defineTask } from '../sdk/tasks/task-type.ts';
+import { checkNames } from '../wire/validation/unknown-name.ts';
+import { actorCodeKey, upToDate, type ActorCode } from './code.ts';
+import { runActor } from './driver.ts';
+import { handleOf } from './handle.ts';
+import type { ActorDefinition, ActorMethods, ActorType } from './types.ts';
+
+/** More than the crashes after which a call is rejected, whatever the fleet's own default is. */
+const RETRIES = 5;
+
+const marking: Marking = {
+  eventMarks: (message) => marksOf(message, 'message'),
+  checkPayload: (json) => Promise.resolve(json),
+};
+
+/**
+ * Defines a type of actors: objects that have a name, a durable state and methods. The calls to one name run one at a time, in order, and
+ * each changes the state exactly once. A throw rejects only its own call. Needs ledger format 5. Throws `INVALID`.
+ */
+export function defineActor<State extends object, Methods extends ActorMethods<State>>(
+  type: string,
+  definition: ActorDefinition<State, Methods>,
+): ActorType<State, Methods> {
+  const code = codeOf(definition as ActorDefinition<unknown, unknown>);
+  const { version } = code;
+  const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
+  const load: InstanceLoader = async (id, stored, task) => {
+    if (stored !== undefined) checkNotNewer(stored, version);
+    await upToDate(code, task?.name ?? id, stored);
+  };
+  const check: MachineCheck = (session, options) => checkInstances(session, [[type, load]], options);
+  return {
+    ...defineTask(type, { version, defaults: { maxRetries: RETRIES, ...given(definition.defaults ?? {}) } }),
+    handle: () => ({ type, handler: withCode(handler, { version }), version }),
+    [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
+    [actorCodeKey]: code,
+    [checkKey]: check,
+    [markingKey]: marking,
+  } as unknown as ActorType<State, Methods>;
+}
+
+/** Throws `INVALID`. */
+function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
+  checkNames<ActorDefinition<unknown, unknown>>(definition, {
+    state: true,
+    methods: true,
+    schemas: true,
+    version: positiveNumber,
+    migrate: callback,
+    defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
+    errors: classesCheck,
+  });
+  const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors = [] } = definition;
+  if (typeof state !== 'function')
+    throw invalidField('state', 'must be a function, such as () => ({ count: 0 })');
+  if (!isRecord(methods)) throw invalidField('methods', 'must be an object of functions');
+  for (const [name, method] of Object.entries(methods)) {
+    if (typeof method !== 'function' || method.length > 2)
+      throw invalidField(`methods.${name}`, 'must be a function of a context and at most one argument');
+    if (name.length > NAME_LENGTH_MAX || isXStateType(name))
+      throw invalidField(
+        `methods.${name}`,
+        `must have a name of at most ${NAME_LENGTH_MAX} characters that does not start with xstate.`,
+      );
+  }
+  checkNames(schemas, Object.fromEntries(Object.keys(methods).map((name) => [name, schemaCheck])), 'schemas');
+  // A method may use another as `this.deposit(context, amount)`.
+  const bound = Object.entries(methods).map(
+    ([name, method]) => [name, (method as () => unknown).bind(methods)] as const,
+  );
+  return {
+    version,
+    state,
+    methods: new Map(bound),
+    schemas: new Map(Object.entries(schemas)),
+    migrate,
+    errors,
+  } as ActorCode;
+}

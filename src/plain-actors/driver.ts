@@ -1,0 +1,250 @@
+/**
+ * One attempt of a plain actor: takes its calls in order, and stores what came of them with one suspension.
+ *
+ * A call stays unread, and the stored state stays as it was, until its method has ended. So any later attempt runs the method again on the
+ * same state. A method that begins a step gets the attempt's journal, and is the last call of that attempt: the journal may suspend the
+ * attempt, and replays the records in the next. The write that ends the call removes them.
+ */
+import { ConclaveError } from '../domain/base/errors.ts';
+import { formatFor } from '../domain/base/format-table.ts';
+import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
+import { errorMessage } from '../lib/error-message.ts';
+import { finalIfLasting, isLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
+import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
+import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
+import { NeedsVersion } from '../runtime/agent/attempts/versions.ts';
+import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
+import { define, journalKey } from '../sdk/steps/definition.ts';
+import { rejection } from '../sdk/steps/errors/stored-error.ts';
+import type { Journal } from '../sdk/steps/journal/journal.ts';
+import type { MessageOf } from '../sdk/steps/journal/mailbox.ts';
+import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
+import { bytesOf } from '../sdk/steps/kinds/parts.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { MACHINE } from '../wire/messages/instances.ts';
+import type { Changes } from '../wire/messages/workflows.ts';
+import { CallBatch, type TakenCall } from './call-batch.ts';
+import {
+  boundMethod,
+  stateIn,
+  storedStateOf,
+  upToDate,
+  type ActorCode,
+  type StoredActorState,
+} from './code.ts';
+import { methodContextOf } from './method-context.ts';
+
+type Call = MessageOf<'sent'>;
+
+/** The first of these crashes may be the fault of any call of a batch. The others are certainly this one's. */
+const CRASHES_MAX = 3;
+/** A batch takes no further call after this long, since the earlier ones wait for their answers. */
+const BATCH_MS_MAX = 50;
+const NOTE = 'waits for a call';
+
+/** Resolves if a method has ended the actor. Otherwise it suspends the attempt, or rejects. */
+export async function runActor(code: ActorCode, task: RunningTask, context: TaskContext): Promise<null> {
+  const attempt = workflowOf(context);
+  const stored = attempt.saved.get(MACHINE)?.value as StoredActorState | undefined;
+  // A retry with `skip` must drop no call for a fault of `state` or `migrate`. The leader knows which call has begun a step.
+  attempt.blame({});
+  if (attempt.reachableFormat < formatFor.actorCalls)
+    throw new ConclaveError(
+      'CONFLICT',
+      `actors need ledger format ${formatFor.actorCalls}: upgrade every electable agent, and raise any formatMax`,
+    );
+  if (stored !== undefined && stored.version > code.version && !attempt.isLowered)
+    throw new NeedsVersion(stored.version);
+  const state = await upToDate(code, task.name ?? task.id, stored);
+  const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt.changesBytesMax);
+  return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
+}
+
+function movesTo({ version }: ActorCode, stored: StoredActorState | undefined, at: number): InstanceMove[] {
+  if (stored === undefined) return [{ kind: 'start', type: 'created', at }];
+  return stored.version === version
+    ? []
+    : [{ kind: 'migration', type: `version ${stored.version} to ${version}`, at }];
+}
+
+interface Parts {
+  readonly code: ActorCode;
+  readonly task: RunningTask;
+  readonly context: TaskContext;
+  readonly attempt: WorkflowAttempt;
+  readonly batch: CallBatch;
+  /** The state at the assignment. */
+  readonly stored: StoredActorState | undefined;
+}
+
+class ActorAttempt {
+  readonly #parts: Parts;
+  /** The first call has begun a step in an earlier attempt. */
+  readonly #isResumed: boolean;
+  /** Null unless the current call has begun a step. */
+  #journal: Journal | null = null;
+  #hasEnded = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#isResumed = parts.attempt.instance?.isInCall === true;
+  }
+
+  async run(): Promise<null> {
+    const { attempt, batch, stored } = this.#parts;
+    const calls = attempt.messages.filter((each) => each.kind === 'sent');
+    const singlyUpTo = attempt.instance?.crashes === undefined ? (stored?.singlyUpTo ?? 0) : attempt.shown;
+    const until = attempt.now() + BATCH_MS_MAX;
+    let taken = 0;
+    for (const call of calls) {
+      batch.singlyUpTo = call.number < singlyUpTo ? singlyUpTo : undefined;
+      await this.#take(call);
+      taken += 1;
+      const isLast = this.#journal !== null || this.#hasEnded || call.number <= singlyUpTo;
+      if (isLast || batch.isFull || attempt.now() > until || attempt.interruption !== null) break;
+    }
+    return this.#finish(taken < calls.length);
+  }
+
+  #finish(hasMore: boolean): Promise<null> {
+    const { attempt, batch } = this.#parts;
+    const changes: Changes = this.#journal === null ? batch.take() : { endsCall: true, ...batch.take() };
+    if (this.#hasEnded) {
+      attempt.completeWith(changes);
+      return Promise.resolve(null);
+    }
+    // Calls that this attempt was shown, or that a wait has fetched, do not wake the task.
+    const hasFetched = this.#journal?.scopes.handler.waits?.mailbox.shown !== undefined;
+    return attempt.suspend({ note: NOTE, ...changes }, hasMore || hasFetched ? { at: attempt.at } : {});
+  }
+
+  /** Adds the call to the batch, with its result or its rejection. Throws if the attempt must fail instead. */
+  async #take(call: Call): Promise<void> {
+    const { code, context, batch } = this.#parts;
+    const before = batch.state;
+    const state = stateIn(code, before);
+    const outcome = await this.#outcomeOf(call, state);
+    if ('error' in outcome) {
+      this.#reject(call, before, outcome.error);
+      return;
+    }
+    try {
+      const answer = { number: call.number, value: asSent(outcome.value, 'result') };
+      const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
+      await this.#add(takenCall(call, after, answer));
+    } catch (error) {
+      // After a step, a rejection would tell the caller that nothing has happened, and drop the records that show otherwise.
+      if (this.#journal !== null || !(error instanceof ConclaveError && isLasting(error.code)))
+        throw finalIfLasting(error);
+      this.#reject(call, before, error);
+    }
+  }
+
+  /** A call that a limit may refuse is stored by itself, so that the refusal concerns no other. */
+  async #add(taken: TakenCall): Promise<void> {
+    const { attempt, batch } = this.#parts;
+    // A call with steps is already alone in the batch.
+    if (batch.hasRoomFor(taken) || this.#journal !== null) {
+      batch.add(taken);
+      return;
+    }
+    await this.#storeBatch();
+    const mayBeRefused = !batch.hasRoomFor(taken);
+    batch.add(taken);
+    // The answer of the call that ends the actor must be in the same write as that end.
+    if (mayBeRefused && !this.#hasEnded) await attempt.commit(batch.take());
+  }
+
+  /** A refusal here is not the fault of the current call. */
+  async #storeBatch(): Promise<void> {
+    const { attempt, batch } = this.#parts;
+    if (!batch.isEmpty) await attempt.commit(batch.take()).catch((error: unknown) => attempt.fail(error));
+  }
+
+  #reject(call: Call, state: StoredActorState, error: unknown): void {
+    const { context, batch } = this.#parts;
+    this.#hasEnded = false;
+    if (call.isRequest !== true) context.log(`call ${call.number} was rejected: ${errorMessage(error)}`);
+    batch.add({ error: 'the call was rejected', ...takenCall(call, state, rejection(call.number, error)) });
+  }
+
+  async #outcomeOf(call: Call, state: object): Promise<StepOutcome> {
+    const { code, attempt } = this.#parts;
+    const { crashes = 0 } = attempt.instance ?? {};
+    if (crashes >= CRASHES_MAX && !this.#isResumed)
+      return {
+        error: new ConclaveError(
+          'CONFLICT',
+          `the call has lost its agent or run too long ${crashes} times, and is not tried again`,
+        ),
+      };
+    let method: Awaited<ReturnType<typeof boundMethod>>;
+    try {
+      method = await boundMethod(code, call.data, call.marks);
+    } catch (error) {
+      // Other code has begun the call, and may have had effects.
+      if (this.#isResumed) throw error;
+      return { error };
+    }
+    const outcome = await this.#runMethod(call, state, method);
+    if (this.#journal === null) return outcome;
+    // To the journal, a throw is a return too: it gives up the losers of races, and finishes the work that nobody awaits.
+    await this.#journal.lifecycle.returned(null);
+    attempt.supervisor = null;
+    return outcome;
+  }
+
+  async #runMethod(
+    call: Call,
+    state: object,
+    method: Awaited<ReturnType<typeof boundMethod>>,
+  ): Promise<StepOutcome> {
+    const { code, task, context, attempt, stored } = this.#parts;
+    let [isRunning, hasJournal] = [true, false];
+    const beforeStep = (): boolean => {
+      if (isRunning && !hasJournal) this.#openJournal(call);
+      return (hasJournal ||= isRunning);
+    };
+    const end = (): void => {
+      this.#hasEnded ||= isRunning;
+    };
+    // A migration is not stored during a call, so the stored version is the one that began it.
+    const startVersion = Math.min(code.version, (this.#isResumed ? stored?.version : undefined) ?? Infinity);
+    if (this.#isResumed) beforeStep();
+    try {
+      return {
+        value: await method(
+          methodContextOf(context, { state, name: task.name ?? task.id, startVersion, end, beforeStep }),
+        ),
+      };
+    } catch (error) {
+      // An error that the end of the attempt has caused, by aborting its signal, says nothing about the call.
+      if (attempt.isEnding || attempt.interruption !== null) throw error;
+      if (deferralOf(error) === null) return { error };
+      if (!this.#isResumed) await this.#storeBatch();
+      throw error;
+    } finally {
+      isRunning = false;
+    }
+  }
+
+  /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
+  #openJournal({ number }: Call): void {
+    const { task, context, batch } = this.#parts;
+    define(context, { keyPrefix: `${task.id}-${number}` });
+    this.#journal = (context as TaskContext & { readonly [journalKey]: () => Journal })[journalKey]();
+    if (this.#isResumed) return;
+    this.#journal.outbox.add({ call: number, ...batch.take() }, 'beforeEffects');
+    void this.#journal.outbox.flush();
+  }
+}
+
+function takenCall(
+  { number, isRequest }: Call,
+  state: StoredActorState,
+  given: NonNullable<TakenCall['answer']>,
+): TakenCall {
+  const answer = isRequest === true ? given : undefined;
+  return { number, state, answer, stateBytes: bytesOf(state), answerBytes: bytesOf(answer?.value) };
+}

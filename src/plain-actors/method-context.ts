@@ -1,0 +1,42 @@
+/** The first argument of a method. One attempt takes many calls, so each gets its own view of the attempt's context. */
+import { invalidField } from '../domain/base/errors.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
+import { MACHINE } from '../wire/messages/instances.ts';
+import { stepFunctions, type MethodContext } from './types.ts';
+
+export interface CallScope extends Pick<MethodContext, 'state' | 'name' | 'startVersion' | 'end'> {
+  /** Called before each step or wait. Returns false if the call has ended without any, and so can begin none. */
+  readonly beforeStep: () => boolean;
+}
+
+export function methodContextOf(
+  context: TaskContext,
+  { state, name, startVersion, end, beforeStep }: CallScope,
+): MethodContext {
+  const { write, log, progress, tag } = context;
+  const members: Record<string, unknown> = {
+    state,
+    name,
+    startVersion,
+    end,
+    write,
+    log,
+    progress,
+    tag,
+    get signal() {
+      return context.signal;
+    },
+  };
+  for (const kind of stepFunctions)
+    members[kind] = (step: string, ...rest: unknown[]): unknown => {
+      if (step === MACHINE)
+        throw invalidField('name', `of ${kind} must not be ${MACHINE}, under which an actor saves its state`);
+      if (beforeStep()) return Reflect.apply(context[kind], undefined, [step, ...rest]);
+      // A rejection that nobody awaits would end the process.
+      log(
+        `warning: ${kind} ${step} does not run, because its method has already returned; await what leads to it`,
+      );
+      return new Promise(() => undefined);
+    };
+  return members as unknown as MethodContext;
+}

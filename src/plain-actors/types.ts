@@ -1,0 +1,117 @@
+/** The public types of plain actors. */
+import type { HistoryOptions } from '../sdk/fleet/history.ts';
+import type { ErrorClass } from '../sdk/steps/steps.ts';
+import type { Stored } from '../sdk/steps/stored.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
+import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
+import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
+import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
+import type { InstanceHistory } from '../wire/messages/instance-history.ts';
+
+/** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
+export const stepFunctions = ['step', 'sleep', 'call', 'ask', 'start', 'send', 'request'] as const;
+
+/** The first argument of a method. Later releases may add members. */
+export interface MethodContext<State = object> extends Pick<
+  TaskContext,
+  (typeof stepFunctions)[number] | 'signal' | 'write' | 'log' | 'progress' | 'tag'
+> {
+  /** Change it in place, and not inside a step. The changes are stored when the method returns, and discarded if it throws. */
+  readonly state: State;
+  /** The actor's name. */
+  readonly name: string;
+  /** The `version` that began this call, for guarding a new step. */
+  readonly startVersion: number;
+  /** Ends the actor when this method has returned. The next call to its name starts afresh. */
+  readonly end: () => void;
+}
+
+export type ActorMethods<State> = Readonly<
+  Record<string, (context: MethodContext<State>, argument: never) => unknown>
+>;
+
+type ArgumentOf<Method> = Method extends (context: never, ...rest: infer Rest) => unknown ? Rest[0] : never;
+type ResultOf<Method> = Method extends (...all: never[]) => infer Result ? Stored<Awaited<Result>> : never;
+/** The compiler checks `schemas` once before it has inferred the methods, when every argument is still `never`. */
+type SchemaOf<Argument> = StandardSchema<unknown, [Argument] extends [never] ? unknown : Argument>;
+type CallParameters<Method, Options> =
+  undefined extends ArgumentOf<Method>
+    ? [argument?: ArgumentOf<Method>, options?: Options]
+    : [argument: ArgumentOf<Method>, options?: Options];
+
+/** The message that calls a method, for `request` and `send` in a workflow or method. */
+export type CallMessage<Methods> = {
+  [Name in keyof Methods]: { readonly type: Name } & (undefined extends ArgumentOf<Methods[Name]>
+    ? { readonly argument?: ArgumentOf<Methods[Name]> }
+    : { readonly argument: ArgumentOf<Methods[Name]> });
+}[keyof Methods];
+
+export interface ActorDefinition<State, Methods> {
+  /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
+  readonly state: (name: string) => State;
+  /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */
+  readonly methods: Methods;
+  /** By method: a Standard Schema of its argument. The method gets the schema's output, and a mismatch rejects the call. Default none. */
+  readonly schemas?:
+    | NoInfer<{ readonly [Name in keyof Methods]?: SchemaOf<ArgumentOf<Methods[Name]>> }>
+    | undefined;
+  /** Raise it when stored states need `migrate`, or the actor has new methods. It steers placement as in `defineTask`. Default 1. */
+  readonly version?: number | undefined;
+  /** Returns the state for one that a lower version has stored. Give `old` its type yourself. Default: the state stays as it is. */
+  readonly migrate?:
+    | ((old: never, fromVersion: number) => NoInfer<State> | Promise<NoInfer<State>>)
+    | undefined;
+  /** Options for the task of each actor. Default `{ maxRetries: 5 }`. */
+  readonly defaults?: NamedSendOptions['startOptions'];
+  /** Classes that errors in a state or argument get at once. Any other comes back at the first `instanceof` with it. Default none. */
+  readonly errors?: readonly ErrorClass[] | undefined;
+}
+
+type Replies<Methods> = {
+  readonly [Name in keyof Methods]: StandardSchema<unknown, ResultOf<Methods[Name]>>;
+};
+
+/** A task type whose tasks are plain actors, as returned by `defineActor`. */
+export interface ActorType<State = unknown, Methods = unknown>
+  extends
+    Omit<
+      TaskType<unknown, unknown, unknown, unknown, CallMessage<Methods>, unknown, Replies<Methods>>,
+      'handle'
+    >,
+    CallableType<ActorHandle<State, Methods>> {
+  /** Builds the handler that runs the actors, for the `tasks` option of `joinFleet`. */
+  handle(): TaskHandler;
+}
+
+/** What `fleet.actor` returns. Later releases may add members. */
+export interface ActorHandle<State = unknown, Methods = unknown> extends Pick<
+  NamedHandle,
+  'type' | 'name' | 'current' | 'output'
+> {
+  /**
+   * Calls a method, and resolves with its result or throws its error, once that is stored. It creates the actor if there is none. Throws
+   * `INVALID` for an unknown method or a bad argument, and otherwise like `fleet.request`.
+   */
+  call<Name extends keyof Methods & string>(
+    method: Name,
+    ...rest: CallParameters<Methods[Name], TaskRequestOptions>
+  ): Promise<ResultOf<Methods[Name]>>;
+  /** Like `call`, but resolves when the call is stored. If the method throws, that goes to the actor's log. */
+  send<Name extends keyof Methods & string>(
+    method: Name,
+    ...rest: CallParameters<Methods[Name], SendOptions>
+  ): Promise<Receipt>;
+  /** Returns the stored state, without waiting for a running method. If there is no such actor, it returns the initial state and creates nothing. */
+  state(): Promise<State>;
+  /**
+   * Gives the listener what `state` returns, and then each stored change. Calls that share a write are one change. `onError` gets the
+   * error that ends the subscription, which is otherwise logged.
+   */
+  subscribe(
+    listener: (state: State) => unknown,
+    onError?: (error: unknown) => unknown,
+  ): { unsubscribe(): void };
+  /** Returns a page of the calls that it has taken, newest first. Throws `NOT_FOUND` if there is no such actor. */
+  history(options?: HistoryOptions): Promise<InstanceHistory>;
+}

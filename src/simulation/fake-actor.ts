@@ -1,0 +1,52 @@
+/** A plain actor in memory, for unit tests of its methods without a fleet. */
+import { invalidField } from '../domain/base/errors.ts';
+import { marksOf } from '../machines/sent-values.ts';
+import { actorCodeKey, boundMethod, stateIn, storedStateOf, type ActorCode } from '../plain-actors/code.ts';
+import { callMessage } from '../plain-actors/handle.ts';
+import { methodContextOf } from '../plain-actors/method-context.ts';
+import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { fakeContext, type FakeContextOptions } from './fakes.ts';
+
+/** The actor's name and state, and the members that replace the defaults of `fakeContext`. */
+export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
+  /** Default `test`. */
+  readonly name?: string;
+  /** Default: the initial state. */
+  readonly state?: State;
+}
+
+/**
+ * Returns `call` and `state` of an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw
+ * discards the changes of its call. Steps and waits are those of `fakeContext`, and the options of a call are ignored.
+ */
+export function fakeActor<State, Methods>(
+  type: ActorType<State, Methods>,
+  { name = 'test', state: first, ...members }: FakeActorOptions<NoInfer<State>> = {},
+): Pick<ActorHandle<State, Methods>, 'call' | 'state'> {
+  const code = (type as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
+  if (code === undefined) throw invalidField('type', 'must be what defineActor returns');
+  const context = fakeContext(members);
+  let stored = storedStateOf(code, first ?? code.state(name));
+  let queue: Promise<unknown> = Promise.resolve();
+  const take = async (json: unknown, marks: string | undefined): Promise<unknown> => {
+    const method = await boundMethod(code, json, marks);
+    const state = stateIn(code, stored);
+    let next: unknown = state;
+    const end = (): void => void (next = code.state(name));
+    const scope = { state, name, startVersion: code.version, end, beforeStep: () => true };
+    const result = asSent(await method(methodContextOf(context, scope)), 'result');
+    stored = storedStateOf(code, next);
+    return result;
+  };
+  return {
+    call: async (method, ...[argument]) => {
+      const message = callMessage(code, method, argument);
+      const [marks, json] = [marksOf(message, 'message'), asSent(message, 'message')];
+      const result = queue.then(() => take(json, marks));
+      queue = Promise.allSettled([result]);
+      return (await result) as never;
+    },
+    state: () => Promise.resolve(stateIn(code, stored) as State),
+  };
+}

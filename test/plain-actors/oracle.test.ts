@@ -1,0 +1,111 @@
+/**
+ * Plain actors under all faults, against a plain object with a queue. Every accepted call returns its position, which gives the only serial
+ * order that could explain the answers. The oracle runs the calls in that order.
+ */
+import { describe, expect, test } from 'vitest';
+import { defineActor } from '../../src/index.ts';
+import { sumOf } from '../../src/lib/sum.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+import { times } from '../simulation/support/request-fleet.ts';
+import { SECOND, textOf } from '../simulation/support/value-fleet.ts';
+import { seedsOf } from '../support/sample.ts';
+
+const initial = () => ({ position: 0, balance: 10, padding: textOf(1_000) });
+
+/** Changes the state before it throws, which the caller must undo. A rejection belongs between two positions. */
+function book(state, amount: number) {
+  state.position += 1;
+  state.balance += amount;
+  const { position, balance } = state;
+  if (balance < 0)
+    throw Object.assign(new RangeError('overdrawn'), { answer: { position: position - 0.5, balance } });
+  return { position, balance };
+}
+
+const account = defineActor('account', {
+  state: initial,
+  defaults: { maxRetries: 100 },
+  methods: {
+    plain: ({ state }, amount) => book(state, amount),
+    stepped: async ({ state, step }, amount) => book(state, await step('fetch', () => amount)),
+    async waiting({ state, sleep }, amount) {
+      const answer = book(state, amount);
+      await sleep('rest', 300);
+      return answer;
+    },
+    async transfer({ state, request }, { name, amount }) {
+      book(state, -amount);
+      await request('credit', { type: account, name }, { type: 'plain', argument: amount });
+    },
+  },
+});
+
+async function troubled(seed: number, settings: object, lane) {
+  const { joinFleet, connectFleet, trouble, sleep, settled, report } = simulateFleet({ seed, crashes: 0.02 });
+  for (const id of ['a', 'b', 'c']) await joinFleet({ id, slots: 2, settings, tasks: [account.handle()] });
+  const fleet = await connectFleet({ timeoutMs: 110 * SECOND });
+  const lanes = Promise.all(times(4).map((i) => lane(fleet, i, sleep)));
+  await trouble({ forMs: 20 * SECOND });
+  await settled(lanes);
+  expect(report().problems).toEqual([]);
+  return fleet;
+}
+
+describe.each([
+  ['resident', {}, SECOND],
+  ['warm', { cacheBytesMax: 1 }, SECOND],
+  ['cold', { coldAfterMs: SECOND, warmBytes: 1, cacheBytesMax: 1 }, 8 * SECOND],
+])('%s actors', (_, settings, pauseMs) => {
+  const seeds = seedsOf({ large: 25, small: 2 });
+
+  test.each(seeds)('answer as in one serial order that respects real time (seed %i)', async (seed) => {
+    const calls = [];
+    let time = 0;
+    const fleet = await troubled(seed, settings, async (client, lane, sleep) => {
+      for (const i of times(9)) {
+        const [amount, began] = [((seed + 5 * lane + 7 * i) % 19) - 10, (time += 1)];
+        const answer = await client
+          .actor(account, 'one')
+          .call(['plain', 'stepped', 'waiting'][(lane + i) % 3], amount)
+          .catch((error: unknown) => error.answer ?? Promise.reject(error));
+        calls.push({ amount, answer, began, ended: (time += 1) });
+        await sleep(pauseMs);
+      }
+    });
+    let oracle = initial();
+    calls.sort((a, b) => a.answer.position - b.answer.position || a.began - b.began);
+    for (const [i, { amount, answer, began }] of calls.entries()) {
+      const next = { position: oracle.position + 1, balance: oracle.balance + amount };
+      expect(answer).toEqual(next.balance < 0 ? { ...next, position: oracle.position + 0.5 } : next);
+      expect(calls.slice(i).filter(({ ended }) => ended < began)).toEqual([]);
+      if (next.balance >= 0) oracle = { ...oracle, ...next };
+    }
+    expect(await fleet.actor(account, 'one').state()).toEqual(oracle);
+  });
+
+  test.each(seeds)('keep the money of a bank whose transfers cross (seed %i)', async (seed) => {
+    const balances = [10, 10, 10];
+    const moved = [];
+    const fleet = await troubled(seed, settings, async (client, lane, sleep) => {
+      for (const i of times(6)) {
+        const [from, to, amount] = [
+          (lane + i) % 3,
+          (lane + i + 1 + (lane % 2)) % 3,
+          1 + ((seed + i * lane) % 7),
+        ];
+        const error = await client
+          .actor(account, `n${from}`)
+          .call('transfer', { name: `n${to}`, amount })
+          .catch((thrown: unknown) => thrown);
+        if (error === null) moved.push({ from, to, amount });
+        else expect(error.message).toMatch(/overdrawn|cycle/);
+        await sleep(pauseMs);
+      }
+    });
+    expect(moved).not.toEqual([]);
+    for (const [i, first] of balances.entries()) {
+      const change = sumOf(moved, ({ from, to, amount }) => amount * (Number(to === i) - Number(from === i)));
+      expect((await fleet.actor(account, `n${i}`).state()).balance).toBe(first + change);
+    }
+  });
+});

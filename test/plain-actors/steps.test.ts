@@ -1,0 +1,192 @@
+/** Methods as small workflows: their steps, waits, children and requests, and what an operator can do in the middle of one. */
+import { describe, expect, test } from 'vitest';
+import { actorFleet } from '../simulation/support/actor-fleet.ts';
+import { outcomesOf, times, TooLate } from '../simulation/support/request-fleet.ts';
+import { MINUTE, SECOND, textOf } from '../simulation/support/value-fleet.ts';
+
+/** Adds one after a step and a wait, and lists the keys of its steps. */
+const paying =
+  (keys: string[]) =>
+  async ({ state, step, sleep }, ms = SECOND) => {
+    state.count += 1;
+    await step('pay', ({ key }) => void keys.push(key));
+    await sleep('rest', ms);
+    return state.count;
+  };
+
+test('each call has its own steps and keys, and leaves no records', async () => {
+  const keys = [];
+  const { one, stored, pass } = await actorFleet({ pay: paying(keys) });
+  expect(await Promise.all(times(30).map((i) => one.call(i % 3 === 0 ? 'add' : 'pay')))).toEqual(
+    times(30).map((i) => i + 1),
+  );
+  await pass(SECOND);
+  expect([keys.length, new Set(keys).size, [...(await stored()).durable.saved.keys()]]).toEqual([
+    20,
+    20,
+    ['machine'],
+  ]);
+});
+
+test('a resident actor does not replay the step of its previous call', async () => {
+  const { one } = await actorFleet({ echo: ({ step }, value) => step('echo', () => value) });
+  for (const i of times(6)) expect(await one.call('echo', i)).toBe(i);
+});
+
+test('an actor keeps as much after many calls as after a few', async () => {
+  const work = async ({ step, call }) =>
+    call('child', { type: 'echo', payload: await step('work', () => 1) });
+  const { one, stored, pass } = await actorFleet({ work });
+  const kept = async () => {
+    await Promise.all(times(110).map(() => one.call('work')));
+    await pass(SECOND);
+    const { attempts, durable } = await stored();
+    return [
+      attempts.length,
+      durable.past.length,
+      durable.children.size,
+      durable.saved.size,
+      durable.mailbox.size,
+    ];
+  };
+  expect(await kept()).toEqual(await kept());
+});
+
+test('earlier calls are stored before the first step of a later one', async () => {
+  const look = ({ step }) => step('look', () => state.dueAnswers.byTicket.size);
+  const { one, state } = await actorFleet({ look });
+  expect(await Promise.all(['add', 'add', 'look'].map((method) => one.call(method)))).toEqual([1, 2, 2]);
+});
+
+test('a call continues after a crash, and its changes are not visible before it ends', async () => {
+  const keys = [];
+  const { one, pass, hostOf, join } = await actorFleet({ pay: paying(keys) });
+  const answers = Promise.all([one.call('pay', MINUTE), one.call('add')]);
+  await pass(SECOND);
+  expect(await one.state()).toEqual({ count: 0 });
+  hostOf('ada').crash();
+  await join('bob');
+  expect([await answers, keys.length]).toEqual([[1, 2], 1]);
+});
+
+test('a step that has used its retries rejects its call, and the next call starts afresh', async () => {
+  let tries = 0;
+  const flaky = ({ state, step }) => {
+    state.count += 1;
+    return step('try', () => ((tries += 1) < 5 ? Promise.reject(new TooLate()) : tries), { retries: 2 });
+  };
+  const { one } = await actorFleet({ flaky });
+  expect(await outcomesOf(['flaky', 'flaky', 'add'].map((method) => one.call(method)))).toEqual([
+    'TOO_LATE',
+    5,
+    2,
+  ]);
+});
+
+test('the end of a call cancels the child that lost a race, and sends what nobody awaited', async () => {
+  const race = async ({ call, sleep, send }) => {
+    await Promise.race([call('child', { type: 'nobody' }), sleep('limit', SECOND)]);
+    void send('tell', { type: counter, name: 'two' }, { type: 'add' });
+  };
+  const { one, two, counter, fleet } = await actorFleet({ race });
+  await Promise.all([one.call('race'), one.call('race')]);
+  const { tasks } = await fleet.tasks({ type: 'nobody' });
+  expect([tasks.map(({ status }) => status), await two.call('add')]).toEqual([['cancelled', 'cancelled'], 3]);
+});
+
+test('a call that arrives while a method runs a step beside a wait is not overlooked', async () => {
+  const both = ({ step, call }) =>
+    Promise.all([step('slow', () => sleep(SECOND)), call('child', { type: 'echo', delayMs: 500 })]);
+  const { one, sleep, pass } = await actorFleet({ both });
+  await one.send('both');
+  await pass(200);
+  expect(await one.call('add', 1, { timeoutMs: MINUTE })).toBe(1);
+});
+
+test('a method may end its actor after a step', async () => {
+  const leave = async ({ step, end }) => {
+    end();
+    return await step('archive', () => 'archived');
+  };
+  const { one } = await actorFleet({ leave });
+  expect(await Promise.all(['add', 'leave', 'add'].map((method) => one.call(method)))).toEqual([
+    1,
+    'archived',
+    1,
+  ]);
+});
+
+test('a call that has begun a step is not run again by the next actor of a cancelled name', async () => {
+  const keys = [];
+  const { one, pass } = await actorFleet({ pay: paying(keys) });
+  const answers = outcomesOf([one.call('pay', MINUTE)]);
+  await pass(SECOND);
+  await (await one.current()).cancel();
+  expect([await answers, await one.call('add'), keys.length]).toEqual([['cancelled'], 1, 1]);
+});
+
+describe.each([
+  ['no data', Symbol()],
+  ['too large', textOf(400_000)],
+])('a result that is %s fails the actor after a step', (_, result) => {
+  test.each([
+    [{}, 12, 1],
+    [{ skip: true }, 2, 1],
+    [{ from: 'pay' }, 12, 2],
+  ])('and it goes on after a retry with %o', async (options, count, payments) => {
+    const code = { result, payments: 0 };
+    const pay = async ({ state, step }) => {
+      await step('pay', () => (code.payments += 1));
+      state.count += 10;
+      return code.result;
+    };
+    const { one, fleet } = await actorFleet({ pay });
+    expect(await outcomesOf([one.call('add'), one.call('pay')])).toEqual([1, 'failed']);
+    code.result = null;
+    await fleet.retry((await one.current()).id, options);
+    expect([await one.call('add'), code.payments]).toEqual([count, payments]);
+    await one.call('pay');
+    expect(code.payments).toBe(payments + 1);
+  });
+});
+
+describe('a cycle of requests', () => {
+  const addTo = (request, name) => request('add', { type: 'counter', name, orStart: null }, { type: 'add' });
+  const give = async ({ request, sleep }, name) => {
+    await sleep('think', SECOND);
+    return await addTo(request, name);
+  };
+
+  test('between actors is rejected where it closes, and is named', async () => {
+    const { one, two } = await actorFleet({ give });
+    const ends = await Promise.allSettled([one.call('give', 'two'), two.call('give', 'one')]);
+    expect(ends.map(({ value, reason }) => String(value ?? reason.message)).sort()).toEqual([
+      '1',
+      expect.stringMatching(/counter (one|two) → counter (two|one) → counter \1/),
+    ]);
+  });
+
+  test('from an actor to itself, or through its child, is rejected', async () => {
+    const methods = {
+      self: ({ request, name }) => addTo(request, name),
+      via: ({ call }, name) => call('child', { type: 'relay', payload: name }),
+    };
+    const relay = ({ payload }, { request }) => addTo(request, payload).catch(({ message }) => message);
+    const { one } = await actorFleet(methods, { tasks: { relay } });
+    await expect(one.call('self')).rejects.toThrow('counter one → counter one');
+    expect(await one.call('via', 'one')).toMatch(/relay \S+ → counter one → relay/);
+    expect(await one.call('via', 'two')).toBe(1);
+  });
+
+  test('is not seen in a chain, or in a workflow that can answer while it waits', async () => {
+    const consult = ({ request }) => request('ask', { type: 'flow', name: 'flow' }, null);
+    const flow = (_, { request, accept }) =>
+      Promise.all([
+        request('ask', { type: counter, name: 'one' }, { type: 'consult' }),
+        accept('back').then(({ reply }) => reply(7)),
+      ]);
+    const { one, two, fleet, counter } = await actorFleet({ give, consult }, { tasks: { flow } });
+    expect(await Promise.all([one.call('give', 'two'), two.call('give', 'three')])).toEqual([1, 1]);
+    expect(await (await fleet.submit({ type: 'flow', name: 'flow' })).result()).toEqual([7, null]);
+  });
+});
