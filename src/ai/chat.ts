@@ -3,11 +3,10 @@
  * Every chunk is written inside a step, so a reader gets it exactly once, or a `restart` withdraws it.
  */
 import type { ModelMessage, UserModelMessage } from 'ai';
-import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
-import type { Journal } from '../sdk/steps/journal/journal.ts';
 import { misuse } from '../sdk/steps/journal/names.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
@@ -26,8 +25,9 @@ import {
   type ChatQuestion,
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
+import type { Part } from './sdk.ts';
+import { loaded, storedLeniently } from './stored.ts';
 import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
-import { journalKey } from '../sdk/steps/definition.ts';
 
 export interface ChatOptions {
   /** What the page shows for the error of a model or a tool. The error itself goes to the log. Default `An error occurred.` */
@@ -99,6 +99,7 @@ interface Result {
 
 /** What a round of the SDK's loop leaves. */
 export interface Round {
+  readonly content: readonly Part[];
   readonly finishReason: string;
   readonly response: { readonly messages: readonly ModelMessage[] };
 }
@@ -133,9 +134,6 @@ export class Chat implements Conversation {
     this.#context = context;
     this.#options = options;
     this.#history = new ChatHistory(options.history ?? []);
-    const journal = Reflect.get(context, journalKey) as (() => Journal) | undefined;
-    if (options.history !== undefined && journal !== undefined)
-      journal().work.refusalToContinue = () => this.#refusalOfLostTurns();
   }
 
   get messages(): ModelMessage[] {
@@ -256,7 +254,7 @@ export class Chat implements Conversation {
     const earlier = 'runtimeContext' in round ? turn.messages : [];
     turn.messages = [...earlier, ...round.response.messages];
     turn.finishReason = round.finishReason;
-    turn.round.reported();
+    turn.round.reported(round.content);
   }
 
   /** Call with the answer of each model call, also on replay. */
@@ -281,7 +279,7 @@ export class Chat implements Conversation {
 
   /** Call inside the step that follows a round. */
   closeRound(): void {
-    for (const call of this.#turn.round.unfinished) this.write({ type: 'tool-output-error', ...call });
+    for (const chunk of this.#turn.round.closingChunks((error) => this.errorText(error))) this.write(chunk);
   }
 
   /** Call inside a step. */
@@ -307,18 +305,6 @@ export class Chat implements Conversation {
   get #turn(): Turn {
     if (this.#latest === null) throw noQuestion();
     return this.#latest;
-  }
-
-  /** A deployment may end the handler's loop before turns that this task has already had. */
-  #refusalOfLostTurns(): Error | null {
-    const { saved } = workflowOf(this.#context);
-    for (let number = this.#received + 1; saved.has(`question-${number}`); number += 1)
-      if (saved.has(`question-${number}/shown`))
-        return new ConclaveError(
-          'CONFLICT',
-          `the handler continues as new before question-${number}, so the conversation would lose its later turns; keep the earlier number of turns for tasks that have begun, as with startVersion, and retry the task`,
-        );
-    return null;
   }
 
   #completed(question: ChatQuestion): ChatQuestion {
@@ -347,13 +333,18 @@ export class Chat implements Conversation {
   async #finish(failure: Failure): Promise<ModelMessage[]> {
     const turn = this.#turn;
     turn.stop.close();
-    const saved = await this.#context.step(`${turn.name}/answered`, (): unknown => this.#end(turn, failure));
-    const { messages, isFailed } = (saved as EarlyEnd | null) ?? {
-      messages: turn.messages.map((each) => (each.role === 'tool' ? asJson(each) : each)),
-      isFailed: failure !== null,
-    };
+    const saved = await this.#context.step(`${turn.name}/answered`, async (): Promise<unknown> => {
+      const end = await this.#end(turn, failure);
+      return end && storedLeniently(end, 'answer');
+    });
+    const { messages, isFailed } = isRecord(saved)
+      ? (loaded(saved, 'answer') as EarlyEnd)
+      : { messages: turn.messages, isFailed: failure !== null };
     turn.isOpen = false;
-    this.#history.answered(messages, isFailed);
+    this.#history.answered(
+      messages.map((each) => (each.role === 'tool' || isFailed ? asJson(each) : each)),
+      isFailed,
+    );
     return messages;
   }
 
@@ -368,7 +359,7 @@ export class Chat implements Conversation {
     if (!isStopped && failure === null) return null;
     return {
       isFailed: !isStopped && !isOutage(failure?.error),
-      messages: asJson([...messages, ...(await round.messages(isStopped))]),
+      messages: [...messages, ...(await round.messages(isStopped))],
     };
   }
 }

@@ -112,6 +112,7 @@ export const formatTable = [
       answers: 'messages that are requests, and their answers',
       actorCalls: 'the call that a plain actor is in, whose records go when it ends',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
+      roomForParts: "room for the SDK's own records beside a task's saved values",
     },
   },
 ] as const satisfies readonly FormatRow[];
