@@ -5,7 +5,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { z } from 'zod';
-import { ConclaveError, defineTask } from 'conclave';
+import { ConclaveError, defineActor, defineTask } from 'conclave';
 import { defineMachine } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
@@ -423,6 +423,16 @@ test('fleet.request', async () => {
   const host = await joinFleet({ id: 'host', tasks: [handler] });
   const { id } = await fleet.submit(greeter);
   expect(await fleet.request(id, 'Grace', { timeoutMs: 5_000 })).toBe('hello, Grace');
+  await host.leave();
+});
+
+test('fleet.actor', async () => {
+  const counter = defineActor('counter', {
+    state: () => ({ count: 0 }),
+    methods: { add: ({ state }, amount: number) => (state.count += amount) },
+  });
+  const host = await joinFleet({ id: 'counting', tasks: [counter.handle()] });
+  expect(await fleet.actor(counter, 'visits').call('add', 2)).toBe(2);
   await host.leave();
 });
 

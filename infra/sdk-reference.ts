@@ -49,6 +49,8 @@ const sources = [
   'src/runtime/agent/attempts/running-task.ts',
   'src/sdk/steps/steps.ts',
   'src/ai/options.ts',
+  'src/plain-actors/define.ts',
+  'src/plain-actors/types.ts',
 ];
 
 /** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
@@ -96,6 +98,12 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of joinFleet', 'The options of `connectFleet` except `inboxPrefix`, and:', 'JoinOptions'],
   ['Argument of limit', 'See [groups and limits](../guides/groups.md).', 'LimitSpec'],
   ['Options of defineTask', '', 'TaskTypeOptions'],
+  ['Options of defineActor', '', 'ActorDefinition'],
+  [
+    'Context of a method',
+    'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `signal`, `write`, `log`, `progress` and `tag`. And:',
+    'MethodContext',
+  ],
   ['Options of defineMachine', '', 'MachineOptions'],
   ['Argument of migrate', '', 'OldInstance'],
   ['Snapshot of an instance', '', 'InstanceSnapshot', 'MachineInstanceSnapshot'],
@@ -240,6 +248,10 @@ export function sdkReference(): string {
     '### Accepted requests',
     '`accept` returns [a request](../guides/workflows.md#requests), whose `message` is what the caller has sent.',
     ...methodsOf('AcceptedRequest', 'request'),
+    '### Plain actors',
+    'See [the guide](../guides/actors.md) and [the options](#options-of-defineactor). `actor` is what `fleet.actor` returns. It also has `current` and `output` of a named handle.',
+    `#### defineActor\n\n${wordsOf(named('defineActor'), 'defineActor')}`,
+    ...methodsOf('ActorHandle', 'actor'),
     '### Statecharts',
     ...machines,
     ...methodsOf('MachineInstanceSnapshot', 'snapshot'),

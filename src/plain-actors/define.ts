@@ -37,7 +37,7 @@ export function defineActor<State extends object, Methods extends ActorMethods<S
   type: string,
   definition: ActorDefinition<State, Methods>,
 ): ActorType<State, Methods> {
-  const code = codeOf(definition as ActorDefinition<unknown, unknown>);
+  const code = codeOf(definition);
   const { version } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
   const load: InstanceLoader = async (id, stored, task) => {

@@ -31,7 +31,7 @@ export function methodContextOf(
     members[kind] = (step: string, ...rest: unknown[]): unknown => {
       if (step === MACHINE)
         throw invalidField('name', `of ${kind} must not be ${MACHINE}, under which an actor saves its state`);
-      if (beforeStep()) return Reflect.apply(context[kind], undefined, [step, ...rest]);
+      if (beforeStep()) return Reflect.apply(context[kind], undefined, [step, ...rest]) as unknown;
       // A rejection that nobody awaits would end the process.
       log(
         `warning: ${kind} ${step} does not run, because its method has already returned; await what leads to it`,

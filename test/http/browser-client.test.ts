@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { assign, createMachine, matchesState, waitFor } from 'xstate';
 import { remoteActor, remoteTask } from '../../src/browser/index.ts';
-import { defineTask, mintTaskToken } from '../../src/index.ts';
+import { defineActor, defineTask, mintTaskToken } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { withSites } from './site.ts';
 
@@ -38,6 +38,11 @@ const echo = defineTask('echo').handle(async (_, { receive, step, write }) => {
   }
 });
 
+const basket = defineActor('basket', {
+  state: () => ({ items: [] }),
+  methods: { add: ({ state }, item) => state.items.push(item) },
+});
+
 const site = withSites();
 const name = 'a/b ü+1';
 const add = (item) => ({ type: 'add', item });
@@ -45,7 +50,7 @@ const [KEY, NEXT_KEY] = ['k'.repeat(32), 'n'.repeat(32)];
 
 async function start(grants = {}) {
   const http = { signingKeys: [KEY] };
-  const here = await site({ agents: [{ id: 'ada', tasks: [list.handle(), echo] }], http });
+  const here = await site({ agents: [{ id: 'ada', tasks: [list.handle(), echo, basket.handle()] }], http });
   const { url, port } = here.http;
   const minted = [];
   const token = async () => {
@@ -98,6 +103,18 @@ test('the snapshot is stable before the first reply, and follows the instance to
     connection: 'closed',
   });
   expect(minted).toHaveLength(1);
+});
+
+test.each([
+  [true, { items: [1, 2] }],
+  [false, {}],
+])('a page follows and calls a plain actor, with the context grant %s', async (context, shown) => {
+  const { options, fleet } = await start({ type: 'basket', context });
+  await fleet.actor(basket, name).call('add', 1);
+  const actor = remoteActor(options);
+  observe(actor);
+  await actor.request({ type: 'add', argument: 2 });
+  expect(actor.getSnapshot().context).toEqual(shown);
 });
 
 test('a subscriber follows a name that its event has started again', async () => {

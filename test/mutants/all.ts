@@ -35,6 +35,7 @@ import { cold } from './cold.ts';
 import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
 import { requests } from './requests.ts';
+import { plainActors } from './plain-actors.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -68,5 +69,6 @@ export const mutants: readonly Mutant[] = [
   ...output,
   ...ai,
   ...caches,
+  ...plainActors,
   ...requests,
 ];

@@ -128,7 +128,7 @@ describe('a rejection concerns one call, and discards its changes', () => {
 
   test('a call that keeps running too long', async () => {
     const hang = ({ signal }) =>
-      new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+      new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
     const { one } = await actorFleet({ hang }, { definition: { defaults: { runTimeoutMs: SECOND } } });
     expect(await outcomesOf(['add', 'hang', 'add', 'hang', 'add'].map((method) => one.call(method)))).toEqual(
       [1, 'CONFLICT', 2, 'CONFLICT', 3],

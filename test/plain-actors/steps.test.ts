@@ -150,6 +150,74 @@ describe.each([
   });
 });
 
+test('a failed actor keeps its name and its state, and starts afresh only when it is deleted', async () => {
+  const { one, fleet, pass } = await actorFleet({ spoil: ({ step }) => step('pay', () => 1).then(Symbol) });
+  await outcomesOf([one.call('add'), one.call('spoil')]);
+  await pass(MINUTE);
+  expect([await outcomesOf([one.call('add')]), await one.state()]).toEqual([['CONFLICT'], { count: 1 }]);
+  await fleet.delete((await one.current()).id);
+  expect(await one.call('add', 5)).toBe(5);
+});
+
+test('a call whose agent leaves is not rejected, and repeats no step', async () => {
+  const begun = [];
+  const work = async ({ step }) => {
+    for (const i of times(10)) await step(`part-${i}`, () => (begun.push(i), sleep(5 * SECOND)));
+  };
+  const { one, sleep, pass, join, agentOf } = await actorFleet({ work });
+  const answers = Promise.all([one.call('work'), one.call('add')]);
+  await pass(SECOND);
+  await join('bob');
+  await agentOf('ada').leave();
+  expect([await answers, begun]).toEqual([[null, 1], times(10)]);
+});
+
+test('a full fleet delays calls, and neither rejects one nor repeats its step', async () => {
+  let steps = 0;
+  const make = async ({ state, step }, hasStep) => {
+    if (hasStep) await step('count', () => (steps += 1));
+    return textOf(7_000, (state.count += 1));
+  };
+  const { one, entries } = await actorFleet({ make }, { settings: { keptBytesMax: 400_000 } });
+  const answers = await Promise.all(times(90).map((i) => one.call('make', i % 3 === 0)));
+  expect(answers).toEqual(times(90).map((i) => textOf(7_000, i + 1)));
+  expect(steps).toBe(30);
+  // There is room only when the first answers have expired.
+  expect(entries.at(-1).at - entries[0].at).toBeGreaterThan(MINUTE);
+});
+
+test('a call whose records have gone cold continues, and frees its large values', async () => {
+  const work = async ({ step, sleep }, salt) => {
+    const texts = [
+      await step('small', () => textOf(3_000, salt)),
+      await step('large', () => textOf(50_000, salt)),
+    ];
+    await sleep('rest', MINUTE);
+    return texts.map((text) => text[0]).join('');
+  };
+  const { one, state, pass } = await actorFleet(
+    { work },
+    { settings: { coldAfterMs: SECOND, warmBytes: 1 } },
+  );
+  expect(await Promise.all(['a', 'b'].map((salt) => one.call('work', salt)))).toEqual(['aa', 'bb']);
+  await pass(MINUTE);
+  expect([state.values.size, await one.call('work', 'c')]).toEqual([0, 'cc']);
+});
+
+test('readers get the output of each call once', async () => {
+  const say = async ({ write, step, sleep }, text) => {
+    write(`${text}1`);
+    await step('say', () => write(`${text}2`));
+    await sleep('rest', SECOND);
+    write(`${text}3`);
+  };
+  const { one } = await actorFleet({ say });
+  await Promise.all([one.call('say', 'a'), one.call('say', 'b'), one.call('close')]);
+  const pieces = [];
+  for await (const piece of one.output()) pieces.push(piece);
+  expect(pieces.map(({ value }) => value ?? '').join('')).toBe('a1a2a3b1b2b3');
+});
+
 describe('a cycle of requests', () => {
   const addTo = (request, name) => request('add', { type: 'counter', name, orStart: null }, { type: 'add' });
   const give = async ({ request, sleep }, name) => {
@@ -174,7 +242,7 @@ describe('a cycle of requests', () => {
     const relay = ({ payload }, { request }) => addTo(request, payload).catch(({ message }) => message);
     const { one } = await actorFleet(methods, { tasks: { relay } });
     await expect(one.call('self')).rejects.toThrow('counter one → counter one');
-    expect(await one.call('via', 'one')).toMatch(/relay \S+ → counter one → relay/);
+    expect(await one.call('via', 'one', { timeoutMs: MINUTE })).toMatch(/relay \S+ → counter one → relay/);
     expect(await one.call('via', 'two')).toBe(1);
   });
 

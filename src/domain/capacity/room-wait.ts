@@ -4,7 +4,7 @@
  */
 import { currentAttempt, type Task } from '../base/state.ts';
 import type { Shortfall } from '../base/decision.ts';
-import { largeValuesOf } from '../values/holders.ts';
+import { largeValuesOf } from '../values/task-values.ts';
 
 /** `held`: the attempt's agent holds commits or an outcome, which are to be stored before the task continues. Format 4. */
 export type RoomWait = Shortfall | 'held';

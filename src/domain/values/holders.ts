@@ -3,6 +3,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { largeValuesNeededBy, type LargeValue } from '../base/stored-value.ts';
 import { holdValue, releaseValue } from './apply-values.ts';
 import { valuesOfMessage } from './decide-values.ts';
+import { largeValuesOf } from './task-values.ts';
 
 /** A task's id has no space, so these names are never mistaken for one. */
 export function scheduleHolder(name: string): string {
@@ -16,12 +17,6 @@ export function backlogHolder(key: string): string {
 /** Operators get to see the names of holders, so this one leaves out the ticket. */
 export function answerHolder({ id, number }: { readonly id: string; readonly number: number }): string {
   return `answer ${number} of task ${id}`;
-}
-
-/** Its payload, its result, and those among its saved values and messages. */
-export function largeValuesOf(task: Task | undefined): LargeValue[] {
-  const kept = Array.from(task?.durable?.large?.values() ?? [], ({ value }) => value);
-  return largeValuesNeededBy([task?.spec.payload, task?.result, ...kept]);
 }
 
 /** The large values of the holders that are not tasks, by holder. */

@@ -2,7 +2,7 @@
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
-import { largeValuesOf } from './holders.ts';
+import { largeValuesOf } from './task-values.ts';
 import { logKinds } from './logs.ts';
 import type { Need } from './values-model.ts';
 

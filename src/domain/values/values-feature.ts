@@ -13,7 +13,8 @@ import {
   lowestLive,
   streamOf,
 } from './apply-values.ts';
-import { largeValuesOf, otherHoldings } from './holders.ts';
+import { otherHoldings } from './holders.ts';
+import { largeValuesOf } from './task-values.ts';
 
 export const valuesFeature: Feature<'values'> = {
   apply: {

@@ -9,7 +9,7 @@ import { noSchedule } from '../../../domain/schedules/decide-schedules.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { refusalOfUpload } from '../../../domain/values/decide-values.ts';
-import { largeValuesOf } from '../../../domain/values/holders.ts';
+import { largeValuesOf } from '../../../domain/values/task-values.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
 import type { Incoming } from '../../../ports.ts';
 import { asksForOneValue, type WorkflowQuery, type WorkflowView } from '../../../wire/messages/send.ts';
