@@ -7,7 +7,12 @@ import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent, received } from '../sdk/tasks/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
-import type { WorkflowFunctions, AcceptedRequest, RequestFunctions } from '../sdk/steps/steps.ts';
+import type {
+  WorkflowFunctions,
+  AcceptedRequest,
+  RequestFunctions,
+  WaitOptions,
+} from '../sdk/steps/steps.ts';
 import type { TaskHandle } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { checkTags } from '../domain/tags/tags.ts';
@@ -34,7 +39,7 @@ export function fakeTask<Payload = null>(fields: Partial<AssignedTask<Payload>> 
 /** Each workflow function with its parameters. It may return its result without a promise, and needs no cast to do so. */
 type Functions = {
   readonly [Name in Exclude<keyof WorkflowFunctions | keyof RequestFunctions, 'continueAsNew'>]: (
-    ...args: Parameters<TaskContext[Name]>
+    ...args: Parameters<(WorkflowFunctions & RequestFunctions)[Name]>
   ) => unknown;
 };
 
@@ -45,7 +50,8 @@ export type FakeContextOptions = Partial<
 
 /**
  * Returns the second argument of a handler, with `members` in place of the defaults. `step` calls its function once and returns the
- * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `accept`, `request`, `start` and
+ * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once, and a given one gets a date as its number.
+ * `call`, `ask`, `receive`, `accept`, `request`, `start` and
  * `send` throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
  */
 export function fakeContext(members: FakeContextOptions = {}): TaskContext {
@@ -86,6 +92,8 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
   };
   checkNames(members, Object.fromEntries(Object.keys(defaults).map((name) => [name, true])));
   const context: Record<string, unknown> = { ...defaults, ...given(members) };
+  context['sleep'] = (name: string, time: number | Date, ...rest: [WaitOptions?]) =>
+    members.sleep?.(name, Number(time), ...rest);
   for (const name of Object.keys(functions)) {
     const run = context[name] as (...args: unknown[]) => unknown;
     context[name] = async (...args: unknown[]) => await run(...args);

@@ -22,7 +22,7 @@ export interface StepFunctions {
     fn: (step: StepInfo) => Result,
     options?: StepOptions & { readonly schema?: undefined },
   ) => Promise<Stored<Awaited<Result>>>;
-  /** `sleep(name, ms)` suspends the task for this long, counted from the first time the handler gets here. */
+  /** `sleep(name, ms)` suspends the task for this long, counted from the first time the handler gets here. In a `TaskContext`, it also takes a `Date`. */
   readonly sleep: (name: string, ms: number, options?: WaitOptions) => Promise<void>;
   /**
    * `call(name, task)` submits a child task, or a list of them, and suspends until all have ended. Returns the result or results, or

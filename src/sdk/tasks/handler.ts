@@ -1,7 +1,7 @@
 /** A handler as users write it. */
 import type { AttemptContext, Tagging } from '../../runtime/agent/attempts/handler-context.ts';
 import type { AssignedTask, RunningTask } from '../../runtime/agent/attempts/running-task.ts';
-import type { StepFunctions, WorkflowFunctions, RequestFunctions } from '../steps/steps.ts';
+import type { StepFunctions, WorkflowFunctions, RequestFunctions, WaitOptions } from '../steps/steps.ts';
 
 /** A handler's second argument. */
 export interface HandlerContext extends AttemptContext, StepFunctions {}
@@ -17,7 +17,10 @@ export type WorkflowHandler = (task: AssignedTask, context: WorkflowContext) => 
 
 /** The second argument as an agent passes it. Later releases may add members, so a test builds it with `fakeContext`. */
 export interface TaskContext<Message = unknown, Payload = unknown, Answers = unknown>
-  extends WorkflowContext<Message, Payload>, RequestFunctions<Message, Answers>, Tagging {}
+  extends WorkflowContext<Message, Payload>, RequestFunctions<Message, Answers>, Tagging {
+  /** Suspends the task for this many milliseconds, or until this date. */
+  readonly sleep: (name: string, time: number | Date, options?: WaitOptions) => Promise<void>;
+}
 
 /** Whatever an agent can call. Every `WorkflowHandler` is one. */
 export type AnyHandler = (task: AssignedTask, context: TaskContext) => unknown;

@@ -6,7 +6,7 @@ import { isStandardSchema } from '../../tasks/standard-schema.ts';
 import type { StepOptions, WaitOptions } from '../steps.ts';
 
 /** A hundred years. */
-const WAIT_MS_MAX = 3_155_760_000_000;
+export const WAIT_MS_MAX = 3_155_760_000_000;
 
 type Check = (value: unknown) => string | null;
 

@@ -12,7 +12,7 @@ import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import { misuse } from '../journal/names.ts';
 import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
-import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
+import { checkedOptions, schemaCheck, waitChecks, waitMs, WAIT_MS_MAX } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
@@ -20,21 +20,24 @@ import { warnOfImpossibleTypes } from './impossible-types.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { rejection } from '../errors/stored-error.ts';
+import { invalidField } from '../../../domain/base/errors.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
 
 interface SleepRecord {
   readonly until: number;
+  /** The length of a sleep until a date. */
+  readonly ms?: number;
 }
 
 export function sleep(
   journal: Journal,
   name: string,
-  ms: number,
+  time: number | Date,
   options: WaitOptions = {},
 ): Promise<unknown> {
   return journal.begin(name, 'sleep', () => {
-    const tookMs = waitMs(ms, 'ms');
+    const lengthFrom = sleepLengthOf(time, journal.attempt.at);
     const { signal, cancellable, needsOrder } = waitFields(
       checkedOptions(options, waitChecks, '{ signal }'),
       'sleep',
@@ -46,8 +49,10 @@ export function sleep(
       hasEnded: (value) => (value as SleepRecord).until <= journal.attempt.at,
       replay: () => ({ value: undefined }),
       run: async (operation) => {
+        const tookMs = lengthFrom(operation);
         const value = (operation.saved?.value as SleepRecord | undefined) ?? {
           until: operation.startedAt + tookMs,
+          ...(time instanceof Date && { ms: tookMs }),
         };
         operation.startedAt = value.until - tookMs;
         await journal.park(operation, {
@@ -63,6 +68,19 @@ export function sleep(
       },
     };
   });
+}
+
+/** Throws `INVALID`. The length of a sleep until a date depends on when it began, so a later attempt takes it from the record. */
+function sleepLengthOf(time: number | Date, now: number): (operation: Operation) => number {
+  if (!(time instanceof Date)) {
+    const ms = waitMs(time, 'ms');
+    return () => ms;
+  }
+  const until = time.getTime();
+  if (Number.isNaN(until) || until - now > WAIT_MS_MAX)
+    throw invalidField('date', 'must be a valid date, at most 100 years from now');
+  return ({ saved, startedAt }) =>
+    (saved?.value as SleepRecord | undefined)?.ms ?? Math.max(0, until - startedAt);
 }
 
 export function waitFields(
