@@ -33,11 +33,15 @@ async function started(options = {}) {
 }
 
 test('fifty requests share one write, and each gets its own answer', async () => {
-  const { one, events, pass } = await started();
+  const { one, quiet, events, pass } = await started();
+  // A client batches requests only once it knows that its leader takes them.
+  await quiet.request(add, start);
+  await pass(SECOND);
+  const before = events('task.saved').length;
   const snapshots = await Promise.all(times(50).map(() => one.request(add, start)));
   expect(snapshots.map(({ answer }) => answer)).toEqual(times(50).map((i) => i + 1));
   await pass(SECOND);
-  expect(events('task.saved')).toHaveLength(1);
+  expect(events('task.saved').slice(before)).toHaveLength(1);
 });
 
 test('a request throws what reject gives, and an event without an answer has null', async () => {

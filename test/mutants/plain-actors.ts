@@ -10,7 +10,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/plain-actors/driver.ts',
     find: 'this.#reject(call, before, outcome.error);',
     replace: 'this.#reject(call, storedStateOf(code, state), outcome.error);',
-    tests: of('test/plain-actors/calls.test.ts', 'a rejection concerns one call, and discards its changes'),
+    tests: of('plain-actors/calls', 'after a throw'),
   },
   {
     rule,
@@ -18,10 +18,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/plain-actors/driver.ts',
     find: '`${task.id}-${number}`',
     replace: 'task.id',
-    tests: of(
-      'test/plain-actors/steps.test.ts',
-      'each call has its own steps and keys, and leaves no records',
-    ),
+    tests: of('plain-actors/steps', 'each call has its own steps and keys, and leaves no records'),
   },
   {
     rule,
@@ -29,10 +26,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/plain-actors/driver.ts',
     find: '{ call: number, ...batch.take() }',
     replace: '{ call: number }',
-    tests: of(
-      'test/plain-actors/steps.test.ts',
-      'earlier calls are stored before the first step of a later one',
-    ),
+    tests: of('plain-actors/steps', 'earlier calls are stored before the first step of a later one'),
   },
   {
     rule,
@@ -40,7 +34,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/plain-actors/driver.ts',
     find: 'if (this.#journal !== null || !(error',
     replace: 'if (!(error',
-    tests: of('test/plain-actors/steps.test.ts', 'fails the actor after a step'),
+    tests: of('plain-actors/steps', 'and it goes on after a retry with {}'),
   },
   {
     rule,
@@ -48,7 +42,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/plain-actors/driver.ts',
     find: ' || call.number <= singlyUpTo',
     replace: '',
-    tests: of('test/plain-actors/calls.test.ts', 'a call that keeps killing its agent'),
+    tests: of('plain-actors/calls', 'a call that keeps killing its agent'),
   },
   {
     rule,
@@ -56,10 +50,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-workflow.ts',
     find: 'if (event.endsCall === true) endCall(state, durable);',
     replace: 'if (event.endsCall === true) delete durable.call;',
-    tests: of(
-      'test/plain-actors/steps.test.ts',
-      'each call has its own steps and keys, and leaves no records',
-    ),
+    tests: of('plain-actors/steps', 'each call has its own steps and keys, and leaves no records'),
   },
   {
     rule,
@@ -68,7 +59,7 @@ export const plainActors: readonly Mutant[] = [
     find: '  removeStart(durable, message);\n',
     replace: '',
     tests: of(
-      'test/plain-actors/steps.test.ts',
+      'plain-actors/steps',
       'a call that has begun a step is not run again by the next actor of a cancelled name',
     ),
   },
@@ -79,7 +70,7 @@ export const plainActors: readonly Mutant[] = [
     find: '  if (!isInCall(callee)) return null;\n',
     replace: '',
     tests: of(
-      'test/plain-actors/steps.test.ts',
+      'plain-actors/steps',
       'is not seen in a chain, or in a workflow that can answer while it waits',
     ),
   },
@@ -89,9 +80,6 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/domain/workflows/call-cycles.ts',
     find: "kind === 'child' || isInCall(task)",
     replace: 'isInCall(task)',
-    tests: of(
-      'test/plain-actors/steps.test.ts',
-      'from an actor to itself, or through its child, is rejected',
-    ),
+    tests: of('plain-actors/steps', 'from an actor to itself, or through its child, is rejected'),
   },
 ];

@@ -85,7 +85,7 @@ describe('a rejection concerns one call, and discards its changes', () => {
     ['a state above the limit', ({ state }) => void (state.text = textOf(400_000)), 'TOO_LARGE'],
     ['a result above the limit', () => textOf(400_000), 'TOO_LARGE'],
     ['a step with the name of the state', ({ step }) => step('machine', () => 1), 'INVALID'],
-  ])('%s', async (_, fault, code) => {
+  ])('after %s', async (_, fault, code) => {
     const bad = (context) => {
       context.state.count = 100;
       return fault(context);

@@ -179,9 +179,9 @@ test('a full fleet delays calls, and neither rejects one nor repeats its step', 
     return textOf(7_000, (state.count += 1));
   };
   const { one, entries } = await actorFleet({ make }, { settings: { keptBytesMax: 400_000 } });
-  const answers = await Promise.all(times(90).map((i) => one.call('make', i % 3 === 0)));
-  expect(answers).toEqual(times(90).map((i) => textOf(7_000, i + 1)));
-  expect(steps).toBe(30);
+  const answers = await Promise.all(times(150).map((i) => one.call('make', i % 3 === 0)));
+  expect(answers).toEqual(times(150).map((i) => textOf(7_000, i + 1)));
+  expect(steps).toBe(50);
   // There is room only when the first answers have expired.
   expect(entries.at(-1).at - entries[0].at).toBeGreaterThan(MINUTE);
 });

@@ -1,5 +1,5 @@
 /** Who holds large values: tasks, schedules, answers, and the backlogs of delayed messages. */
-import type { FleetState } from '../base/state.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import { largeValuesNeededBy, type LargeValue } from '../base/stored-value.ts';
 import { holdValue, releaseValue } from './apply-values.ts';
 import { valuesOfMessage } from './decide-values.ts';
