@@ -13,6 +13,10 @@ const account = defineActor('account', {
       if (state.balance < 0) throw new RangeError('insufficient funds');
       return { paid: await step('pay out', () => amount), at: new Date(0) };
     },
+    async transfer({ state, request }, name: string): Promise<number> {
+      state.balance -= 1;
+      return await request('credit', { type: account, name }, { type: 'deposit', argument: 1 });
+    },
     close: ({ end }) => end(),
   },
   schemas: { deposit: z.number().positive() },
@@ -41,6 +45,7 @@ test('methods, arguments and results are typed, for clients and workflows', asyn
   // @ts-expect-error The argument is required.
   await expect(alice.call('deposit')).rejects.toThrow('argument');
   expect(await (await fleet.submit(salary)).result()).toBe(50);
+  expect(await alice.call('transfer', 'bob')).toBe(1);
 });
 
 test('the fake runs calls in order, and converts, validates and discards as a fleet does', async () => {

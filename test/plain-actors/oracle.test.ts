@@ -67,7 +67,10 @@ describe.each([
         const answer = await client
           .actor(account, 'one')
           .call(['plain', 'stepped', 'waiting'][(lane + i) % 3], amount)
-          .catch((error: unknown) => error.answer ?? Promise.reject(error as Error));
+          .catch((error: unknown) => {
+            if (error instanceof RangeError) return error.answer;
+            throw error;
+          });
         calls.push({ amount, answer, began, ended: (time += 1) });
         await sleep(pauseMs);
       }

@@ -119,6 +119,8 @@ test('a method may end its actor after a step', async () => {
 test('a call that has begun a step is not run again by the next actor of a cancelled name', async () => {
   const keys = [];
   const { one, pass } = await actorFleet({ pay: paying(keys) });
+  // The message that creates an actor never passes to the next one.
+  await one.call('add');
   const answers = outcomesOf([one.call('pay', MINUTE)]);
   await pass(SECOND);
   await (await one.current()).cancel();
@@ -133,7 +135,7 @@ describe.each([
     [{}, 12, 1],
     [{ skip: true }, 2, 1],
     [{ from: 'pay' }, 12, 2],
-  ])('and it goes on after a retry with %o', async (options, count, payments) => {
+  ])('and it goes on after a retry with %j', async (options, count, payments) => {
     const code = { result, payments: 0 };
     const pay = async ({ state, step }) => {
       await step('pay', () => (code.payments += 1));

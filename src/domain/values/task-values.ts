@@ -7,4 +7,3 @@ export function largeValuesOf(task: Task | undefined): LargeValue[] {
   const kept = Array.from(task?.durable?.large?.values() ?? [], ({ value }) => value);
   return largeValuesNeededBy([task?.spec.payload, task?.result, ...kept]);
 }
-
