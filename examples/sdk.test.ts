@@ -5,7 +5,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { z } from 'zod';
-import { ConclaveError, defineTask } from 'conclave';
+import { ConclaveError, defineActor, defineTask } from 'conclave';
 import { defineMachine } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
@@ -412,6 +412,28 @@ test('fleet.send', async () => {
   const { id } = await fleet.submit(scan, { path: '/etc' }, { delayMs: 60_000 });
   const first = await fleet.send(id, { type: 'hint' }, { idempotencyKey: 'hint-7' });
   expect(await fleet.send(id, { type: 'hint' }, { idempotencyKey: 'hint-7' })).toEqual(first);
+});
+
+test('fleet.request', async () => {
+  const greeter = defineTask('greeter');
+  const handler = greeter.handle(async (_, { accept }) => {
+    const { message, reply } = await accept('name', { schema: z.string() });
+    await reply(`hello, ${message}`);
+  });
+  const host = await joinFleet({ id: 'host', tasks: [handler] });
+  const { id } = await fleet.submit(greeter);
+  expect(await fleet.request(id, 'Grace', { timeoutMs: 5_000 })).toBe('hello, Grace');
+  await host.leave();
+});
+
+test('fleet.actor', async () => {
+  const counter = defineActor('counter', {
+    state: () => ({ count: 0 }),
+    methods: { add: ({ state }, amount: number) => (state.count += amount) },
+  });
+  const host = await joinFleet({ id: 'counting', tasks: [counter.handle()] });
+  expect(await fleet.actor(counter, 'visits').call('add', 2)).toBe(2);
+  await host.leave();
 });
 
 test('fleet.named', async () => {

@@ -28,10 +28,11 @@ const sources = [
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/tasks/task-type.ts',
-  ...['define', 'event-time', 'tag-task', 'actors', 'instance', 'wait-limit', 'chart'].map(
+  ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
   ),
   'src/sdk/options/options.ts',
+  'src/sdk/requests/wait-limit.ts',
   'src/sdk/fleet/proposal.ts',
   'src/sdk/fleet/bulk.ts',
   'src/sdk/options/page.ts',
@@ -48,6 +49,8 @@ const sources = [
   'src/runtime/agent/attempts/running-task.ts',
   'src/sdk/steps/steps.ts',
   'src/ai/options.ts',
+  'src/plain-actors/define.ts',
+  'src/plain-actors/types.ts',
 ];
 
 /** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
@@ -85,6 +88,8 @@ const machineFunctions = [
   'named',
   'eventTime',
   'tagTask',
+  'reply',
+  'reject',
   'fromSnapshot',
 ];
 
@@ -94,9 +99,16 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of joinFleet', 'The options of `connectFleet` except `inboxPrefix`, and:', 'JoinOptions'],
   ['Argument of limit', 'See [groups and limits](../guides/groups.md).', 'LimitSpec'],
   ['Options of defineTask', '', 'TaskTypeOptions'],
+  ['Options of defineActor', '', 'ActorDefinition'],
+  [
+    'Context of a method',
+    'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `signal`, `write`, `log`, `progress` and `tag`. And:',
+    'MethodContext',
+  ],
   ['Options of defineMachine', '', 'MachineOptions'],
   ['Argument of migrate', '', 'OldInstance'],
   ['Snapshot of an instance', '', 'InstanceSnapshot', 'MachineInstanceSnapshot'],
+  ['Result of a request to an instance', 'A snapshot, and:', 'RequestSnapshot'],
   ['Observer of an instance', '`subscribe` takes this, or only the function `next`.', 'InstanceObserver'],
   ['Options of waitFor', '`request` takes these, and the options of `send`.', 'WaitForOptions'],
   ['Result of check', '', 'CheckReport'],
@@ -107,8 +119,9 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'AttemptContext',
     'Tagging',
     'StepFunctions',
+    'RequestFunctions',
   ],
-  ['Options of receive', '', 'ReceiveOptions'],
+  ['Options of receive', '`accept` takes these too.', 'ReceiveOptions'],
   [
     'Options of durable',
     'From `conclave/ai`; see [the AI SDK in a workflow](../guides/ai-sdk.md).',
@@ -221,10 +234,11 @@ export function sdkReference(): string {
     ...[
       ...new Map(['MachineInstance', 'InstanceHandle'].flatMap((each) => membersOf(named(each), isMethod))),
     ].map(([name, node]) => `#### instance.${name}\n\n${wordsOf(node, name)}`),
-    ...membersOf(named('MachineInstanceSnapshot'), isMethod).map(
-      ([name, node]) => `#### snapshot.${name}\n\n${wordsOf(node, name)}`,
-    ),
   ];
+  const methodsOf = (name: string, as: string): string[] =>
+    membersOf(named(name), isMethod).map(
+      ([method, node]) => `#### ${as}.${method}\n\n${wordsOf(node, method)}`,
+    );
   const objects = given.map(([heading, about, ...names]) => {
     const fields = names.flatMap((name) => membersOf(named(name), isField));
     return `### ${heading}\n\n${about}\n\n${table(fields, names[0] ?? '')}`;
@@ -232,8 +246,16 @@ export function sdkReference(): string {
   if (missing.length > 0) throw new Error(missing.join('\n'));
   return [
     ...calls,
+    '### Accepted requests',
+    '`accept` returns [a request](../guides/workflows.md#requests), whose `message` is what the caller has sent.',
+    ...methodsOf('AcceptedRequest', 'request'),
+    '### Plain actors',
+    'See [the guide](../guides/actors.md) and [the options](#options-of-defineactor). `actor` is what `fleet.actor` returns. It also has `current` and `output` of a named handle.',
+    `#### defineActor\n\n${wordsOf(named('defineActor'), 'defineActor')}`,
+    ...methodsOf('ActorHandle', 'actor'),
     '### Statecharts',
     ...machines,
+    ...methodsOf('MachineInstanceSnapshot', 'snapshot'),
     '### Servers and ledger tools',
     ...servers,
     ...objects,

@@ -40,6 +40,7 @@ import type {
   TaskOptions,
   TaskPage,
   TaskViewOptions,
+  TaskRequestOptions,
 } from './tasks/task.ts';
 import type { LimitSpec } from '../domain/limits/decide-limits.ts';
 import type { LimitView } from '../wire/messages/limits.ts';
@@ -52,25 +53,15 @@ import { listFailures, listTypes, type FailureFilter, type TypeFilter } from './
 import { readTries, type TaskTries, type TriesOptions } from './fleet/tries.ts';
 import { setLimit } from './fleet/limits.ts';
 import type { ScheduleView } from '../wire/messages/schedules.ts';
-import {
-  listSchedules,
-  runSchedule,
-  setSchedule,
-  type ScheduleFilter,
-  type ScheduleSpec,
-} from './fleet/schedules.ts';
-import { namedHandle, readWorkflow } from './fleet/named.ts';
-import type { NamedHandle, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
-import {
-  checkMachine,
-  listStatecharts,
-  type CheckedType,
-  type CheckOptions,
-  type CheckReport,
-  type StatechartFilter,
-} from './fleet/statecharts.ts';
+import * as scheduleCalls from './fleet/schedules.ts';
+import type { ScheduleFilter, ScheduleSpec } from './fleet/schedules.ts';
+import { namedHandle, readWorkflow, actorHandle } from './fleet/named.ts';
+import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions, CallableType } from './tasks/named.ts';
+import * as chartCalls from './fleet/statecharts.ts';
+import type { CheckedType, CheckOptions, CheckReport, StatechartFilter } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
 import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
+import { requestById } from './fleet/request.ts';
 
 /**
  * Fails to compile if an operation lacks its method, and is not listed in `fleet/operation-methods.ts`.
@@ -165,13 +156,18 @@ export class Fleet {
 
   /** Returns a handle for whichever task of this type has the name. Throws `INVALID`. The name is not looked up until the first call. */
   named<Handle>(type: NamingType<Handle>, name: string): Handle;
-  named<Input, Result, Message = unknown>(
-    type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
+  named<Input, Result, Message = unknown, Answers = unknown>(
+    type: TaskType<Input, unknown, unknown, Result, Message, unknown, Answers>,
     name: string,
-  ): NamedHandle<Input, Result, Message>;
-  named(type: string, name: string): NamedHandle;
+  ): NamedTaskHandle<Input, Result, Message, Answers>;
+  named(type: string, name: string): NamedTaskHandle;
   named(type: NamingType<unknown> | TaskType | string, name: string): unknown {
     return namedHandle(this.#session, type as TaskType | string, name);
+  }
+
+  /** Returns a handle for the actor of this type and name. Throws `INVALID`. The actor is created by its first call. */
+  actor<Handle>(type: CallableType<Handle>, name: string): Handle {
+    return actorHandle(this.#session, type, name);
   }
 
   /**
@@ -181,6 +177,15 @@ export class Fleet {
    */
   send(id: string, message: unknown, options: SendOptions = {}): Promise<Receipt> {
     return taskCalls.sendToTask(this.#session, { id }, message, options);
+  }
+
+  /**
+   * Sends a task a message, and resolves with its reply, or throws the error that it was rejected with. It waits across elections and
+   * reconnects; a timeout or abort does not withdraw the request. Throws like `send`; `Unanswered` if the task ends or fails first;
+   * `NOT_FOUND` if the answer is no longer kept; and `CONFLICT` below ledger format 5.
+   */
+  request(id: string, message: unknown, options: TaskRequestOptions = {}): Promise<unknown> {
+    return requestById(this.#session, id, message, options);
   }
 
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */
@@ -297,12 +302,12 @@ export class Fleet {
     spec: ScheduleSpec | null,
     options: OrderOptions = {},
   ): Promise<ScheduleView | null> {
-    return setSchedule(this.#session, name, spec, options);
+    return scheduleCalls.setSchedule(this.#session, name, spec, options);
   }
 
   /** Returns the schedules, sorted by name, with their latest tasks, skipped ticks and coming ticks. */
   schedules(filter: ScheduleFilter = {}): Promise<readonly ScheduleView[]> {
-    return listSchedules(this.#session, filter);
+    return scheduleCalls.listSchedules(this.#session, filter);
   }
 
   /**
@@ -310,20 +315,20 @@ export class Fleet {
    * `LIMIT_REACHED` like `submit`.
    */
   runSchedule(name: string, options: OrderOptions = {}): Promise<TaskHandle> {
-    return runSchedule(this.#session, name, options);
+    return scheduleCalls.runSchedule(this.#session, name, options);
   }
 
   /** Returns the machines that have run in the fleet, sorted by type, with their numbers of instances. */
   statecharts(filter: StatechartFilter = {}): Promise<readonly StatechartView[]> {
-    return listStatecharts(this.#session, filter);
+    return chartCalls.listStatecharts(this.#session, filter);
   }
 
   /**
    * Before a deployment, finds the open instances that this code of a machine could not continue. It covers child machines, and all
    * instances of the machines in its `fromTask`. It runs `migrate` on a copy of each instance, runs no action, and changes nothing.
    */
-  check(type: CheckedType, options: CheckOptions = {}): Promise<CheckReport> {
-    return checkMachine(this.#session, type, options);
+  check(type: CheckedType | CallableType<unknown>, options: CheckOptions = {}): Promise<CheckReport> {
+    return chartCalls.checkMachine(this.#session, type, options);
   }
 
   /** Opens a proposal and waits for the decision. Throws what `openProposal` and `decision` throw. */

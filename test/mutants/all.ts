@@ -34,6 +34,8 @@ import { waiting } from './waiting.ts';
 import { cold } from './cold.ts';
 import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
+import { requests } from './requests.ts';
+import { plainActors } from './plain-actors.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -67,4 +69,6 @@ export const mutants: readonly Mutant[] = [
   ...output,
   ...ai,
   ...caches,
+  ...plainActors,
+  ...requests,
 ];

@@ -11,6 +11,7 @@ const writer = fc.constantFrom(
   waitNotes.sleep,
   waitNotes.retry,
   waitNotes.vote,
+  waitNotes.answer,
   waitNotes.roomForVote,
   (name) => waitNotes.message(name, 'any'),
   (name) => waitNotes.message(name, [name, name]),

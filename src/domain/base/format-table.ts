@@ -109,6 +109,8 @@ export const formatTable = [
       tags: "a task's tags, which its children inherit",
       submitOnce: 'a submit that returns the ended task of its name',
       wideGroups: 'any text in the name of a group',
+      answers: 'messages that are requests, and their answers',
+      actorCalls: 'the call that a plain actor is in, whose records go when it ends',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
       roomForParts: "room for the SDK's own records beside a task's saved values",
     },

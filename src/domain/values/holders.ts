@@ -1,8 +1,9 @@
-/** Who holds large values: tasks, schedules, and the backlogs of delayed messages. */
+/** Who holds large values: tasks, schedules, answers, and the backlogs of delayed messages. */
 import type { FleetState, Task } from '../base/state.ts';
 import { largeValuesNeededBy, type LargeValue } from '../base/stored-value.ts';
 import { holdValue, releaseValue } from './apply-values.ts';
 import { valuesOfMessage } from './decide-values.ts';
+import { largeValuesOf } from './task-values.ts';
 
 /** A task's id has no space, so these names are never mistaken for one. */
 export function scheduleHolder(name: string): string {
@@ -13,19 +14,26 @@ export function backlogHolder(key: string): string {
   return `backlog ${key}`;
 }
 
-/** Its payload, its result, and those among its saved values and messages. */
-export function largeValuesOf(task: Task | undefined): LargeValue[] {
-  const kept = Array.from(task?.durable?.large?.values() ?? [], ({ value }) => value);
-  return largeValuesNeededBy([task?.spec.payload, task?.result, ...kept]);
+/** Operators get to see the names of holders, so this one leaves out the ticket. */
+export function answerHolder({ id, number }: { readonly id: string; readonly number: number }): string {
+  return `answer ${number} of task ${id}`;
 }
 
 /** The large values of the holders that are not tasks, by holder. */
-export function otherHoldings({ schedules, backlogs }: FleetState): Map<string, LargeValue[]> {
+export function otherHoldings({
+  schedules,
+  backlogs,
+  dueAnswers,
+  keyedAnswers,
+}: FleetState): Map<string, LargeValue[]> {
   const holdings = new Map<string, LargeValue[]>();
   for (const { name, task } of schedules.values())
     holdings.set(scheduleHolder(name), largeValuesNeededBy([task.payload]));
   for (const { key, messages } of backlogs.values())
     holdings.set(backlogHolder(key), largeValuesNeededBy(messages.flatMap(valuesOfMessage)));
+  for (const { byTicket, largeBytes } of [dueAnswers, keyedAnswers])
+    for (const answer of largeBytes === 0 ? [] : byTicket.values())
+      holdings.set(answerHolder(answer), largeValuesNeededBy([answer.value]));
   return holdings;
 }
 

@@ -8,6 +8,7 @@ import type { taskType } from '../tasks/task-type-key.ts';
 import type { TaskInput, TaskOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
 import type { Stored } from './stored.ts';
+import type { AnswerFor, MessageType } from '../tasks/answers.ts';
 
 export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
@@ -21,7 +22,7 @@ export interface StepFunctions {
     fn: (step: StepInfo) => Result,
     options?: StepOptions & { readonly schema?: undefined },
   ) => Promise<Stored<Awaited<Result>>>;
-  /** `sleep(name, ms)` suspends the task for this long, counted from the first time the handler gets here. */
+  /** `sleep(name, ms)` suspends the task for this long, counted from the first time the handler gets here. In a `TaskContext`, it also takes a `Date`. */
   readonly sleep: (name: string, ms: number, options?: WaitOptions) => Promise<void>;
   /**
    * `call(name, task)` submits a child task, or a list of them, and suspends until all have ended. Returns the result or results, or
@@ -64,6 +65,40 @@ export interface WorkflowFunctions<Message = unknown, Payload = unknown> extends
   ) => Promise<void>;
   /** `return continueAsNew(payload)` ends the task and starts its successor, with the same name, options, parent and unread messages. */
   continueAsNew(this: void, payload?: Payload): Continuation;
+}
+
+/** The functions for requests. They are apart from `WorkflowFunctions`, which test doubles of earlier releases implement. */
+export interface RequestFunctions<Message = unknown, Answers = unknown> {
+  /**
+   * `accept(name, options)` waits like `receive`, and returns `{ message, reply, reject }`, or null at its timeout. It rejects a message
+   * that does not match the schema, and waits for the next.
+   */
+  readonly accept: Accept<Message, Answers>;
+  /**
+   * `request(name, to, message, options)` sends a request once, and suspends until it is answered. Returns the reply. Throws the rejection,
+   * `Unanswered`, `TIMEOUT` after `timeoutMs`, `CONFLICT` if actors would wait for each other, and what `send` throws.
+   */
+  readonly request: <const Sent extends Taken, Input = unknown, Taken = unknown, Replies = unknown>(
+    name: string,
+    to: Recipient<Input, Taken, Replies>,
+    message: Sent,
+    options?: AnswerWaitOptions,
+  ) => Promise<AnswerFor<Replies, MessageType<Sent>, 'output'>>;
+}
+
+export interface AnswerWaitOptions extends WaitOptions {
+  /** Time after which it throws `TIMEOUT`. Like the signal, this ends only the wait, and the callee keeps the request. Default none. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** A request that a workflow has taken. Its first answer counts. If it was sent with `send`, nobody gets that answer. */
+export interface AcceptedRequest<Message = unknown, Reply = unknown> {
+  /** What the caller has sent. */
+  readonly message: Message;
+  /** Gives the caller this value, and resolves when that is stored. Throws `INVALID` if it does not match the type's `answers`. */
+  reply(this: void, value?: Reply): Promise<void>;
+  /** Makes the caller throw this error, and resolves when that is stored. */
+  reject(this: void, error: unknown): Promise<void>;
 }
 
 interface Step {
@@ -110,12 +145,12 @@ export interface WaitOptions extends CancellableOptions {
 }
 
 /** A task's id, or its type and name. */
-export type Recipient<Input = unknown, Sent = unknown> =
+export type Recipient<Input = unknown, Sent = unknown, Answers = unknown> =
   | string
   | { readonly id: string }
-  | NamedRecipient<Input, Sent>;
+  | NamedRecipient<Input, Sent, Answers>;
 
-export interface NamedRecipient<Input = unknown, Sent = unknown> {
+export interface NamedRecipient<Input = unknown, Sent = unknown, Answers = unknown> {
   /** The name of a type, or what `defineTask` returned. */
   readonly type:
     | string
@@ -123,6 +158,7 @@ export interface NamedRecipient<Input = unknown, Sent = unknown> {
         readonly type: string;
         readonly payload: StandardSchema<Input, unknown> | null;
         readonly messages?: StandardSchema<Sent, unknown> | null;
+        readonly answers?: Answers;
       };
   readonly name: string;
   /** The payload of a task to start if no task has the name. Default: `send` throws `NOT_FOUND` instead. */
@@ -234,4 +270,28 @@ interface TypedReceive<Message> {
     name: string,
     options: TypedOptions<Type> & { readonly timeoutMs?: number | undefined },
   ): Promise<OfType<Message, Type> | null>;
+}
+
+type NullAfter<Timeout> = Timeout extends number ? null : never;
+type AcceptOptions<Type, Timeout> = WaitOptions & {
+  readonly type?: Type | readonly Type[] | undefined;
+  readonly timeoutMs?: Timeout;
+};
+
+/** It narrows by intersection. A conditional type would keep a typed task type from being assignable to an untyped one. */
+interface Accept<Message, Answers> {
+  <Parsed, Type extends string = string, Timeout extends number | undefined = undefined>(
+    name: string,
+    options: AcceptOptions<Type, Timeout> & { readonly schema: StandardSchema<unknown, Parsed> },
+  ): Promise<AcceptedRequest<Parsed, AnswerFor<Answers, Type, 'input'>> | NullAfter<Timeout>>;
+  <Type extends string = string, Timeout extends number | undefined = undefined>(
+    name: string,
+    options?: AcceptOptions<Type, Timeout>,
+  ): Promise<
+    | AcceptedRequest<
+        Message & (string extends Type ? unknown : { readonly type: Type }),
+        AnswerFor<Answers, Type, 'input'>
+      >
+    | NullAfter<Timeout>
+  >;
 }

@@ -1,6 +1,8 @@
 /** Client-side types of messages and of tasks that are addressed by name. */
 import type { WorkflowView } from '../../wire/messages/send.ts';
 import type { Receipt, SendOptions, TaskHandle, TaskOptions } from './task.ts';
+import type { WaitForOptions } from '../requests/wait-limit.ts';
+import type { AnswerFor, MessageType } from './answers.ts';
 
 export interface NamedSendOptions<Input = unknown> extends SendOptions {
   /**
@@ -38,12 +40,42 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
   workflow(options?: WorkflowOptions): Promise<Workflow>;
 }
 
+/** The options of a request by name. A repeat with the same `idempotencyKey` gets the first answer. */
+export interface NamedRequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
+
+/** What `fleet.named` returns for a task or workflow. Later releases may add members. */
+export interface NamedTaskHandle<
+  Input = unknown,
+  Result = unknown,
+  Message = unknown,
+  Answers = unknown,
+> extends NamedHandle<Input, Result, Message> {
+  /** Like `fleet.request`, with the options of `send`. The type's `answers` types and validates the reply. */
+  request<const Sent extends Message>(
+    message: Sent,
+    options?: NamedRequestOptions<Input>,
+  ): Promise<AnswerFor<Answers, MessageType<Sent>, 'output'>>;
+}
+
 /** The key of a method with which a task type extends its named handles. It is the same symbol in every copy of this package. */
 export const extendNamed: unique symbol = Symbol.for('conclave.named');
 
 /** A task type whose named handles are of the type `Handle`. `session` is the client's `FleetSession`, which is not public. */
 export interface NamingType<Handle> {
   [extendNamed](handle: NamedHandle, session: never): Handle;
+}
+
+/** The key of the method with which the type of a plain actor makes its handles. It is the same symbol in every copy of this package. */
+export const actorKey: unique symbol = Symbol.for('conclave.actor');
+
+/** What `defineActor` returns, whose handles are of the type `Handle`. */
+export interface CallableType<Handle> {
+  [actorKey](handle: NamedTaskHandle, session: never): Handle;
+}
+
+/** The default of `orStart`: any message creates a plain actor, which has no payload. */
+export function defaultStartOf(type: object | null): null | undefined {
+  return type !== null && actorKey in type ? null : undefined;
 }
 
 export interface WorkflowOptions {

@@ -6,7 +6,7 @@ import { isStandardSchema } from '../../tasks/standard-schema.ts';
 import type { StepOptions, WaitOptions } from '../steps.ts';
 
 /** A hundred years. */
-const WAIT_MS_MAX = 3_155_760_000_000;
+export const WAIT_MS_MAX = 3_155_760_000_000;
 
 type Check = (value: unknown) => string | null;
 
@@ -21,6 +21,10 @@ export const flagCheck = must((value) => typeof value === 'boolean', 'a boolean'
 export const schemaCheck = must(
   isStandardSchema,
   'a Standard Schema, such as a zod, valibot or arktype schema',
+);
+export const classesCheck = must(
+  (list) => Array.isArray(list) && list.every((each) => typeof each === 'function' && 'prototype' in each),
+  'a list of error classes',
 );
 export const waitChecks = {
   signal: must((value) => value instanceof AbortSignal, 'an AbortSignal'),
@@ -40,8 +44,6 @@ export function checkedOptions<Options extends object>(
 }
 
 export function checkedStepOptions(options: StepOptions): StepOptions {
-  const isClasses = (list: unknown): boolean =>
-    Array.isArray(list) && list.every((each) => typeof each === 'function' && 'prototype' in each);
   const isBackoff = (value: unknown): boolean =>
     isRecord(value) &&
     Object.entries(value).every(
@@ -55,7 +57,7 @@ export function checkedStepOptions(options: StepOptions): StepOptions {
     backoff: must(isBackoff, 'like { firstMs: 500, maxMs: 60_000 }, with times above 0'),
     retryAfter: must((value) => typeof value === 'function', 'a function'),
     timeoutMs: durationCheck,
-    errors: must(isClasses, 'a list of error classes'),
+    errors: classesCheck,
     schema: schemaCheck,
     cancellable: flagCheck,
   };

@@ -12,27 +12,33 @@ import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import { misuse } from '../journal/names.ts';
 import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
-import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
+import { checkedOptions, schemaCheck, waitChecks, waitMs, WAIT_MS_MAX } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
 import { warnOfImpossibleTypes } from './impossible-types.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { errorMessage } from '../../../lib/error-message.ts';
+import { rejection } from '../errors/stored-error.ts';
+import { invalidField } from '../../../domain/base/errors.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
 
 interface SleepRecord {
   readonly until: number;
+  /** The length of a sleep until a date. */
+  readonly ms?: number;
 }
 
 export function sleep(
   journal: Journal,
   name: string,
-  ms: number,
+  time: number | Date,
   options: WaitOptions = {},
 ): Promise<unknown> {
   return journal.begin(name, 'sleep', () => {
-    const tookMs = waitMs(ms, 'ms');
+    const lengthFrom = sleepLengthOf(time, journal.attempt.at);
     const { signal, cancellable, needsOrder } = waitFields(
       checkedOptions(options, waitChecks, '{ signal }'),
       'sleep',
@@ -44,8 +50,10 @@ export function sleep(
       hasEnded: (value) => (value as SleepRecord).until <= journal.attempt.at,
       replay: () => ({ value: undefined }),
       run: async (operation) => {
+        const tookMs = lengthFrom(operation);
         const value = (operation.saved?.value as SleepRecord | undefined) ?? {
           until: operation.startedAt + tookMs,
+          ...(time instanceof Date && { ms: tookMs }),
         };
         operation.startedAt = value.until - tookMs;
         await journal.park(operation, {
@@ -61,6 +69,19 @@ export function sleep(
       },
     };
   });
+}
+
+/** Throws `INVALID`. The length of a sleep until a date depends on when it began, so a later attempt takes it from the record. */
+function sleepLengthOf(time: number | Date, now: number): (operation: Operation) => number {
+  if (!(time instanceof Date)) {
+    const ms = waitMs(time, 'ms');
+    return () => ms;
+  }
+  const until = time.getTime();
+  if (Number.isNaN(until) || until - now > WAIT_MS_MAX)
+    throw invalidField('date', 'must be a valid date, at most 100 years from now');
+  return ({ saved, startedAt }) =>
+    (saved?.value as SleepRecord | undefined)?.ms ?? Math.max(0, until - startedAt);
 }
 
 export function waitFields(
@@ -150,36 +171,70 @@ const receiveChecks = {
 /** An option of `receive` that is not public. See `Behaviour.isBackground`. */
 export const inBackground = Symbol.for('conclave.inBackground');
 
-export function receive(journal: Journal, name: string, options: ReceiveOptions = {}): Promise<unknown> {
+/** How `accept` differs from `receive`. Their records are the same, so a deployment may replace one with the other. */
+interface Acceptance {
+  /** Throws `INVALID`. */
+  readonly checkName: () => void;
+  /** What the handler gets for a message. `number` is undefined if that is certainly no request. */
+  readonly valueFor: (message: unknown, number: number | undefined) => unknown;
+}
+
+export function receive(
+  journal: Journal,
+  name: string,
+  options: ReceiveOptions = {},
+  acceptance?: Acceptance,
+): Promise<unknown> {
   return journal.begin(name, 'receive', () => {
     const {
       type,
       timeoutMs,
       schema = journal.definition.messages,
     } = checkedOptions(options, receiveChecks, "{ type: 'closed' }");
+    acceptance?.checkName();
     const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
-    const check = (message: unknown): Promise<unknown> => received(schema ?? null, message, 'message');
+    const check: Check = (message, number) => {
+      const checked = received(schema ?? null, message, 'message');
+      return acceptance === undefined ? checked : checked.then((value) => acceptance.valueFor(value, number));
+    };
     // A spread with added fields would be most of the cost of a replay.
     const { signal, cancellable, needsOrder } = waitFields(options, 'receive');
     return {
       signal,
       cancellable,
-      needsOrder,
+      needsOrder: acceptance === undefined ? needsOrder : 'accept',
       isBackground: inBackground in options,
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         const found = messageIn(journal, saved);
-        if (found === null || schema === undefined) return { value: found?.message ?? null };
-        return replayedInput(journal, operation, saved, check(found.message));
+        if (found === null || (schema ?? acceptance) === undefined) return { value: found?.message ?? null };
+        const number = mayHaveRequests(journal) ? saved.journal?.message?.number : undefined;
+        return replayedInput(journal, operation, saved, check(found.message, number));
       },
       run: async (operation) => {
         if (operation.saved === undefined && type !== undefined && schema !== undefined)
           void warnOfImpossibleTypes(journal.attempt, name, [type].flat(), schema);
-        const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
-        return sent === null ? timedOut(journal, operation) : taken(journal, name, sent, check);
+        for (;;) {
+          const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
+          if (sent === null) return timedOut(journal, operation);
+          const end = await taken(journal, name, sent, check, acceptance !== undefined);
+          if (acceptance === undefined || 'value' in end.outcome) return end;
+          // One caller's bad request must not fail the task for all others.
+          journal.attempt.warn(
+            `accept ${name} has rejected message ${sent.number}: ${errorMessage(end.outcome.error)}`,
+          );
+          journal.outbox.add({ ...end.changes }, 'soon', bytesOf(end.changes));
+        }
       },
     };
   });
+}
+
+type Check = (message: unknown, number: number | undefined) => Promise<unknown>;
+
+/** Neither a record nor a message that a retry has restored says whether it is a request. The leader ignores a needless answer. */
+function mayHaveRequests({ attempt }: Journal): boolean {
+  return attempt.format >= formatFor.answers;
 }
 
 /** Null if the wait timed out. */
@@ -255,17 +310,23 @@ async function taken(
   journal: Journal,
   name: string,
   sent: MessageOf<'sent'>,
-  check: (message: unknown) => Promise<unknown>,
+  check: Check,
+  isAccepted: boolean,
 ): Promise<End> {
   const { number, at, type, data } = sent;
   journal.mailbox.take(sent);
+  const isRequest = sent.isRequest === true || (isAccepted && mayHaveRequests(journal));
   // The handler may change its message before the record is stored.
-  const outcome = await outcomeOf(check(structuredClone(data)));
+  const outcome = await outcomeOf(check(structuredClone(data), isRequest ? number : undefined));
   const isRefused = 'error' in outcome;
   const bytes = bytesOf(data);
   const end = {
     outcome,
-    changes: { read: [number] },
+    changes: {
+      read: [number],
+      ...(isRequest && isRefused && { answers: [rejection(number, outcome.error)] }),
+      ...(isRequest && !isRefused && isAccepted && { accepted: [number] }),
+    },
     bytes,
     stored: isRefused ? 'ifHandled' : 'lazily',
   } as const;
