@@ -180,7 +180,10 @@ test('a value is sent whole if its edit does not apply', async () => {
   ) {
     const records = take.value!.apply(this, given)!;
     const record = records.byName.get('machine')!;
-    record.stored = ` ${record.stored as string}`;
+    // The handler gets the true state, but the edit is made from a longer text that has the new count already. Applied to the
+    // leader's text, it would give valid JSON with the old count.
+    record.copy();
+    record.stored = `${(record.stored as string).replace('"count":1', '"count":2')} `;
     return records;
   });
   onTestFinished(() => spy.mockRestore());
