@@ -82,6 +82,11 @@ test.each(
       ),
     'removes a numbered step between two others': ({ effect, rest }, isNew) =>
       loop(3, (i) => (isNew && i === 2) || effect(`step-${i}`)).finally(() => rest('rest', 3)),
+    'removes a numbered step before one that has yet to run': async ({ effect, rest }, isNew) => {
+      await loop(isNew ? 1 : 2, (i) => effect(`step-${i}`));
+      await rest('rest', 3);
+      return effect('step-3');
+    },
     'removes everything after the loop': async ({ effect, receive, rest }, isNew) => {
       await loop(2, (i) => receive(`item-${i}`));
       if (!isNew) await Promise.all([receive('confirm'), effect('log'), rest('rest', 3)]);

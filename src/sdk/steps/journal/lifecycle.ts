@@ -288,7 +288,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #refusalToContinue(): Error | null {
     const { replay } = this.#handler;
     if (replay === null || !(this.#result instanceof Continuation)) return null;
-    return refusalOfLostRounds(replay.history, this.#result.payload);
+    return refusalOfLostRounds(replay.history, this.#parts.names.used, this.#result.payload);
   }
 
   /** A handler may prepare a continuation and then return something else, but then it does not await it. */

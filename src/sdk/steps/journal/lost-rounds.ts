@@ -10,12 +10,19 @@ import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../../domain/workflows/step-names.ts';
 import type { History, RecordedWork } from './history.ts';
 
-/** Call when the handler has returned a continuation with this payload. */
-export function refusalOfLostRounds(history: History, payload: unknown): ConclaveError | null {
+/** Call when the handler has returned a continuation with this payload. `begun` has the names of all its operations in this attempt. */
+export function refusalOfLostRounds(
+  history: History,
+  begun: Iterable<string>,
+  payload: unknown,
+): ConclaveError | null {
   if (history.unclaimed === 0) return null;
   const entries = history.entries.filter(({ saved }) => isStepKind(saved.kind));
   const claimed = entries.filter(({ state }) => state !== 'unclaimed');
   const latest = new Map(claimed.map((each) => [patternOf(each), each.after]));
+  // Work that is new in this attempt follows every record, so the code has not stopped using its pattern.
+  const recorded = new Set(entries.map(({ name }) => name));
+  for (const name of begun) if (!recorded.has(name)) latest.delete(foldedName(name));
   const later = entries.filter(
     (each) => each.state === 'unclaimed' && each.after >= (latest.get(patternOf(each)) ?? Infinity),
   );

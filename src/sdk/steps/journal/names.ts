@@ -56,6 +56,11 @@ export class StepNames {
     this.#saved = attempt.saved;
   }
 
+  /** The names of the steps, waits and saves of this attempt. */
+  get used(): Iterable<string> {
+    return this.#used.keys();
+  }
+
   /** Whether the task is so far from its limit that it can afford records which only improve a replay. */
   get hasSpareRoom(): boolean {
     return this.#count < this.#countMax * SPARE_SHARE;
