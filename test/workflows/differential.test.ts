@@ -18,8 +18,8 @@ const FIXED_SEEDS = 40;
  * wait that is withdrawn after a failure.
  */
 const RARE_SEEDS = [102, 125, 338, 390, 418, 423, 705, 833];
-/** They combine a deployment or a crash with a race in which a step was cut off, removed or added. */
-const RACE_SEEDS = [380, 998, 1277, 1449, 1961];
+/** They combine a deployment, a crash or plain timers with a race in which a step was cut off, removed or added. */
+const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029];
 
 const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);

@@ -103,6 +103,15 @@ export class Divergence {
     });
   }
 
+  /** Call when a plain timer leads to the new work `by` before this end is delivered. The timer has won no race if the end leads to what it did before. */
+  expectFollowers(end: RecordedWork, by: string): void {
+    const what = `plain I/O or a timer led to ${by} before the replay reached the end of ${stepOf(end)}`;
+    this.#doubts.push({
+      isResolved: () => end.state === 'done' && end.followers.every(isClaimed),
+      error: () => refusal(what, { ...end, isUnprompted: true }),
+    });
+  }
+
   raise(doubt: Doubt): void {
     this.#doubts.push(doubt);
   }

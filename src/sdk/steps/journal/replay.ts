@@ -134,6 +134,11 @@ export class Replay {
     if (!isPoolWork && !isEarlier) this.divergence.beganNew();
     if (!this.isBehind(operation.startedAt)) return;
     const isCutOff = begunBy !== undefined;
+    if (operation.isUnprompted && !isCutOff && this.#isDelayedByTimer) {
+      // Steps take no time in a replay, so plain timers fire in another order. This one has come before ends that it had followed.
+      for (const { entry } of this.#claims.values()) this.divergence.expectFollowers(entry, operation.name);
+      return;
+    }
     this.#hasMetCutOff ||= isCutOff;
     // Records need not list every running step, so any step that begins after a listed one may have been running too.
     if (this.#hasMetCutOff && operation.kind === 'step') this.#repeated.add(operation);
@@ -230,7 +235,7 @@ export class Replay {
     return this.#overtakers.has(operation) || (operation.isAdded && !this.blocks(operation));
   }
 
-  /** `blocked`: the operations with a new end that `blocks`, earliest first. There must be one, or a claim. */
+  /** `blocked`: the operations with a new end that `blocks`, earliest first, and then those that wait behind them. There must be one, or a claim. */
   stall(blocked: readonly Operation[], now: number): Stall {
     const { operation, order } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order);
@@ -287,6 +292,15 @@ export class Replay {
   /** Call when the scope's function has ended, so that missing work can no longer change its outcome. */
   release(): void {
     this.#isReleased = true;
+  }
+
+  /** Whether the next recorded end waits for work to which a plain timer, or plain I/O, has yet to lead. */
+  get #isDelayedByTimer(): boolean {
+    const first = this.#claims.peek();
+    return (
+      first !== undefined &&
+      this.#missingFor(first.operation, first.entry.order).some((each) => this.#awaitsTimer(each))
+    );
   }
 
   get #hasOpenAhead(): boolean {

@@ -310,9 +310,11 @@ export class ScopeSequencer {
 
   #stalled(replay: Replay, blocked: readonly Operation[]): void {
     const { attempt } = this.#parts;
-    const stall = replay.stall(blocked, attempt.now());
+    // A step that waits only behind the blocked ends may be added work, and lead to what they miss.
+    const waiting = [...new Set([...blocked, ...this.#ends.finished.map(({ operation }) => operation)])];
+    const stall = replay.stall(waiting, attempt.now());
     if (stall.awaits === 'handler' && this.#hasWaited(stall.ms)) {
-      replay.overtake(blocked);
+      replay.overtake(waiting);
       this.schedule();
     } else if (stall.awaits === 'handler') this.#watch();
     else if (this.#isBusy) {
