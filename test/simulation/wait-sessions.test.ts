@@ -64,7 +64,11 @@ async function start({ agents = ['ada'], seed = 1, settings = {}, machine = coun
 const isPush = ({ results = [] }): boolean => results.length > 0;
 
 test('the requests of one turn are one message, and their snapshots come only on the subject for reads', async () => {
-  const { fleet, traffic } = await start();
+  const { fleet, traffic, pass } = await start();
+  // Requests are batched once the client knows that its leader takes batches.
+  await fleet.named(counter, 'first').request(add, { orStart: null });
+  await pass(100);
+  traffic.length = 0;
   const requests = times(20).map((i) => fleet.named(counter, `c${i}`).request(add, { orStart: null }));
   expect((await Promise.all(requests)).map(({ context }) => context.n)).toEqual(times(20).fill(1));
   const onSend = traffic.filter(({ on }) => on === 'send');
@@ -75,6 +79,7 @@ test('the requests of one turn are one message, and their snapshots come only on
 
 test('a request that is refused leaves the others of its batch alone', async () => {
   const { fleet } = await start();
+  await fleet.named(counter, 'first').request(add, { orStart: null });
   const settled = await Promise.allSettled([
     fleet.named(counter, 'nobody').request(add),
     fleet.named(counter, 'one').request(add, { orStart: null }),

@@ -1,7 +1,7 @@
 /** A fleet of one slot whose workflows keep each kind of data in the value stream, and the means to damage it. */
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import type { Reference } from '../../../src/domain/base/stored-value.ts';
-import { largeValuesOf } from '../../../src/domain/values/holders.ts';
+import { largeValuesOf } from '../../../src/domain/values/task-values.ts';
 import type { Handler } from '../../../src/index.ts';
 import type { Flaw } from '../../../src/runtime/values/records.ts';
 import { SECOND, textOf, valueFleet } from './value-fleet.ts';
