@@ -101,3 +101,20 @@ it('computes the longest heartbeat interval once for all callers', async () => {
   roster.forget('bo' as AgentId);
   expect(roster.intervalMs).toBe(2_000);
 });
+
+it("ignores a duplicate heartbeat also after a late one of the agent's earlier process", () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const { clock, bus } = world.host('b').ports('default');
+  const rejections = new Rejections(clock, silentLog);
+  const roster = new Roster({ clock, bus, subjects, rejections, presumedMs: () => 1_000 });
+  const heard = [];
+  roster.onHeartbeat(({ incarnation, number }) => heard.push(`${incarnation} ${number}`));
+  roster.listen();
+  for (const each of ['new 1', 'new 2', 'old 8', 'old 9', 'new 1', 'new 2', 'new 3', 'old 9']) {
+    const [incarnation, number] = each.split(' ');
+    const data = encode(heartbeatOf({ incarnation, number: Number(number) }), 'json');
+    bus.publish({ subject: subjects.agent('heartbeat', 'a'), data });
+    world.runFor(100);
+  }
+  expect(heard).toEqual(['new 1', 'new 2', 'old 8', 'old 9', 'new 3']);
+});

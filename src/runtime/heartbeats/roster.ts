@@ -44,6 +44,8 @@ export class Roster {
   readonly #rateLimiter: RateLimiter;
   /** Ordered by last arrival, oldest first. */
   readonly #heartbeats = new Map<AgentId, ReceivedHeartbeat>();
+  /** The last heartbeat of another process with the same id. Without it, a late one of a dead process would make duplicates of the live one count. */
+  readonly #displaced = new Map<AgentId, ReceivedHeartbeat>();
   /** Cache of the longest announced interval; null when stale. */
   #longestMs: number | null = null;
   readonly #listeners = new Set<(heartbeat: ReceivedHeartbeat) => void>();
@@ -154,6 +156,7 @@ export class Roster {
   }
 
   forget(id: AgentId): void {
+    this.#displaced.delete(id);
     this.#heartbeats.delete(id);
     this.#longestMs = null;
   }
@@ -180,7 +183,9 @@ export class Roster {
   }
 
   #heard(received: HeartbeatMessage, id: AgentId): void {
-    if (isOld(received, this.#heartbeats.get(id))) return;
+    const latest = this.#heartbeats.get(id);
+    if (isOld(received, latest) || isOld(received, this.#displaced.get(id))) return;
+    if (latest !== undefined && latest.incarnation !== received.incarnation) this.#displaced.set(id, latest);
     this.#heartbeats.delete(id);
     this.#longestMs = null;
     if (this.#heartbeats.size >= HEARTBEATS_MAX) this.#makeRoom();
@@ -198,7 +203,7 @@ export class Roster {
     const now = this.#options.clock.now();
     for (const { id, heardAt, intervalMs } of this.#heartbeats.values()) {
       if (now - heardAt <= FORGOTTEN_INTERVALS * intervalMs) return;
-      this.#heartbeats.delete(id);
+      this.forget(id);
     }
   }
 }
