@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { actorOptionNames } from '../src/machines/chart.ts';
 
 const root = join(import.meta.dirname, '..');
 const examplesFile = 'examples/sdk.test.ts';
@@ -40,7 +41,9 @@ const sources = [
   'src/http/start.ts',
   'src/http/options.ts',
   'src/http/mint.ts',
-  ...['connection', 'message-sender', 'remote-actor', 'remote-task'].map((name) => `src/browser/${name}.ts`),
+  ...['connection', 'message-sender', 'remote-actor', 'remote-task', 'remote-chat'].map(
+    (name) => `src/browser/${name}.ts`,
+  ),
   'src/nats/server/private-server.ts',
   'src/nats/server/server-process.ts',
   'src/nats/connection/credentials.ts',
@@ -48,7 +51,12 @@ const sources = [
   'src/runtime/agent/attempts/handler-context.ts',
   'src/runtime/agent/attempts/running-task.ts',
   'src/sdk/steps/steps.ts',
-  'src/ai/options.ts',
+  'src/sdk/tasks/named.ts',
+  ...['history', 'summaries', 'tries'].map((name) => `src/sdk/fleet/${name}.ts`),
+  'src/runtime/output/pieces.ts',
+  ...['options', 'chat', 'question', 'durable', 'messages-of', 'recent-turns', 'tool-call'].map(
+    (name) => `src/ai/${name}.ts`,
+  ),
   'src/plain-actors/define.ts',
   'src/plain-actors/types.ts',
 ];
@@ -93,7 +101,10 @@ const machineFunctions = [
   'fromSnapshot',
 ];
 
-/** Tables of fields. Each lists an interface, followed by the interfaces whose fields it inherits. */
+const aiFunctions = ['durable', 'stepOf', 'messagesOf', 'chatSession', 'recentTurns'];
+const browserFunctions = ['remoteActor', 'remoteTask', 'remoteChat', 'turnOf'];
+
+/** Tables of members. Each lists an interface, followed by those that it inherits from. The first to have a member describes it. */
 const given: readonly (readonly [heading: string, about: string, ...interfaces: string[]])[] = [
   ['Options of connectFleet', '', 'ConnectOptions', 'NatsAuth', 'BroughtConnections'],
   ['Options of joinFleet', 'The options of `connectFleet` except `inboxPrefix`, and:', 'JoinOptions'],
@@ -106,27 +117,60 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'MethodContext',
   ],
   ['Options of defineMachine', '', 'MachineOptions'],
+  [
+    'Options of an XState actor',
+    `For \`actors\` of \`defineMachine\`. The task options ${actorOptionNames.map((name) => `\`${name}\``).join(', ')}, and:`,
+    'ActorOptions',
+  ],
   ['Argument of migrate', '', 'OldInstance'],
   ['Snapshot of an instance', '', 'InstanceSnapshot', 'MachineInstanceSnapshot'],
   ['Result of a request to an instance', 'A snapshot, and:', 'RequestSnapshot'],
   ['Observer of an instance', '`subscribe` takes this, or only the function `next`.', 'InstanceObserver'],
   ['Options of waitFor', '`request` takes these, and the options of `send`.', 'WaitForOptions'],
+  ['Options of history', '', 'HistoryOptions'],
+  ['Statechart filter', '', 'StatechartFilter'],
+  ['Options of check', '', 'CheckOptions'],
   ['Result of check', '', 'CheckReport'],
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',
-    'See [workflows](../guides/workflows.md) for the steps.',
+    'Its type is `TaskContext`. See [workflows](../guides/workflows.md) for the steps and waits.',
     'AttemptContext',
     'Tagging',
     'StepFunctions',
+    'WorkflowFunctions',
     'RequestFunctions',
   ],
-  ['Options of receive', '`accept` takes these too.', 'ReceiveOptions'],
+  ['Options of step', '', 'StepOptions', 'CancellableOptions'],
+  ['Argument of a step', '', 'StepInfo', 'TryInfo'],
+  [
+    'Options of every wait',
+    '`start` and `send` in a workflow take only `cancellable`.',
+    'WaitOptions',
+    'CancellableOptions',
+  ],
+  ['Options of call', 'Those of every wait, and:', 'ChildOptions'],
+  ['Options of receive', '`accept` takes these too. Those of every wait, and:', 'ReceiveOptions'],
+  ['Options of request in a workflow', 'Those of every wait, and:', 'AnswerWaitOptions'],
+  [
+    'Recipient',
+    'In a workflow, `to` is the id of a task, `{ id }`, or an object with these fields:',
+    'NamedRecipient',
+  ],
   [
     'Options of durable',
     'From `conclave/ai`; see [the AI SDK in a workflow](../guides/ai-sdk.md).',
     'DurableOptions',
   ],
+  [
+    'Options of a tool',
+    '`retries`, `backoff`, `timeoutMs` and `errors` as for [a step](#options-of-step), and:',
+    'ToolOptions',
+  ],
+  ['Limit of a model', '', 'ModelLimit'],
+  ['Options of chatSession', '', 'ChatOptions'],
+  ['Conversation', 'What `chatSession` returns.', 'Conversation', 'ChatSession'],
+  ['Request of a chat', '', 'ChatRequest'],
   ['Options of RetryLater', '', 'RetryLaterOptions'],
   [
     'Argument of whileLeading',
@@ -145,6 +189,27 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     '`people`, `approvals` and `agents` as in [a proposal](#a-proposal), and:',
     'TaskApproval',
   ],
+  [
+    'Named handle',
+    'What `fleet.named` returns. Each call finds the task that holds the name or, if the name is free, the last one that had it. It has the methods of a [TaskHandle](#taskhandle), and:',
+    'NamedHandle',
+    'NamedTaskHandle',
+  ],
+  [
+    'Options of send',
+    'All except `idempotencyKey` need a named handle. `request` also takes [`timeoutMs` and `signal`](#options-of-waitfor).',
+    'SendOptions',
+    'NamedSendOptions',
+  ],
+  ['Options of result and outcome', '', 'ResultOptions'],
+  ['Options of output', '', 'OutputOptions'],
+  ['Options of cancel', '', 'CancelOptions'],
+  ['Options of retry', '', 'RetryOptions'],
+  ['Options of fleet.task', '', 'TaskViewOptions'],
+  ['Options of fleet.workflow', '', 'WorkflowOptions'],
+  ['Options of fleet.tries', '', 'TriesOptions'],
+  ['Options of fleet.type', '', 'TypeSummaryOptions'],
+  ['Options of status and elect', '', 'CallOptions'],
   ['Task filter', '', 'TaskFilter', 'TaskChoice', 'PageFilter'],
   ['Failure filter', 'The fields of a task filter that select tasks, except `status`, and:', 'FailureFilter'],
   ['Type filter', '', 'TypeFilter'],
@@ -155,6 +220,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ],
   ['Options of cancelMany, retryMany and deleteMany', '', 'BulkOptions'],
   ['A proposal', '', 'ProposalInput', 'PeopleInput'],
+  ['A ballot', 'Either `person` or `voter`, which is the name of who votes, and:', 'Ballot'],
   ['Proposal result', '', 'ProposalResult'],
   [
     'Proposal filter',
@@ -175,13 +241,10 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'RemoteActorOptions',
     'RemoteOptions',
   ],
+  ['Options of remoteChat', '`url` and `token` as above, and:', 'RemoteChatOptions'],
   ['Remote actor', '', 'RemoteActor'],
   ['Remote snapshot', '', 'RemoteSnapshot'],
-  [
-    'Remote task',
-    "`send(message, options)` resolves with `{ id, number }` when the message is stored. `output(options)` gives the pieces of the task's output, except its log.",
-    'RemoteTask',
-  ],
+  ['Remote task', '', 'RemoteTask'],
   ['Options of a remote send or request', '', 'RemoteSendOptions'],
   ['Options of a remote output', '', 'RemoteOutputOptions'],
   ['Options of startPrivateServer', '', 'PrivateServerOptions'],
@@ -189,11 +252,16 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of verifyLedger', 'The options of `connectFleet` except `settings`, and:', 'VerifyOptions'],
 ];
 
-type Declaration = ts.InterfaceDeclaration | ts.ClassDeclaration | ts.FunctionDeclaration;
+type Declaration =
+  | ts.InterfaceDeclaration
+  | ts.ClassDeclaration
+  | ts.FunctionDeclaration
+  | ts.TypeAliasDeclaration;
 
 /** Returns Markdown. Throws if a doc comment or an example is missing. */
 export function sdkReference(): string {
-  const declarations = new Map(sources.flatMap(declarationsIn));
+  // Where two files declare one name, the first in the list counts.
+  const declarations = new Map(sources.toReversed().flatMap(declarationsIn));
   const examples = examplesIn(readFileSync(join(root, examplesFile), 'utf8'));
   const missing: string[] = [];
   const named = (name: string): Declaration => {
@@ -227,10 +295,10 @@ export function sdkReference(): string {
     });
     return `### ${heading}\n\n${parts.join('\n\n')}`;
   });
-  const servers = serverFunctions.map((name) => `#### ${name}\n\n${wordsOf(named(name), name)}`);
+  const described = (name: string): string => `#### ${name}\n\n${wordsOf(named(name), name)}`;
   const machines = [
     'From `conclave/machines`; [Statecharts](../guides/statecharts.md) has examples. `instance` is what `fleet.named` returns for a machine.',
-    ...machineFunctions.map((name) => `#### ${name}\n\n${wordsOf(named(name), name)}`),
+    ...machineFunctions.map(described),
     ...[
       ...new Map(['MachineInstance', 'InstanceHandle'].flatMap((each) => membersOf(named(each), isMethod))),
     ].map(([name, node]) => `#### instance.${name}\n\n${wordsOf(node, name)}`),
@@ -240,7 +308,9 @@ export function sdkReference(): string {
       ([method, node]) => `#### ${as}.${method}\n\n${wordsOf(node, method)}`,
     );
   const objects = given.map(([heading, about, ...names]) => {
-    const fields = names.flatMap((name) => membersOf(named(name), isField));
+    const fields = names
+      .flatMap((name) => membersOf(named(name), (member) => isField(member) || isMethod(member)))
+      .filter(([name], index, all) => all.findIndex(([other]) => other === name) === index);
     return `### ${heading}\n\n${about}\n\n${table(fields, names[0] ?? '')}`;
   });
   if (missing.length > 0) throw new Error(missing.join('\n'));
@@ -251,13 +321,18 @@ export function sdkReference(): string {
     ...methodsOf('AcceptedRequest', 'request'),
     '### Plain actors',
     'See [the guide](../guides/actors.md) and [the options](#options-of-defineactor). `actor` is what `fleet.actor` returns. It also has `current` and `output` of a named handle.',
-    `#### defineActor\n\n${wordsOf(named('defineActor'), 'defineActor')}`,
+    described('defineActor'),
     ...methodsOf('ActorHandle', 'actor'),
     '### Statecharts',
     ...machines,
-    ...methodsOf('MachineInstanceSnapshot', 'snapshot'),
+    '### The AI SDK',
+    'From `conclave/ai`, which also exports `permits`: the handler that the option [`limits`](#options-of-durable) needs.',
+    ...aiFunctions.map(described),
+    '### In a web page',
+    'From `conclave/browser`. Its calls throw a `RemoteError`, which has `code` and `isRetryable`.',
+    ...browserFunctions.map(described),
     '### Servers and ledger tools',
-    ...servers,
+    ...serverFunctions.map(described),
     ...objects,
   ].join('\n\n');
 }
@@ -277,16 +352,18 @@ function declarationsIn(path: string): [string, Declaration][] {
   );
   return file.statements.flatMap((node) => {
     const isOne =
-      ts.isInterfaceDeclaration(node) || ts.isClassDeclaration(node) || ts.isFunctionDeclaration(node);
+      ts.isInterfaceDeclaration(node) ||
+      ts.isClassDeclaration(node) ||
+      ts.isFunctionDeclaration(node) ||
+      ts.isTypeAliasDeclaration(node);
     return isOne && node.name !== undefined ? [[node.name.text, node]] : [];
   });
 }
 
 /** Public members, once each. For overloads it takes the first one with a doc comment. */
 function membersOf(node: Declaration, isWanted: (member: ts.Node) => boolean): [string, ts.Node][] {
-  if (ts.isFunctionDeclaration(node)) return [];
   const members = new Map<string, ts.Node>();
-  for (const member of node.members) {
+  for (const member of declaredIn(node)) {
     const { name } = member;
     if (name === undefined || !ts.isIdentifier(name) || !isWanted(member)) continue;
     // A getter and its setter are one field, and either may have the doc comment.
@@ -294,6 +371,14 @@ function membersOf(node: Declaration, isWanted: (member: ts.Node) => boolean): [
     if (known === undefined || docOf(known) === '') members.set(name.text, member);
   }
   return [...members];
+}
+
+/** Of an alias such as `Base & { … }`, these are the members between the braces. */
+function declaredIn(node: Declaration): readonly (ts.TypeElement | ts.ClassElement)[] {
+  if (ts.isFunctionDeclaration(node)) return [];
+  if (!ts.isTypeAliasDeclaration(node)) return node.members;
+  const parts = ts.isIntersectionTypeNode(node.type) ? node.type.types : [node.type];
+  return parts.filter(ts.isTypeLiteralNode).flatMap(({ members }) => [...members]);
 }
 
 function parametersOf(node: ts.Node): string {

@@ -39,6 +39,7 @@ export interface ProposalInput extends PeopleInput {
 interface Ballot {
   /** The proposal's id. */
   readonly proposal: string;
+  /** `approve`, `reject` or `abstain`. */
   readonly decision: Decision;
   /** Kept with the ballot: 1,024 characters at most. */
   readonly reason?: string | undefined;

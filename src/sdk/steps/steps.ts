@@ -14,7 +14,7 @@ export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
   readonly save: (name: string, value: unknown) => Promise<void>;
   /**
-   * `step(name, fn, options)` calls `fn({ key })`, saves its result, and returns it as stored. Later attempts get the result without
+   * `step(name, fn, options)` calls `fn({ key, signal, attempt })`, saves its result, and returns it as stored. Later attempts get the result without
    * calling `fn`. A failure is saved if the handler goes on from it.
    */
   readonly step: <Result>(
@@ -133,7 +133,7 @@ export interface StepOptions extends CancellableOptions {
   readonly retryAfter?: ((error: unknown) => number | false | undefined) | undefined;
   /** Time limit of each try. Then its signal is aborted, and it fails with `TIMEOUT`. Default none. */
   readonly timeoutMs?: number | undefined;
-  /** Error classes that `instanceof` must recognise on replay. Built-in classes need no listing. Default none. */
+  /** Classes that a stored error gets at once in a replay. Any other comes back at the first `instanceof` with it. Default none. */
   readonly errors?: readonly ErrorClass[] | undefined;
   /** A Standard Schema that parses the stored result, also on replay. A mismatch fails the try with `INVALID`. Default none. */
   readonly schema?: StandardSchema | undefined;
@@ -160,6 +160,7 @@ export interface NamedRecipient<Input = unknown, Sent = unknown, Answers = unkno
         readonly messages?: StandardSchema<Sent, unknown> | null;
         readonly answers?: Answers;
       };
+  /** The task's name. */
   readonly name: string;
   /** The payload of a task to start if no task has the name. Default: `send` throws `NOT_FOUND` instead. */
   readonly orStart?: NoInfer<Input> | undefined;

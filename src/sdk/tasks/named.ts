@@ -31,6 +31,7 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
 > {
   /** Type of the task. */
   readonly type: string;
+  /** The name that each call looks up. */
   readonly name: string;
   /** Like `send` of a task's handle. Also throws `NOT_FOUND` if no task holds the name and there is no `orStart`. */
   send(message: Message, options?: NamedSendOptions<Input>): Promise<Receipt>;
