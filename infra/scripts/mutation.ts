@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { runAsGroup } from '../../test/support/process-group.ts';
 
 export const root = join(import.meta.dirname, '..', '..');
 
@@ -95,20 +96,19 @@ export class Copy {
     const flags = ['run', '--maxWorkers', '2', '--reporter', 'json', '--outputFile', report];
     if (isFirstFailureEnough) flags.push('--bail', '1');
     if (names.length > 0) flags.push('--testNamePattern', names.map(patternOf).join('|'));
-    const { exitCode, timedOut } = await execa(vitest, [...flags, ...files], {
+    // After the first failure or the timeout, tests are cut short and do not stop their servers.
+    const { exitCode, hasTimedOut } = await runAsGroup([vitest, ...flags, ...files], {
       cwd: this.#folder,
       // Some mutants show only in a case that the small samples leave out.
-      env: { SAMPLES: 'large' },
-      reject: false,
-      stdin: 'ignore',
+      env: { ...process.env, SAMPLES: 'large' },
       timeout: withinMs,
     });
     const results = existsSync(report) ? resultsIn(report) : { failed: [], passed: [] };
     return {
       ...results,
       isGreen: exitCode === 0,
-      hasTimedOut: timedOut,
-      trouble: timedOut ? `timed out after ${withinMs / 1_000} s` : troubleOf(exitCode, results.failed),
+      hasTimedOut,
+      trouble: hasTimedOut ? `timed out after ${withinMs / 1_000} s` : troubleOf(exitCode, results.failed),
     };
   }
 
@@ -129,7 +129,7 @@ export class Copy {
   }
 }
 
-function troubleOf(exitCode: number | undefined, failed: readonly string[]): string | null {
+function troubleOf(exitCode: number | null, failed: readonly string[]): string | null {
   return exitCode === 0 || failed.length > 0 ? null : 'a test file that cannot run';
 }
 
