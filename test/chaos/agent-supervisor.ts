@@ -29,7 +29,7 @@ export interface SupervisorOptions {
 }
 
 const SLOTS = 50;
-const handles = ['echo', 'flaky', 'slow', 'workflow', 'tally'];
+const handles = ['echo', 'flaky', 'slow', 'workflow', 'tally', 'account'];
 const RESTART_MS = 500;
 const proxyProgram = fileURLToPath(new URL('../../dist/test/chaos/proxy-process.js', import.meta.url));
 

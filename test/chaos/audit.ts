@@ -196,8 +196,12 @@ export class Audit {
         const { id, payload } = event.task;
         const mark = markIn(payload);
         // The tasks of a schedule share one mark. The history checker finds a tick that has two.
-        // Children have the mark of their parent.
-        if (event.task.tick === undefined && event.task.parent === undefined) {
+        // Children have the mark of their parent, and the bank's accounts have none.
+        if (
+          event.task.tick === undefined &&
+          event.task.parent === undefined &&
+          event.task.type !== 'account'
+        ) {
           if (this.#marks.has(mark)) this.#twice.note(`entry ${sequence}: mark ${mark}, again as task ${id}`);
           this.#marks.set(mark);
         }
@@ -237,7 +241,7 @@ export class Audit {
   /** Checks that a result belongs to its task. A task that is unknown is reported by another finding. */
   #compareMark(id: string, result: unknown): void {
     const mark = this.#tasks.get(id)?.mark;
-    if (mark !== undefined && markIn(result) !== mark)
+    if (mark !== undefined && !Object.is(markIn(result), mark))
       this.#swapped.note(`task ${id}, mark ${mark}: ${JSON.stringify(result)}`);
   }
 
@@ -278,6 +282,7 @@ export class Audit {
   }
 }
 
+/** NaN if it has none. */
 function markIn(payload: unknown): number {
   if (isLargeValue(payload)) return Number(/"mark":(\d+)/.exec(payload.preview)?.[1]);
   return Number((fromJsonText(payload) as { readonly mark?: unknown } | null)?.mark);

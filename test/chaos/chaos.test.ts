@@ -36,6 +36,8 @@ test(
     if (report.loopbackBecause !== null)
       process.stdout.write(`SKIPPED: cuts between servers and full disks: ${report.loopbackBecause}\n`);
     expect(problemsOf(report)).toEqual([]);
+    for (const figure of ['confirmed', 'askedAgain', 'lost', 'doubled'] as const)
+      expect(report.bank[figure], figure).toBeGreaterThan(0);
     if (seed === SHORT_SEED)
       expect(Object.keys(report.faults)).toEqual(
         expect.arrayContaining(faultKinds(report.loopbackBecause === null)),

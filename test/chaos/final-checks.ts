@@ -7,6 +7,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { compareHashes, compareReplicas, compareWithRead } from './comparison.ts';
 import type { AgentSupervisor } from './agent-supervisor.ts';
 import type { Audit } from './audit.ts';
+import type { Bank } from './bank.ts';
 import { Finding, type Check } from './finding.ts';
 import type { Load } from './load.ts';
 import { persistently } from './persistently.ts';
@@ -18,6 +19,7 @@ export interface FinalChecksOptions {
   readonly fleet: Fleet;
   readonly supervisor: AgentSupervisor;
   readonly load: Load;
+  readonly bank: Bank;
   readonly recorder: Recorder;
   readonly audit: Audit;
   readonly say: (line: string) => void;
@@ -36,7 +38,7 @@ const POLL_MS = 100;
 
 /** Ends the agents. */
 export async function settle(options: FinalChecksOptions): Promise<FinalChecks> {
-  const { load, recorder, audit, supervisor, fleet, servers, say } = options;
+  const { load, bank, recorder, audit, supervisor, fleet, servers, say } = options;
   const unrest = new Finding('final steps that failed or timed out');
   let latestError = '';
   const noteError = (error: unknown): void => {
@@ -62,6 +64,11 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
   };
   const leaderAfterMs = await step('a request is acknowledged', () => load.untilAcknowledged(), answered);
   const answeredMs = await step('every request is answered', () => load.stop(), answered);
+  const closedMs = await step(
+    'the bank is closed',
+    () => bank.close(),
+    () => bank.figures.sent,
+  );
   const endedMs = await step(
     'nothing is open any more',
     () => untilNothingIsOpen(fleet),
@@ -82,7 +89,7 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
     const options = { servers, fleet: fleet.name, log: silentLog };
     ({ problems } = await persistently(() => verifyLedger(options), noteError));
   });
-  const rest = [answeredMs, endedMs, sameMs];
+  const rest = [answeredMs, closedMs, endedMs, sameMs];
   return {
     leaderAfterMs,
     restAfterMs: rest.includes(null) ? null : rest.reduce<number>((sum, ms) => sum + (ms ?? 0), 0),

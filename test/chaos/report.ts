@@ -1,5 +1,6 @@
 /** The results of a run, and their formatting. */
 import type { AuditFigures } from './audit.ts';
+import type { BankFigures } from './bank.ts';
 import type { Check } from './finding.ts';
 import type { LoadFigures } from './load.ts';
 import type { FailOver } from './recorder.ts';
@@ -13,6 +14,7 @@ export interface Report {
   readonly agents: number;
   readonly natsVersion: string;
   readonly load: LoadFigures;
+  readonly bank: BankFigures;
   readonly audit: AuditFigures;
   readonly faults: Readonly<Record<string, number>>;
   readonly failOvers: readonly FailOver[];
@@ -47,7 +49,7 @@ export const isMostlyAtWork = ({ load }: Pick<Report, 'load'>): boolean =>
 
 /** Markdown that is also readable in a terminal. */
 export function textOf(report: Report): string {
-  const { load, audit, faults, agentEnds, recoveries } = report;
+  const { load, bank, audit, faults, agentEnds, recoveries } = report;
   const { tasks, outcomes, decisions } = load.calls;
   const network =
     report.loopbackBecause === null
@@ -70,6 +72,12 @@ ${table(
     ['outcomes told', outcomes.answered],
     ['attempts that handlers began', audit.started],
     ['requests that instances answered', audit.answered],
+    ['transfers between actors, confirmed', bank.confirmed],
+    ['transfers rejected', bank.rejected],
+    ['transfers repeated with their idempotency key', bank.askedAgain],
+    ['messages with answers that were lost', `${bank.lost} of ${bank.sent}`],
+    ['messages with answers that arrived twice', bank.doubled],
+    ["the bank's sum, before and after", `${bank.openingSum}, ${bank.closingSum}`],
     ['workflows completed', audit.workflows],
     ['workflows with large values completed', audit.archives],
     ['tasks that moved to the value stream', audit.movedOut],

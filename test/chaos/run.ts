@@ -17,6 +17,7 @@ import { freePort } from '../support/free-port.ts';
 import { Evidence } from './evidence.ts';
 import { settle } from './final-checks.ts';
 import { Audit } from './audit.ts';
+import { startBank } from './bank.ts';
 import { AgentSupervisor } from './agent-supervisor.ts';
 import { prepareLoopback, prepareNamespaces, type Place } from './network.ts';
 import { setLimitsAndSchedule, startLoad } from './load.ts';
@@ -130,6 +131,12 @@ async function run({
     noteError,
   );
   await persistently(() => setLimitsAndSchedule(fleet, tasksPerSecond), noteError);
+  const bank = await startBank({
+    fleet: FLEET,
+    servers: targets,
+    random: random.fork('bank'),
+    onRefusal: noteError,
+  });
   const load = startLoad({
     fleet,
     random: random.fork('load'),
@@ -170,7 +177,16 @@ async function run({
   );
   supervisor.heal();
   say('everything is healed');
-  const finalChecks = await settle({ servers: servers.urls, fleet, supervisor, load, recorder, audit, say });
+  const finalChecks = await settle({
+    servers: servers.urls,
+    fleet,
+    supervisor,
+    load,
+    bank,
+    recorder,
+    audit,
+    say,
+  });
   const { version } = await findNatsServer({ binary });
   const agentEnds = Object.fromEntries(supervisor.ends);
   const found: Report = {
@@ -181,6 +197,7 @@ async function run({
     agents: AGENTS,
     natsVersion: version,
     load: load.figures,
+    bank: bank.figures,
     audit: audit.figures,
     faults: Object.fromEntries(faults),
     failOvers: recorder.failOvers,
@@ -189,6 +206,7 @@ async function run({
     ...finalChecks,
     checks: [
       ...audit.report(),
+      ...bank.checks(),
       ...recorder.checks(),
       ...finalChecks.checks,
       ...judge(load.figures, agentEnds),

@@ -16,6 +16,7 @@ import { FleetNode } from '../../src/runtime/node.ts';
 import { defineTask } from '../../src/sdk/tasks/task-type.ts';
 import { withSteps } from '../../src/sdk/steps/with-steps.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
+import { account } from './bank-account.ts';
 import { tally } from './tally-machine.ts';
 
 const config = JSON.parse(process.argv[2]);
@@ -157,8 +158,9 @@ const handlers = withSteps({
     if (attempt <= payload.failures) throw new Error(`attempt ${attempt} fails`);
     return payload.value ?? attempt;
   },
-  // Runs until the test creates a file with this agent's id in the folder `payload.gate`, also if it is told to stop.
   tally: tally.handle().handler,
+  account: account.handle().handler,
+  // Runs until the test creates a file with this agent's id in the folder `payload.gate`, also if it is told to stop.
   gated: async (task, { signal }) => {
     signal.addEventListener('abort', () => tell({ kind: 'aborted', task: task.id, attempt: task.attempt }));
     while (!existsSync(`${task.payload.gate}/${id}`)) await new Promise((resolve) => setTimeout(resolve, 10));
