@@ -1,5 +1,5 @@
 /**
- * The rows of `make bench` for workflows and statecharts. Each is measured in a process of its own, because Restate may run only
+ * The rows of `make bench` for workflows, actors and statecharts. Each is measured in a process of its own, because Restate may run only
  * in a network namespace, and all contestants of a row must share one.
  */
 import { startPrivateServer, type PrivateServer } from 'conclave';
@@ -17,6 +17,7 @@ import type { Release } from './contestants/release.ts';
 import { startRestate, type RestateOptions } from './contestants/restate.ts';
 import { startDelayingProxy, type DelayingProxy } from './delaying-proxy.ts';
 import { isolatingPrefix } from './isolation.ts';
+import { actorCallsOf, lateCallOf } from './measures/actor-calls.ts';
 import { chatOf } from './measures/chat.ts';
 import { conversationOf } from './measures/conversation.ts';
 import type { DurablePace, DurableSides } from './measures/durable-turns.ts';
@@ -42,6 +43,8 @@ export interface DurableRequest extends DurablePace {
   readonly suspended: number;
   /** The late turn of a conversation. */
   readonly turns: number;
+  /** The late call to one actor. */
+  readonly lateCall: number;
 }
 
 export interface DurableResults {
@@ -139,6 +142,10 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     const releases = [request.release, request.workflowRelease];
     await run.withSides({ releases, restate: {} }, (sides) => workflowsOf({ ...sides, dbos }, request));
     await dbos?.close();
+  },
+  actors: async (run, request) => {
+    await run.withSides({ restate: {} }, (sides) => actorCallsOf(sides, request));
+    await run.withSides({ agents: 1 }, ({ ours }) => lateCallOf(ours, request));
   },
   statecharts: (run, request) =>
     run.withSides(besideBoth(request), (sides) => eventsOf(sides, 'small', request)),

@@ -19,6 +19,7 @@ export const rows = [
   'placement',
   'idle',
   'workflows',
+  'actors',
   'statecharts',
   'large-statecharts',
   'many-statecharts',

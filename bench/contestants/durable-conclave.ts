@@ -1,6 +1,6 @@
-/** Conclave with workflows and statecharts, in its default settings. */
+/** Conclave with workflows, statecharts and actors, in its default settings. */
 import { startConclave, type Conclave, type ConclaveOptions } from './conclave.ts';
-import { durableTypesOf } from './durable-types.ts';
+import { counterActorOf, durableTypesOf } from './durable-types.ts';
 import { checkResult, EventCounts, type Actors, type ActorSize, type DurableContestant } from './durable.ts';
 
 export type DurableConclave = Conclave &
@@ -14,20 +14,27 @@ export async function startDurableConclave(options: ConclaveOptions): Promise<Du
   const actorsOf = (size: ActorSize): Actors => {
     const counts = new EventCounts();
     const instanceOf = (number: number) => fleet.named(counters[size], `counter-${number}`);
-    const request = async (number: number): Promise<void> => {
-      const count = counts.add(number);
-      const { context } = await instanceOf(number).request({ type: 'add' }, { orStart: {} });
-      if (context.count !== count) throw new Error(`actor ${number} answered ${context.count}, not ${count}`);
-    };
+    const request = (number: number) =>
+      counts.add(
+        number,
+        async () => (await instanceOf(number).request({ type: 'add' }, { orStart: {} })).context.count,
+      );
     return {
       request,
       check: () => counts.check(size, async (number) => (await instanceOf(number).snapshot()).context),
     };
   };
+  const counter = counterActorOf();
+  const calls = new EventCounts();
+  const actorOf = (number: number) => fleet.actor(counter, `counter-${number}`);
+  const methods: Actors = {
+    request: (number) => calls.add(number, () => actorOf(number).call('add')),
+    check: () => calls.check('small', (number) => actorOf(number).state()),
+  };
   return {
     ...conclave,
     types,
     workflow: async () => checkResult(await (await fleet.submit(steps)).result()),
-    actors: { small: actorsOf('small'), large: actorsOf('large') },
+    actors: { small: actorsOf('small'), large: actorsOf('large'), methods },
   };
 }

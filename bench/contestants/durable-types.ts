@@ -1,4 +1,4 @@
-/** The workflows and statecharts that the benchmark's agents run. */
+/** The workflows, statecharts and actors that the benchmark's agents run. */
 import { moduleOf } from '../library.ts';
 import type { ChatPayload } from './chat.ts';
 import { ANSWER_BYTES, CONTEXT_BYTES, randomText, STEPS, type ActorSize } from './durable.ts';
@@ -9,6 +9,14 @@ interface Question {
   readonly type: string;
   /** Of the answer. */
   readonly bytes?: number;
+}
+
+/** Only for the working tree: the earlier releases have no `defineActor`. */
+export function counterActorOf() {
+  return moduleOf('conclave', undefined).defineActor('counter', {
+    state: () => ({ text: randomText(CONTEXT_BYTES.small), count: 0 }),
+    methods: { add: ({ state }) => (state.count += 1) },
+  });
 }
 
 /** A definition works only with the build that made it. `library`: the main module of an earlier release. */
@@ -75,6 +83,7 @@ export function durableTypesOf(library?: string) {
     counters.small.handle(),
     counters.large.handle(),
     reminder.handle(),
+    ...(library === undefined ? [counterActorOf().handle()] : []),
   ];
   return { steps, sleeper, conversation, counters, reminder, handlers };
 }

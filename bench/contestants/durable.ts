@@ -8,9 +8,11 @@ export const INSTANCES = 1_000;
 /** The state of each kind of actor, apart from its counter. */
 export const CONTEXT_BYTES = { small: 200, large: 20_000 } as const;
 export type ActorSize = keyof typeof CONTEXT_BYTES;
+/** In Conclave, a statechart of either size, or a small actor with methods. */
+export type ActorKind = ActorSize | 'methods';
 export const ANSWER_BYTES = 5_000;
 
-/** Actors of one kind, by number. None gets an event while it has another under way. */
+/** Actors of one kind, by number. No statechart gets an event while it has another under way. */
 export interface Actors {
   /** Sends an event, and resolves with its reply, which comes when the new state is stored. Throws if the reply has a wrong count. */
   readonly request: (instance: number) => Promise<void>;
@@ -21,12 +23,18 @@ export interface Actors {
 /** Counts each actor's events, to compare with what the actor says. */
 export class EventCounts {
   readonly #counts = new Map<number, number>();
+  /** By actor: the counts that no reply has had yet. */
+  readonly #due = new Map<number, Set<unknown>>();
 
-  /** Returns the count with this event. */
-  add(instance: number): number {
+  /** `send` resolves with the count in its reply. Restate takes concurrent calls in any order, so each count must only come once. */
+  async add(instance: number, send: () => Promise<unknown>): Promise<void> {
     const count = (this.#counts.get(instance) ?? 0) + 1;
     this.#counts.set(instance, count);
-    return count;
+    const due = this.#due.get(instance) ?? new Set();
+    this.#due.set(instance, due.add(count));
+    const answer = await send();
+    if (!due.delete(answer))
+      throw new Error(`actor ${instance} answered ${JSON.stringify(answer)} to event ${count}`);
   }
 
   async check(size: ActorSize, read: (instance: number) => Promise<ActorState>): Promise<void> {
@@ -55,7 +63,7 @@ export interface DurableContestant {
   /** Runs one workflow of `STEPS` steps that do nothing. Resolves with its result. */
   workflow(): Promise<void>;
   /** Null: it has no actors. */
-  readonly actors: Readonly<Record<ActorSize, Actors>> | null;
+  readonly actors: Readonly<Record<ActorKind, Actors>> | null;
   close(): Promise<void>;
 }
 

@@ -67,10 +67,11 @@ export async function startRestate({ nodes = 1, proxy }: RestateOptions = {}): P
   const session = connect(`http://127.0.0.1:${await portTo(server.port)}`);
   // A new cluster takes its nodes for alive only after some seconds, and then moves the partition. No request should meet that.
   if (nodes > 1) await delay(CLUSTER_SETTLES_MS);
+  const small = actorsOf(session, 'small');
   return {
     name: `Restate ${server.version}${nodes === 1 ? '' : ` on ${nodes} nodes`}`,
     workflow: async () => checkResult(await post(session, '/steps/run')),
-    actors: { small: actorsOf(session, 'small'), large: actorsOf(session, 'large') },
+    actors: { small, methods: small, large: actorsOf(session, 'large') },
     close: async () => {
       session.destroy();
       await endProcess(services);
@@ -81,12 +82,7 @@ export async function startRestate({ nodes = 1, proxy }: RestateOptions = {}): P
 
 function actorsOf(session: ClientHttp2Session, size: ActorSize): Actors {
   const counts = new EventCounts();
-  const request = async (instance: number): Promise<void> => {
-    const count = counts.add(instance);
-    const answer = await post(session, `/${size}/${instance}/add`);
-    if (answer !== count)
-      throw new Error(`actor ${instance} answered ${JSON.stringify(answer)}, not ${count}`);
-  };
+  const request = (instance: number) => counts.add(instance, () => post(session, `/${size}/${instance}/add`));
   const read = (instance: number) => post(session, `/${size}/${instance}/read`) as Promise<ActorState>;
   return { request, check: () => counts.check(size, read) };
 }

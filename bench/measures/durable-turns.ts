@@ -1,6 +1,6 @@
 /** Measures systems that run workflows and actors in turns, and makes a row for each rival. */
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
-import { callsWithin, type Actors, type ActorSize, type DurableContestant } from '../contestants/durable.ts';
+import { callsWithin, type Actors, type ActorKind, type DurableContestant } from '../contestants/durable.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding, type Target } from './finding.ts';
 import type { LatencyOptions } from './latency.ts';
@@ -39,9 +39,9 @@ export function allOf({ ours, releases, restate }: DurableSides): DurableContest
   return [ours, ...releases, restate].filter((side) => side !== null);
 }
 
-export function actorsOf({ name, actors }: DurableContestant, size: ActorSize = 'small'): Actors {
+export function actorsOf({ name, actors }: DurableContestant, kind: ActorKind = 'small'): Actors {
   if (actors === null) throw new Error(`${name} has no actors`);
-  return actors[size];
+  return actors[kind];
 }
 
 export async function rateOf(

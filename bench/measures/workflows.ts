@@ -5,6 +5,7 @@ import {
   INSTANCES,
   STEPS,
   UNDER_WAY,
+  type ActorKind,
   type ActorSize,
   type DurableContestant,
 } from '../contestants/durable.ts';
@@ -49,11 +50,12 @@ export function loneWorkflow({ tasksInTurn }: DurablePace): DurableLoad {
   };
 }
 
-export function loneRequest({ tasksInTurn }: DurablePace): DurableLoad {
+export function loneRequest({ tasksInTurn }: DurablePace, kind: ActorKind = 'small'): DurableLoad {
   return {
     measure: 'one event alone, as a request, median',
     unit: 'ms',
-    turn: (side) => medianOf((i) => actorsOf(side).request(i % BUSY_INSTANCES), Math.ceil(tasksInTurn / 2)),
+    turn: (side) =>
+      medianOf((i) => actorsOf(side, kind).request(i % BUSY_INSTANCES), Math.ceil(tasksInTurn / 2)),
   };
 }
 
