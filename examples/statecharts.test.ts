@@ -33,7 +33,7 @@ const orderMachine = setup({
   },
   output: ({ context }) => context.parcel,
 });
-const order = defineMachine('order', orderMachine, {
+const order = defineMachine('shop.order', orderMachine, {
   events: z.object({ type: z.literal('paid') }),
   actors: { ship: { maxRetries: 5, runTimeoutMs: 30_000 } },
 });
@@ -130,12 +130,12 @@ test('a new version renames a state', async () => {
     states: { open: {} },
   });
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
-  const ada = await joinFleet({ id: 'ada', tasks: [defineMachine('order', earlier).handle()] });
+  const ada = await joinFleet({ id: 'ada', tasks: [defineMachine('shop.order', earlier).handle()] });
   const fleet = await connectFleet();
-  await fleet.submit({ type: 'order', name: 'order-17' });
+  await fleet.submit({ type: 'shop.order', name: 'order-17' });
   await fleet.named(order, 'order-17').snapshot();
 
-  const order2 = defineMachine('order', orderMachine, {
+  const order2 = defineMachine('shop.order', orderMachine, {
     version: 2,
     migrate: ({ value, context }) => ({
       value: value === 'open' ? 'unpaid' : value,

@@ -9,6 +9,7 @@ export default defineConfig([
   {
     input: [
       ...programsIn('examples'),
+      ...programsIn('examples/guides'),
       'examples/chat/agent.ts',
       'examples/chat/server.ts',
       'examples/threat-hunt/main.ts',

@@ -10,7 +10,8 @@ const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding
   .map((name) => withoutIndent(textOf(`examples/${name}`)));
 /** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages, as test/e2e/order-page.test.ts runs the browser's guide. */
 const toCopy = documents.filter(
-  (path) => !/^(README|docs\/(start\/|reference\/|guides\/browser))/.test(path) || path.endsWith('/sdk.md'),
+  (path) =>
+    !/^(README|docs\/(start\/|reference\/|guides\/browser))/.test(path) || /\/(sdk|machines)\.md$/.test(path),
 );
 const program = programOf(false);
 
