@@ -74,6 +74,7 @@ export class CallBatch {
       states: [],
       read: this.#read,
       moves: this.#moves,
+      ...(this.#moves[0]?.kind === 'start' && { isActor: true as const }),
       ...(this.#answers.length > 0 && { answers: this.#answers }),
     };
     [this.#read, this.#answers, this.#moves, this.#bytes] = [[], [], [], 0];

@@ -260,3 +260,43 @@ describe('a cycle of requests', () => {
     expect(await (await fleet.submit({ type: 'flow', name: 'flow' })).result()).toEqual([7, null]);
   });
 });
+
+describe('no retention drops a failed actor', () => {
+  const spoil = ({ step }) => step('pay', () => 1).then(Symbol);
+  const fill = ({ state }, salt) => void (state.text = textOf(250_000, salt));
+
+  test.each([
+    ['the number of failed runs', { settings: { failedRunsMax: 1 } }],
+    ['its own keepMs', { definition: { defaults: { keepMs: SECOND } } }],
+  ])('for %s', async (_, options) => {
+    const { one, fleet, counter, pass, reasons } = await actorFleet({ spoil }, options);
+    await outcomesOf([one.call('add', 7), one.call('spoil')]);
+    await outcomesOf(['a', 'b', 'c'].map((name) => fleet.actor(counter, name).call('spoil')));
+    await pass(MINUTE);
+    expect(await outcomesOf([one.call('add')])).toEqual(['CONFLICT']);
+    expect(await reasons()).toContain('4 actors have failed');
+    await fleet.retry((await one.current()).id, { skip: true });
+    expect(await one.call('add')).toBe(8);
+  });
+
+  test('for room in the value stream', async () => {
+    const { one, fleet, pass } = await actorFleet({ spoil, fill });
+    await outcomesOf([one.call('add', 7), one.call('fill', 'state'), one.call('spoil')]);
+    await pass(10 * SECOND);
+    const submits = [];
+    for (let i = 0; i < 8; i += 1)
+      submits.push(...(await outcomesOf([fleet.submit({ type: 'nobody', payload: textOf(240_000, i) })])));
+    expect(submits).toContain('LIMIT_REACHED');
+    expect((await one.state()).count).toBe(7);
+  });
+
+  test('but a cancellation ends it, and the fleet is healthy again', async () => {
+    const { one, pass, reasons } = await actorFleet({ spoil });
+    await outcomesOf([one.call('add', 7), one.call('spoil')]);
+    await pass(10 * SECOND);
+    expect(await reasons()).toContain('an actor of type `counter` has failed');
+    expect(await (await one.current()).cancel()).toBe('cancelled');
+    await pass(10 * SECOND);
+    expect([await one.call('add'), await reasons()]).toEqual([1, '']);
+  });
+});

@@ -31,7 +31,16 @@ export function markSmallRun({ format }: Pick<FleetState, 'format'>, task: Task)
     task.isSmallRun = true;
 }
 
-export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedQueue {
+/** Such a task stays until it is retried, cancelled or deleted. */
+export function isFailedActor({ status, durable }: Task): boolean {
+  return status === 'failed' && durable?.isActor === true;
+}
+
+/** The field of `FleetState` that lists an ended task. */
+type EndedList = EndedQueue | 'failedActors';
+
+export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedList {
+  if (isFailedActor(task)) return 'failedActors';
   const isFailed = task.status === 'failed' && format >= formatFor.failedRetention;
   if (isFailed) return format >= formatFor.runRetention && hasProgressOrName(task) ? 'failedRuns' : 'failed';
   return format >= formatFor.runRetention && isRun(task) ? 'runs' : 'ended';
@@ -78,7 +87,8 @@ export function requeueEnded(state: FleetState): void {
     }
 }
 
-function count(state: FleetState, queue: EndedQueue, bytes: number): void {
+function count(state: FleetState, queue: EndedList, bytes: number): void {
+  if (queue === 'failedActors') return;
   state.bytes.ended += bytes;
   if (queue !== 'ended') state.bytes[queue] += bytes;
 }

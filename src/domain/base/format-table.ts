@@ -111,6 +111,7 @@ export const formatTable = [
       wideGroups: 'any text in the name of a group',
       answers: 'messages that are requests, and their answers',
       actorCalls: 'the call that a plain actor is in, whose records go when it ends',
+      failedActors: 'a failed actor, which no retention drops',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
       roomForParts: "room for the SDK's own records beside a task's saved values",
     },

@@ -246,6 +246,7 @@ function checkTotals(state: FleetState, check: InvariantCheck): void {
       state.failed.size +
       state.runs.size +
       state.failedRuns.size +
+      state.failedActors.size +
       tasksDropped +
       retriedByHand,
   );

@@ -22,6 +22,7 @@ import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
 import { answersFeature } from '../answers/answers-feature.ts';
 import { settleAnswered } from '../workflows/apply-requests.ts';
+import { failedActorsFeature } from '../retention/failed-actors.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -63,6 +64,7 @@ const features = Object.values({
   stops: stopsFeature,
   tags: tagsFeature,
   answers: answersFeature,
+  failedActors: failedActorsFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

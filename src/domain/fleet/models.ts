@@ -18,6 +18,7 @@ import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
 import { answersModel } from '../answers/answers-model.ts';
+import { failedActorsModel } from '../retention/failed-actors-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -36,6 +37,7 @@ const models = {
   stops: stopsModel,
   tags: tagsModel,
   answers: answersModel,
+  failedActors: failedActorsModel,
 };
 
 export type FeatureName = keyof typeof models;

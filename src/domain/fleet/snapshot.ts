@@ -233,7 +233,10 @@ function checkReferences(state: Records): void {
     if (!isOver) throw broken(`proposal ${id} is wrongly listed as decided`);
   }
   const { completed, failed, cancelled } = counts.tasks;
-  if (sumOf(endedQueues, (queue) => state[queue].size) !== completed + failed + cancelled)
+  if (
+    sumOf(endedQueues, (queue) => state[queue].size) + state.failedActors.size !==
+    completed + failed + cancelled
+  )
     throw broken(`the list of ended tasks is incomplete`);
 }
 

@@ -141,6 +141,11 @@ export const reasonTable = {
     page: 'failures',
     link: ({ subject }) => ({ filter: { status: 'failed', type: subject } }),
   },
+  failed_actors: {
+    ...byLeader,
+    page: 'tasks',
+    link: ({ subject }) => ({ filter: { status: 'failed', type: subject } }),
+  },
   fleet_full: { ...byLeader, page: null },
   snapshots_failing: { ...byLeader, page: null },
   overdue_schedules: { ...byLeader, page: 'schedules', link: onlySubject },

@@ -86,6 +86,7 @@ export interface TaskChanges {
   readonly accepted?: readonly number[];
   readonly call?: number;
   readonly endsCall?: true;
+  readonly isActor?: true;
   readonly note?: string;
   readonly states?: readonly string[];
   readonly moves?: readonly InstanceMove[];
@@ -185,6 +186,7 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if (changes.isActor === true) return requireFormat(context, formatFor.failedActors, 'an actor');
   if ((changes.call ?? changes.endsCall) !== undefined)
     return requireFormat(context, formatFor.actorCalls, 'a step in the method of an actor');
   if (sends.some(({ request }) => request !== undefined))

@@ -75,6 +75,7 @@ export function emitChanges(
       unlessEmpty(changes.accepted.filter((number) => requestsTo(context.state, id)?.has(number))),
     call: changes.call,
     endsCall: changes.endsCall,
+    isActor: changes.isActor,
     note: changes.note,
     states: changes.states,
     moves: keptMoves(context, task, changes),

@@ -9,7 +9,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { endedActorsOf, isLeftBehind } from './attached-tasks.ts';
 import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
-import { bytesIn, type EndedQueue } from '../base/ended-tasks.ts';
+import { bytesIn, type EndedQueue, isFailedActor } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
@@ -32,6 +32,7 @@ export function keptUntil({ spec, endedAt }: Task): number | null {
 
 /** Like `keptUntil`, and an actor that has outlived its instance follows it. */
 export function ownDropAt(state: FleetState, task: Task): number | null {
+  if (isFailedActor(task)) return null;
   return task.endedAt !== null && isLeftBehind(state, task) ? task.endedAt + JUST_ENDED_MS : keptUntil(task);
 }
 

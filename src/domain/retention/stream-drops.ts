@@ -73,7 +73,7 @@ export class StreamDrops {
       const stored = this.#state.tasks.head(id);
       if (stored instanceof CompressedTask && stored.shape.isWhole === true) continue;
       const task = this.#state.tasks.peek(id);
-      const bytes = task === undefined || task.endedAt === null ? 0 : streamBytesOf(task);
+      const bytes = task === undefined || !this.#mayDrop(id) ? 0 : streamBytesOf(task);
       if (bytes === 0) continue;
       const isFailed = task?.status === 'failed';
       this.#heaps[isFailed ? 'failed' : 'others'].set({ key: id, bytes, isFailed });
@@ -114,6 +114,11 @@ export class StreamDrops {
     return ids.length;
   }
 
+  #mayDrop(id: TaskId): boolean {
+    const { tasks, failedActors } = this.#state;
+    return (tasks.head(id)?.endedAt ?? null) !== null && !failedActors.has(id);
+  }
+
   #sizeOf(bytes: number): 'small' | 'large' {
     return bytes <= this.#smallBytes ? 'small' : 'large';
   }
@@ -125,7 +130,7 @@ export class StreamDrops {
   #changed(id: TaskId | null): void {
     if (id === null) return;
     this.#forget(id);
-    if ((this.#state.tasks.head(id)?.endedAt ?? null) !== null) this.#unmeasured.push(id);
+    if (this.#mayDrop(id)) this.#unmeasured.push(id);
   }
 
   #forget(id: TaskId): void {
@@ -141,7 +146,7 @@ export class StreamDrops {
     const found = new Map<TaskId, Holder>();
     for (const { holders, records } of values.values()) {
       const ids = [...holders] as TaskId[];
-      if (records.length === 0 || ids.some((id) => (tasks.head(id)?.endedAt ?? null) === null)) continue;
+      if (records.length === 0 || ids.some((id) => !this.#mayDrop(id))) continue;
       const share = sumOf(records, ({ length }) => length) / ids.length;
       for (const id of ids) {
         const { bytes = 0 } = found.get(id) ?? this.#indexed(id) ?? {};

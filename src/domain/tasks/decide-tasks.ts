@@ -27,6 +27,8 @@ import { latestOf } from '../workflows/chains.ts';
 import { cancelDescendants, hasOpenDescendants } from '../workflows/descendants.ts';
 import { keyedIn, planOf, submitOne } from './submit-task.ts';
 import { refusalOfUploads } from '../values/decide-values.ts';
+import { isFailedActor } from '../base/ended-tasks.ts';
+import { lacksItsName } from '../workflows/names.ts';
 
 export type { TaskRequest };
 
@@ -102,7 +104,7 @@ export interface CancelAnswer {
   readonly status: 'cancelled' | 'cancelling';
 }
 
-/** A failed task stays failed, but the descendants that it left running are cancelled. */
+/** A failed task stays failed, but the descendants that it left running are cancelled. A failed actor is cancelled itself, which frees its name. */
 export function decideCancel(
   context: DecisionContext,
   id: TaskId,
@@ -111,6 +113,9 @@ export function decideCancel(
   const { state, asked } = context;
   const task = latestOf(state, id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
+  // Only an open task can be cancelled. No attempt begins in between, since both events are of one decision.
+  if (isFailedActor(task) && !lacksItsName(state, task))
+    context.emit({ type: 'task.retried', id: task.spec.id, ...asked });
   if (!isEnded(task)) return accepted({ status: cancelOpen(context, task, asked, options) });
   if (task.status !== 'failed' || !hasOpenDescendants(state, task))
     return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);

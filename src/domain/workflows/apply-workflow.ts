@@ -95,6 +95,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (state.format >= formatFor.enteredTimes && !areSameStates(states, durable.states))
       durable.enteredAt = state.at;
     durable.states = states;
+    if (event.isActor === true) durable.isActor = true;
     if (event.endsCall === true) endCall(state, durable);
     if (event.call !== undefined) beginCall(durable, event.call);
     if (event.freesSlot === true) freeSlot(state, task);

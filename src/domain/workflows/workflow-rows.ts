@@ -82,6 +82,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   enteredAt: column.added(),
   hasFreedSlot: column.added(),
   call: column.added(),
+  isActor: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

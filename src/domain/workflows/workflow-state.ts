@@ -170,6 +170,8 @@ export interface WorkflowState extends Totals {
   hasFreedSlot?: true;
   /** Of a plain actor: the number of the unread message whose method has begun a step. Format 5. */
   call?: number;
+  /** It is an actor, and has stored a state. Format 5. */
+  isActor?: true;
 }
 
 const none: readonly never[] = [];

@@ -157,6 +157,8 @@ export interface WorkflowEvents {
     readonly call?: number;
     /** That call has ended, and its records go. Format 5. */
     readonly endsCall?: true;
+    /** Comes with the first state of an actor. Format 5. */
+    readonly isActor?: true;
   };
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;

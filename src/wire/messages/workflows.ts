@@ -185,6 +185,8 @@ export const ChangesSchema = Closed({
   call: Type.Optional(Count),
   /** That call has ended. Its children go, and all saved values but the state. Format 5. */
   endsCall: Type.Optional(Type.Literal(true)),
+  /** With the first state of an actor. From then on, no retention drops the task if it fails. Format 5. */
+  isActor: Type.Optional(Type.Literal(true)),
   /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
   successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload })),
   /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */

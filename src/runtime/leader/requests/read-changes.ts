@@ -132,6 +132,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       accepted: changes.accepted,
       call: changes.call,
       endsCall: changes.endsCall,
+      isActor: changes.isActor,
       keepsFailures: changes.keepsFailures,
       freesSlot: changes.freesSlot,
       tags: changes.tags && distinctTags(changes.tags),

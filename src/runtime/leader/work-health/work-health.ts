@@ -33,6 +33,7 @@ import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState } from '../../../domain/base/state.ts';
 import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 import type { LeaderOptions } from '../options.ts';
+import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -88,6 +89,7 @@ export class WorkHealth {
       hung_handlers: this.#hung.check(state, now),
       starved_tasks: this.#starved.check(now, at),
       failing_tasks: this.#failing.check(at),
+      failed_actors: failedActorsProblem(fleet, state),
       fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity()), now),
       snapshots_failing: failingSnapshots(fleet, state, roster),
       overdue_schedules: overdueSchedules(state, at),

@@ -170,6 +170,7 @@ function withoutValues(event: TaskEvent): object {
     accepted: _accepted,
     call: _call,
     endsCall: _endsCall,
+    isActor: _isActor,
     freesSlot: _freesSlot,
     ...fields
   } = event;

@@ -1,0 +1,19 @@
+/**
+ * The actors that have failed. Dropping one would free its name, and the next call would start from the initial state as if nothing had
+ * happened. So they are in no queue of ended tasks, and take room as open tasks do.
+ */
+import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { TaskId } from '../base/ids.ts';
+import { orderedSet } from '../base/state-parts.ts';
+
+export interface FailedActorsState {
+  /** In the order of their failures. */
+  readonly failedActors: Set<TaskId>;
+}
+
+export const failedActorsModel = defineModel<object, FailedActorsState>()({
+  format: formatFor.failedActors,
+  events: {},
+  state: { failedActors: orderedSet() },
+});
