@@ -50,15 +50,17 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
   // A retry with `skip` must drop no call for a fault of `state` or `migrate`. The leader knows which call has begun a step.
   attempt.blame({});
   if (attempt.reachableFormat < formatFor.actorCalls)
-    throw new ConclaveError(
-      'CONFLICT',
-      `actors need ledger format ${formatFor.actorCalls}: upgrade every electable agent, and raise any formatMax`,
-    );
+    await journalOf(context).requireFormat(formatFor.actorCalls, 'an actor');
   if (stored !== undefined && stored.version > code.version && !attempt.isLowered)
     throw new NeedsVersion(stored.version);
   const state = await upToDate(code, task.name ?? task.id, stored);
   const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt.changesBytesMax);
   return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
+}
+
+/** Creates the journal at the first call. */
+function journalOf(context: TaskContext): Journal {
+  return (context as TaskContext & { readonly [journalKey]: () => Journal })[journalKey]();
 }
 
 function movesTo({ version }: ActorCode, stored: StoredActorState | undefined, at: number): InstanceMove[] {
@@ -151,8 +153,9 @@ class ActorAttempt {
     }
     await this.#storeBatch();
     const mayBeRefused = !batch.hasRoomFor(taken);
+    // The answer of the call that ends the actor must be in the same write as that end, whose refusal would fail the actor.
+    if (this.#hasEnded && taken.answer !== undefined) attempt.check({ answers: [taken.answer] });
     batch.add(taken);
-    // The answer of the call that ends the actor must be in the same write as that end.
     if (mayBeRefused && !this.#hasEnded) await attempt.commit(batch.take());
   }
 
@@ -233,7 +236,7 @@ class ActorAttempt {
   #openJournal({ number }: Call): void {
     const { task, context, batch } = this.#parts;
     define(context, { keyPrefix: `${task.id}-${number}` });
-    this.#journal = (context as TaskContext & { readonly [journalKey]: () => Journal })[journalKey]();
+    this.#journal = journalOf(context);
     if (this.#isResumed) return;
     this.#journal.outbox.add({ call: number, ...batch.take() }, 'beforeEffects');
     void this.#journal.outbox.flush();

@@ -93,7 +93,7 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
   checkNames(members, Object.fromEntries(Object.keys(defaults).map((name) => [name, true])));
   const context: Record<string, unknown> = { ...defaults, ...given(members) };
   context['sleep'] = (name: string, time: number | Date, ...rest: [WaitOptions?]) =>
-    members.sleep?.(name, Number(time), ...rest);
+    members.sleep?.(name, time instanceof Date ? time.getTime() : time, ...rest);
   for (const name of Object.keys(functions)) {
     const run = context[name] as (...args: unknown[]) => unknown;
     context[name] = async (...args: unknown[]) => await run(...args);

@@ -84,6 +84,7 @@ describe('a rejection concerns one call, and discards its changes', () => {
     ['a state that is too deep', ({ state }) => void (state.deep = nested(30)), 'INVALID'],
     ['a state above the limit', ({ state }) => void (state.text = textOf(400_000)), 'TOO_LARGE'],
     ['a result above the limit', () => textOf(400_000), 'TOO_LARGE'],
+    ['such a result of a call that ends the actor', ({ end }) => end() ?? textOf(400_000), 'TOO_LARGE'],
     ['a step with the name of the state', ({ step }) => step('machine', () => 1), 'INVALID'],
   ])('after %s', async (_, fault, code) => {
     const bad = (context) => {
@@ -156,7 +157,7 @@ test('a fleet in format 4 refuses a call, and runs no method', async () => {
   await expect(one.call('add')).rejects.toThrow('needs ledger format 5');
   await one.send('add');
   await pass(SECOND);
-  expect((await stored()).error.message).toContain('actors need ledger format 5');
+  expect((await stored()).error.message).toContain('an actor needs ledger format 5');
 });
 
 test.each([

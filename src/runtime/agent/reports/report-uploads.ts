@@ -197,17 +197,14 @@ function withUploads(changes: Changes, swap: Swap): Changes {
     ...child,
     task: withPayload(child.task),
   });
+  const withValue = <Item extends { readonly value: unknown }>(item: Item, kind?: 'saved'): Item => {
+    const valueUpload = swap(item, item.value, kind);
+    return valueUpload === undefined ? item : { ...item, value: 'null', valueUpload };
+  };
   const copy = { ...changes };
   if (values !== undefined)
-    copy.values = values.map((each) => {
-      const valueUpload = each.edit === undefined ? swap(each, each.value, 'saved') : undefined;
-      return valueUpload === undefined ? each : { ...each, value: 'null', valueUpload };
-    });
-  if (answers !== undefined)
-    copy.answers = answers.map((each) => {
-      const valueUpload = swap(each, each.value);
-      return valueUpload === undefined ? each : { ...each, value: 'null', valueUpload };
-    });
+    copy.values = values.map((each) => (each.edit === undefined ? withValue(each, 'saved') : each));
+  if (answers !== undefined) copy.answers = answers.map((each) => withValue(each));
   if (children !== undefined) copy.children = children.map(withTask);
   if (starts !== undefined) copy.starts = starts.map(withTask);
   if (successor !== undefined) copy.successor = Object.assign({ payload: 'null' }, withPayload(successor));

@@ -224,6 +224,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     return forever();
   }
 
+  check(changes: Changes): void {
+    this.#stored(changes);
+  }
+
   completeWith(changes: Changes): void {
     this.#completion = Object.keys(changes).length === 0 ? null : changes;
   }

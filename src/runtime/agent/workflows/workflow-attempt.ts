@@ -110,6 +110,8 @@ export interface WorkflowAttempt {
   commit(changes: Changes, isBarrier?: boolean): Promise<void>;
   /** Ends the attempt and frees its slot. Never settles. A refusal fails the attempt with its error. */
   suspend(changes: Changes, wake: Wake): Promise<never>;
+  /** Throws the `INVALID` or `TOO_LARGE` with which this agent would refuse to send the changes. */
+  check(changes: Changes): void;
   /** Sets the changes that are stored with the result when the handler returns. */
   completeWith(changes: Changes): void;
   /** Ends the attempt as if the handler had thrown `error`, where the handler cannot catch it. Never settles. */
