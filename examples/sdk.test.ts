@@ -414,6 +414,12 @@ test('fleet.send', async () => {
   expect(await fleet.send(id, { type: 'hint' }, { idempotencyKey: 'hint-7' })).toEqual(first);
 });
 
+test('fleet.cancelReminder', async () => {
+  const { id } = await fleet.submit(scan, { path: '/etc' }, { delayMs: 60_000 });
+  await fleet.send(id, { type: 'hurry' }, { delayMs: 30_000, reminder: 'nudge' });
+  expect(await fleet.cancelReminder(id, 'nudge')).toBe(true);
+});
+
 test('fleet.request', async () => {
   const greeter = defineTask('greeter');
   const handler = greeter.handle(async (_, { accept }) => {

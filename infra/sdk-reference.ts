@@ -113,9 +113,10 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of defineActor', '', 'ActorDefinition'],
   [
     'Context of a method',
-    'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `signal`, `write`, `log`, `progress` and `tag`. And:',
+    'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `cancelReminder`, `signal`, `write`, `log`, `progress` and `tag`. And:',
     'MethodContext',
   ],
+  ['Options of reminders.set', '', 'ActorReminderOptions'],
   ['Options of defineMachine', '', 'MachineOptions'],
   [
     'Options of an XState actor',
@@ -145,7 +146,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Argument of a step', '', 'StepInfo', 'TryInfo'],
   [
     'Options of every wait',
-    '`start` and `send` in a workflow take only `cancellable`.',
+    '`start` and `send` in a workflow take `cancellable`, and `send` also `delayMs` and `reminder`.',
     'WaitOptions',
     'CancellableOptions',
   ],
@@ -199,6 +200,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'Options of send',
     'All except `idempotencyKey` need a named handle. `request` also takes [`timeoutMs` and `signal`](#options-of-waitfor).',
     'SendOptions',
+    'ReminderOptions',
     'NamedSendOptions',
   ],
   ['Options of result and outcome', '', 'ResultOptions'],
@@ -323,6 +325,7 @@ export function sdkReference(): string {
     'See [the guide](../guides/actors.md) and [the options](#options-of-defineactor). `actor` is what `fleet.actor` returns. It also has `current` and `output` of a named handle.',
     described('defineActor'),
     ...methodsOf('ActorHandle', 'actor'),
+    ...methodsOf('ActorReminders', 'reminders'),
     '### Statecharts',
     ...machines,
     '### The AI SDK',

@@ -96,6 +96,7 @@ export type {
   TaskViewOptions,
   CompletedTask,
   Receipt,
+  ReminderOptions,
   ResultOptions,
   RetryOptions,
   SendOptions,
@@ -151,12 +152,14 @@ export type {
   StepFunctions,
   StepInfo,
   StepOptions,
+  TaskReference,
   TryInfo,
   WaitOptions,
   WorkflowFunctions,
   AcceptedRequest,
   AnswerWaitOptions,
   RequestFunctions,
+  SendStepOptions,
 } from './sdk/steps/steps.ts';
 export type { Stored } from './sdk/steps/stored.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';
@@ -165,6 +168,8 @@ export type {
   ActorDefinition,
   ActorHandle,
   ActorMethods,
+  ActorReminderOptions,
+  ActorReminders,
   ActorType,
   CallMessage,
   MethodContext,

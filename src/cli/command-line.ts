@@ -95,6 +95,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   limit: ['Fleet:', addLimit],
   removeLimit: { omitted: '`limit --remove` sends it' },
   limits: ['Fleet:', addLimits],
+  cancelReminder: { omitted: 'only the SDK sets reminders' },
   barrier: { omitted: 'only replicas need it' },
   trigger: ['Fleet:', addElect],
   adminCommands: ['Fleet:', addAdminCommands],

@@ -57,8 +57,9 @@ export function explainOlderPoll(error: unknown): unknown {
     : error;
 }
 
-/** A leader before 0.5.0 rejects `ticket` in `send`, and stores nothing. */
+/** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. */
 export function explainOlderRequest(error: unknown): unknown {
+  if (rejects(error, 'delayMs') || rejects(error, 'cancelReminder')) return needsUpgrade('a reminder', error);
   return rejects(error, 'ticket') ? needsUpgrade('a request with an answer', error) : error;
 }
 

@@ -20,7 +20,7 @@ import { followSnapshots, untilTaken, type Followed } from '../sdk/requests/inst
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
-import type { Receipt } from '../sdk/tasks/task.ts';
+import type { Receipt, ReminderOptions } from '../sdk/tasks/task.ts';
 import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
@@ -87,7 +87,8 @@ export interface RequestSnapshot<
   readonly answer?: unknown;
 }
 
-export interface RequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
+export interface RequestOptions<Input = unknown>
+  extends Omit<NamedSendOptions<Input>, keyof ReminderOptions>, WaitForOptions {}
 
 export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMachine> {
   /** Gets each snapshot. */

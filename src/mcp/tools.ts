@@ -41,6 +41,7 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   instanceWaits: { omitted: 'explain_task shows the state of an instance' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },
+  cancelReminder: { omitted: 'only the SDK sets reminders' },
   barrier: { omitted: 'only replicas need it' },
   schedule: forOperators,
   unschedule: forOperators,

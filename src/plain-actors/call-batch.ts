@@ -12,6 +12,8 @@ export interface TakenCall {
   readonly state: StoredActorState;
   /** Undefined for a one-way call. */
   readonly answer: GivenAnswer<unknown> | undefined;
+  /** What it does to the actor's reminders. A batch has at most one such call. */
+  readonly reminders?: Changes | undefined;
   /** For the history, if it was rejected. */
   readonly error?: string;
   /** The sizes of the state and of the answer as JSON. */
@@ -31,6 +33,7 @@ export class CallBatch {
   #read: number[] = [];
   #answers: GivenAnswer<unknown>[] = [];
   #moves: InstanceMove[];
+  #reminders: Changes | undefined;
   #bytes = 0;
   #copiedBytes = 0;
 
@@ -50,11 +53,12 @@ export class CallBatch {
   }
 
   /** Whether no limit can refuse the batch with this call. */
-  hasRoomFor({ stateBytes, answerBytes }: TakenCall): boolean {
-    return this.#bytes + stateBytes + answerBytes <= this.#bytesMax;
+  hasRoomFor({ stateBytes, answerBytes, reminders }: TakenCall): boolean {
+    return reminders === undefined && this.#bytes + stateBytes + answerBytes <= this.#bytesMax;
   }
 
-  add({ number, state, answer, error, stateBytes, answerBytes }: TakenCall): void {
+  add({ number, state, answer, error, reminders, stateBytes, answerBytes }: TakenCall): void {
+    this.#reminders ??= reminders;
     this.state = state;
     this.#read.push(number);
     this.#moves.push(error === undefined ? { message: number } : { message: number, error });
@@ -74,10 +78,12 @@ export class CallBatch {
       states: [],
       read: this.#read,
       moves: this.#moves,
+      ...this.#reminders,
       ...(this.#moves[0]?.kind === 'start' && { isActor: true as const }),
       ...(this.#answers.length > 0 && { answers: this.#answers }),
     };
     [this.#read, this.#answers, this.#moves, this.#bytes] = [[], [], [], 0];
+    this.#reminders = undefined;
     return changes;
   }
 }

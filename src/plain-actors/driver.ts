@@ -34,6 +34,7 @@ import {
   type StoredActorState,
 } from './code.ts';
 import { methodContextOf } from './method-context.ts';
+import { remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
 
 type Call = MessageOf<'sent'>;
 
@@ -87,6 +88,8 @@ class ActorAttempt {
   /** Null unless the current call has begun a step. */
   #journal: Journal | null = null;
   #hasEnded = false;
+  /** Of the current call. */
+  #reminders: ReminderChanges = new Map();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -123,7 +126,7 @@ class ActorAttempt {
 
   /** Adds the call to the batch, with its result or its rejection. Throws if the attempt must fail instead. */
   async #take(call: Call): Promise<void> {
-    const { code, context, batch } = this.#parts;
+    const { code, task, context, batch } = this.#parts;
     const before = batch.state;
     const state = stateIn(code, before);
     const outcome = await this.#outcomeOf(call, state);
@@ -134,7 +137,8 @@ class ActorAttempt {
     try {
       const answer = { number: call.number, value: asSent(outcome.value, 'result') };
       const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
-      await this.#add(takenCall(call, after, answer));
+      const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
+      await this.#add({ reminders, ...takenCall(call, after, answer) });
     } catch (error) {
       // After a step, a rejection would tell the caller that nothing has happened, and drop the records that show otherwise.
       if (this.#journal !== null || !(error instanceof ConclaveError && isLasting(error.code)))
@@ -212,13 +216,26 @@ class ActorAttempt {
     const end = (): void => {
       this.#hasEnded ||= isRunning;
     };
+    this.#reminders = new Map();
+    const reminders = remindersFor(
+      code,
+      this.#reminders,
+      () => (this.#journal?.scopes.current ?? null) !== null,
+    );
     // A migration is not stored during a call, so the stored version is the one that began it.
     const startVersion = Math.min(code.version, (this.#isResumed ? stored?.version : undefined) ?? Infinity);
     if (this.#isResumed) beforeStep();
     try {
       return {
         value: await method(
-          methodContextOf(context, { state, name: task.name ?? task.id, startVersion, end, beforeStep }),
+          methodContextOf(context, {
+            state,
+            name: task.name ?? task.id,
+            startVersion,
+            end,
+            reminders,
+            beforeStep,
+          }),
         ),
       };
     } catch (error) {

@@ -8,6 +8,7 @@ import { checkNames } from '../wire/validation/unknown-name.ts';
 import { methodNamed, type ActorCode } from './code.ts';
 import { followState, readState } from './state-reads.ts';
 import type { ActorHandle } from './types.ts';
+import { reminderNames } from '../sdk/tasks/reminders.ts';
 
 /** The handle of an actor whose methods are not known to the compiler. */
 export type UntypedHandle = ActorHandle<
@@ -31,9 +32,10 @@ export function handleOf(code: ActorCode, named: NamedTaskHandle, session: Fleet
       return (await named.request(callMessage(code, method, argument), options)) as never;
     },
     send: async (method: string, argument?: unknown, options: SendOptions = {}) => {
-      checkNames<SendOptions>(options, { idempotencyKey: true });
+      checkNames<SendOptions>(options, { idempotencyKey: true, ...reminderNames });
       return await named.send(callMessage(code, method, argument), options);
     },
+    cancelReminder: (reminder) => named.cancelReminder(reminder),
     state: () => session.wait(readState({ code, session, type, name })),
     subscribe: (listener, onError) => followState({ code, session, type, name }, listener, onError),
     history: (options = {}) => historyOf(session, named, options),

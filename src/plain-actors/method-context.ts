@@ -4,14 +4,17 @@ import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import { stepFunctions, type MethodContext } from './types.ts';
 
-export interface CallScope extends Pick<MethodContext, 'state' | 'name' | 'startVersion' | 'end'> {
+export interface CallScope extends Pick<
+  MethodContext,
+  'state' | 'name' | 'startVersion' | 'end' | 'reminders'
+> {
   /** Called before each step or wait. Returns false if the call has ended without any, and so can begin none. */
   readonly beforeStep: () => boolean;
 }
 
 export function methodContextOf(
   context: TaskContext,
-  { state, name, startVersion, end, beforeStep }: CallScope,
+  { state, name, startVersion, end, reminders, beforeStep }: CallScope,
 ): MethodContext {
   const { write, log, progress, tag } = context;
   const members: Record<string, unknown> = {
@@ -19,6 +22,7 @@ export function methodContextOf(
     name,
     startVersion,
     end,
+    reminders,
     write,
     log,
     progress,

@@ -10,7 +10,16 @@ import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
-export const stepFunctions = ['step', 'sleep', 'call', 'ask', 'start', 'send', 'request'] as const;
+export const stepFunctions = [
+  'step',
+  'sleep',
+  'call',
+  'ask',
+  'start',
+  'send',
+  'request',
+  'cancelReminder',
+] as const;
 
 /** The first argument of a method. Later releases may add members. */
 export interface MethodContext<State = object> extends Pick<
@@ -25,6 +34,24 @@ export interface MethodContext<State = object> extends Pick<
   readonly startVersion: number;
   /** Ends the actor when this method has returned. The next call to its name starts afresh. */
   readonly end: () => void;
+  /** The actor's own reminders. Like `state`, change them outside steps; the changes are stored when the method returns, and discarded if it throws. */
+  readonly reminders: ActorReminders;
+}
+
+export interface ActorReminders {
+  /** Has the actor called after a delay, in place of any reminder of this name. Throws `INVALID`. */
+  set(name: string, options: ActorReminderOptions): void;
+  /** Removes the reminder of this name, unless it is already among the waiting calls. */
+  cancel(name: string): void;
+}
+
+export interface ActorReminderOptions {
+  /** Counted from when the method's changes are stored. */
+  readonly delayMs: number;
+  /** The method to call. Default: the name of the reminder. */
+  readonly method?: string | undefined;
+  /** The method's argument. Default none. */
+  readonly argument?: unknown;
 }
 
 export type ActorMethods<State> = Readonly<
@@ -97,11 +124,13 @@ export interface ActorHandle<State = unknown, Methods = unknown> extends Pick<
     method: Name,
     ...rest: CallParameters<Methods[Name], TaskRequestOptions>
   ): Promise<ResultOf<Methods[Name]>>;
-  /** Like `call`, but resolves when the call is stored. If the method throws, that goes to the actor's log. */
+  /** Like `call`, but resolves when the call is stored, and `delayMs` makes it a reminder. If the method throws, that goes to the actor's log. */
   send<Name extends keyof Methods & string>(
     method: Name,
     ...rest: CallParameters<Methods[Name], SendOptions>
   ): Promise<Receipt>;
+  /** Like `fleet.cancelReminder`. */
+  cancelReminder(reminder: string): Promise<boolean>;
   /** Returns the stored state, without waiting for a running method. If there is no such actor, it returns the initial state and creates nothing. */
   state(): Promise<State>;
   /**

@@ -63,10 +63,7 @@ import type { StatechartView } from '../wire/views/statecharts.ts';
 import type { RetryPlan } from '../domain/tasks/decide-retry.ts';
 import { requestById } from './fleet/request.ts';
 
-/**
- * Fails to compile if an operation lacks its method, and is not listed in `fleet/operation-methods.ts`.
- * @public
- */
+/** Fails to compile if an operation lacks its method, and is not listed in `fleet/operation-methods.ts`. @public */
 export type OperationMethods = Pick<Fleet, OperationWithMethod>;
 
 /**
@@ -186,6 +183,11 @@ export class Fleet {
    */
   request(id: string, message: unknown, options: TaskRequestOptions = {}): Promise<unknown> {
     return requestById(this.#session, id, message, options);
+  }
+
+  /** Removes the task's reminder of this name. Returns false if there is none, for example because it is already in the mailbox. */
+  cancelReminder(id: string, reminder: string): Promise<boolean> {
+    return this.#session.sends.cancelReminder({ id }, reminder);
   }
 
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */

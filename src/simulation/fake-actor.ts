@@ -1,5 +1,5 @@
 /** A plain actor in memory, for unit tests of its methods without a fleet. */
-import { invalidField } from '../domain/base/errors.ts';
+import { invalidField, ConclaveError } from '../domain/base/errors.ts';
 import { marksOf } from '../machines/sent-values.ts';
 import { actorCodeKey, boundMethod, stateIn, storedStateOf, type ActorCode } from '../plain-actors/code.ts';
 import { callMessage } from '../plain-actors/handle.ts';
@@ -7,6 +7,7 @@ import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { fakeContext, type FakeContextOptions } from './fakes.ts';
+import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
 
 /** The actor's name and state, and the members that replace the defaults of `fakeContext`. */
 export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
@@ -16,36 +17,63 @@ export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
   readonly state?: State;
 }
 
+export interface FakeActor<State = unknown, Methods = unknown> extends Pick<
+  ActorHandle<State, Methods>,
+  'call' | 'state'
+> {
+  /** Returns the delay of each reminder that its methods have set, by name. */
+  reminders(): Record<string, number>;
+  /** Makes the call of this reminder now, and removes it. Throws `NOT_FOUND`. */
+  fire(reminder: string): Promise<unknown>;
+}
+
 /**
- * Returns `call` and `state` of an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw
+ * Returns an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw
  * discards the changes of its call. Steps and waits are those of `fakeContext`, and the options of a call are ignored.
  */
 export function fakeActor<State, Methods>(
   type: ActorType<State, Methods>,
   { name = 'test', state: first, ...members }: FakeActorOptions<NoInfer<State>> = {},
-): Pick<ActorHandle<State, Methods>, 'call' | 'state'> {
+): FakeActor<State, Methods> {
   const code = (type as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
   if (code === undefined) throw invalidField('type', 'must be what defineActor returns');
   const context = fakeContext(members);
   let stored = storedStateOf(code, first ?? code.state(name));
   let queue: Promise<unknown> = Promise.resolve();
+  const pending = new Map<string, OwnReminder>();
   const take = async (json: unknown, marks: string | undefined): Promise<unknown> => {
     const method = await boundMethod(code, json, marks);
     const state = stateIn(code, stored);
     let next: unknown = state;
     const end = (): void => void (next = code.state(name));
-    const scope = { state, name, startVersion: code.version, end, beforeStep: () => true };
+    const changes: ReminderChanges = new Map();
+    const reminders = remindersFor(code, changes, () => false);
+    const scope = { reminders, state, name, startVersion: code.version, end, beforeStep: () => true };
     const result = asSent(await method(methodContextOf(context, scope)), 'result');
     stored = storedStateOf(code, next);
+    for (const [key, reminder] of changes)
+      if (reminder === null) pending.delete(key);
+      else pending.set(key, reminder);
+    if (next !== state) pending.clear();
+    return result;
+  };
+  const enqueue = (json: unknown, marks: string | undefined): Promise<unknown> => {
+    const result = queue.then(() => take(json, marks));
+    queue = Promise.allSettled([result]);
     return result;
   };
   return {
     call: async (method, ...[argument]) => {
       const message = callMessage(code, method, argument);
       const [marks, json] = [marksOf(message, 'message'), asSent(message, 'message')];
-      const result = queue.then(() => take(json, marks));
-      queue = Promise.allSettled([result]);
-      return (await result) as never;
+      return (await enqueue(json, marks)) as never;
+    },
+    reminders: () => Object.fromEntries(Array.from(pending, ([key, { delayMs }]) => [key, delayMs])),
+    fire: async (key) => {
+      const reminder = pending.get(key);
+      if (reminder === undefined) throw new ConclaveError('NOT_FOUND', `the actor has no reminder ${key}`);
+      pending.delete(key);
+      return await enqueue(reminder.message, reminder.eventMarks);
     },
     state: () => Promise.resolve(stateIn(code, stored) as State),
   };

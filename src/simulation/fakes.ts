@@ -51,8 +51,8 @@ export type FakeContextOptions = Partial<
 /**
  * Returns the second argument of a handler, with `members` in place of the defaults. `step` calls its function once and returns the
  * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once, and a given one gets a date as its number.
- * `call`, `ask`, `receive`, `accept`, `request`, `start` and
- * `send` throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
+ * The functions that need another task or a message, such as `call` and `receive`,
+ * throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
  */
 export function fakeContext(members: FakeContextOptions = {}): TaskContext {
   const { signal = new AbortController().signal, saved = {} } = members;
@@ -78,6 +78,7 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     request: needed('request'),
     start: needed('start'),
     send: needed('send'),
+    cancelReminder: needed('cancelReminder'),
   };
   const continueAsNew = (payload?: unknown): Continuation => new Continuation(payload);
   const defaults = {

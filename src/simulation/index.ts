@@ -34,4 +34,4 @@ export {
   type FakeContextOptions,
   type FakeRequest,
 } from './fakes.ts';
-export { fakeActor, type FakeActorOptions } from './fake-actor.ts';
+export { fakeActor, type FakeActor, type FakeActorOptions } from './fake-actor.ts';

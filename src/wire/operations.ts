@@ -61,6 +61,7 @@ import {
   SendOneSchema,
   WorkflowSchema,
   WorkflowViewSchema,
+  CancelReminderSchema,
 } from './messages/send.ts';
 import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
@@ -247,6 +248,11 @@ const withSharedSubject = {
   outcomeWaits: { via: { subject: 'outcomes', field: 'session', is: 'present' }, ...outcomeSession },
   instanceWaits: { via: { subject: 'workflow', field: 'session', is: 'present' }, ...instanceSession },
   answerWaits: { via: { subject: 'send', field: 'session', is: 'present' }, ...answerSession },
+  cancelReminder: {
+    via: { subject: 'send', field: 'cancelReminder', is: 'present' },
+    asks: CancelReminderSchema,
+    answers: Type.Object({ isCancelled: Type.Boolean() }),
+  },
   instanceHistory: {
     via: { subject: 'workflow', field: 'history', is: 'present' },
     asks: InstanceHistoryQuerySchema,

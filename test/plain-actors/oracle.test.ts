@@ -33,6 +33,8 @@ const account = defineActor('account', {
       await sleep('rest', 300);
       return answer;
     },
+    later: ({ reminders }, name) =>
+      reminders.set(name, { method: 'plain', argument: 100, delayMs: 3 * SECOND }),
     async transfer({ state, request }, { name, amount }) {
       book(state, -amount);
       await request('credit', { type: account, name }, { type: 'plain', argument: amount });
@@ -84,6 +86,23 @@ describe.each([
       if (next.balance >= 0) oracle = { ...oracle, ...next };
     }
     expect(await fleet.actor(account, 'one').state()).toEqual(oracle);
+  });
+
+  test.each(seeds)('get each reminder once, and none that was replaced (seed %i)', async (seed) => {
+    const fleet = await troubled(seed, settings, async (client, lane, sleep) => {
+      const one = client.actor(account, 'one');
+      for (const i of times(4)) {
+        await one.send('plain', 10_000, { delayMs: 150 * SECOND, reminder: `client ${lane} ${i}` });
+        await one.send('plain', 1, { delayMs: 5 * SECOND, reminder: `client ${lane} ${i}` });
+        await one.call('later', `method ${lane} ${i}`);
+        await sleep(pauseMs);
+      }
+      await sleep(160 * SECOND);
+    });
+    expect(await fleet.actor(account, 'one').call('plain', 0)).toEqual({
+      position: 33,
+      balance: 10 + 16 * 101,
+    });
   });
 
   test.each(seeds)('keep the money of a bank whose transfers cross (seed %i)', async (seed) => {

@@ -112,6 +112,7 @@ export const formatTable = [
       answers: 'messages that are requests, and their answers',
       actorCalls: 'the call that a plain actor is in, whose records go when it ends',
       failedActors: 'a failed actor, which no retention drops',
+      reminders: 'messages that wait for a time',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
       roomForParts: "room for the SDK's own records beside a task's saved values",
     },

@@ -20,7 +20,7 @@ export interface Asked {
 /** The reply to a message that was stored. */
 export interface MessageReceipt {
   readonly id: TaskId;
-  /** The message's number within its task. */
+  /** The message's number within its task, or 0 for a reminder, which gets one when it is due. */
   readonly number: number;
   /** The message started the task. */
   readonly isStarted: boolean;

@@ -48,6 +48,11 @@ export const UNREAD_BYTES_MAX = 1_048_576;
 /** Messages from instances that are delayed for one recipient. Beyond this, their senders wait. */
 export const BACKLOG_MAX = 10_000;
 export const BACKLOG_BYTES_MAX = 4_194_304;
+/** The reminders of one task that are not in its mailbox yet. */
+export const REMINDERS_MAX = 1_000;
+export const REMINDERS_BYTES_MAX = 1_048_576;
+/** The longest wait or delay: a hundred years. */
+export const WAIT_MS_MAX = 3_155_760_000_000;
 /** How long a message from an instance waits for a task to hold its name. */
 export const HOLDER_WAIT_MS = 60_000;
 

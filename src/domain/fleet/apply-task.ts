@@ -44,6 +44,7 @@ import { settleHoldings } from '../values/holders.ts';
 import { countSlotless } from '../workflows/slotless.ts';
 import { inheritTags } from '../tags/tags.ts';
 import { settleSkipped, settleUnanswered } from '../workflows/apply-requests.ts';
+import { forgetReminders } from '../messages/messages-feature.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -92,6 +93,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
+  if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);
   if (event.type === 'task.retried') settleSkipped(state, event);
   else if (task.durable !== undefined) settleUnanswered(state, task);
   if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);

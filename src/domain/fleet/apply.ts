@@ -25,6 +25,7 @@ import type { TaskId } from '../base/ids.ts';
 import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
 import { releaseHoldings } from '../values/holders.ts';
 import { releaseSegments } from '../values/segments.ts';
+import { forgetReminders } from '../messages/messages-feature.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -188,6 +189,7 @@ function dropTask(state: FleetState, id: TaskId): void {
   const { tasks, counts, bytes } = state;
   const task = present(tasks.get(id), 'task ', id);
   if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped while ${task.status}`);
+  if (task.status === 'failed') forgetReminders(state, task);
   if (hasRelations(task)) relateDropped(state, task);
   const { type } = task.spec;
   const left = (counts.tasksByType.get(type) ?? 0) - 1;

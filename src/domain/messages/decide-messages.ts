@@ -2,7 +2,6 @@
  * Decides messages from instances of statecharts. A machine cannot catch a refusal, so the state of the recipient never causes a
  * lasting one: the message is stored, delayed or dropped. Messages from one sender to one recipient are stored in order.
  */
-import { present } from '../../lib/assert.ts';
 import { BACKLOG_BYTES_MAX, BACKLOG_MAX } from '../base/workflow-bounds.ts';
 import { formatFor } from '../base/format-table.ts';
 import {
@@ -114,7 +113,7 @@ export function sendFromInstance(context: DecisionContext, sender: Task, outgoin
 
 /** Stores or drops the first message of a backlog, unless it must wait on. */
 export function releaseFirst(context: DecisionContext, key: string): void {
-  const [first] = present(context.state.backlogs.get(key), 'backlog ', key).messages;
+  const first = context.state.backlogs.get(key)?.messages[0];
   if (first === undefined) return;
   const route = routeOf(context.state, first, context.at);
   if (route.kind === 'holder' || route.kind === 'room') return;

@@ -5,7 +5,7 @@ import { sumOf } from '../../lib/sum.ts';
 import { taskAt } from '../tasks/decide-send.ts';
 import type { Feature, InvariantCheck, TimerSource } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
-import { isEnded, type FleetState } from '../base/state.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { largeValuesNeededBy } from '../base/stored-value.ts';
 import { releaseFirst } from './decide-messages.ts';
 import { addressText, delayedBytes, type Backlog, type DelayedMessage } from './messages-model.ts';
@@ -13,6 +13,7 @@ import { backlogKeyOf, routeOf, takesMessages } from './routes.ts';
 import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { backlogHolder } from '../values/holders.ts';
+import { remindersKeyOf } from '../tasks/reminders.ts';
 
 /** The drop of a failed task does not tell its name, so its backlog is looked at this often. */
 const FAILED_RECHECK_MS = 60_000;
@@ -27,7 +28,7 @@ const release: TimerSource = {
   },
   dueAt: (state, key) => {
     const first = state.backlogs.get(key)?.messages[0];
-    if (first === undefined) return null;
+    if (first === undefined || first.dueAt !== undefined) return null;
     const route = routeOf(state, first, state.at);
     if (route.kind === 'holder') return route.until;
     if (route.kind !== 'room') return state.at;
@@ -37,26 +38,41 @@ const release: TimerSource = {
   retryMs: FAILED_RECHECK_MS,
 };
 
+/** A due reminder that finds the mailbox full has no timer, until an event of its task makes room. */
+const remind: TimerSource = {
+  name: 'reminder',
+  ids: ({ backlogs }) => backlogs.keys(),
+  changedBy: {
+    'reminder.set': ({ backlog }) => backlog,
+    'reminder.cancelled': ({ backlog }) => backlog,
+    'message.released': ({ backlog }) => backlog,
+  },
+  changedByTask: (state, id) => (state.backlogs.size === 0 ? null : remindersKeyOf(state, id)),
+  dueAt: (state, key) => {
+    const first = state.backlogs.get(key)?.messages[0];
+    if (first?.dueAt === undefined) return null;
+    return first.dueAt <= state.at && routeOf(state, first, state.at).kind === 'room' ? null : first.dueAt;
+  },
+  fire: releaseFirst,
+};
+
 export const messagesFeature: Feature<'messages'> = {
   apply: {
-    'task.messageDelayed': (state, { type: _, cause: _cause, ...content }) => {
-      const key = backlogKeyOf(state, content.to);
-      const backlog = getOrMake(state.backlogs, key, (): Backlog => ({ key, messages: [], bytes: 0 }));
-      const message = { ...content, at: state.at };
-      backlog.messages.push(message);
-      for (const value of valuesOfMessage(message)) holdValue(state, value, backlogHolder(key));
-      grow(state, backlog, delayedBytes(message));
+    'task.messageDelayed': (state, { type: _, cause: _cause, ...content }) =>
+      add(state, backlogKeyOf(state, content.to), { ...content, at: state.at }),
+    'message.released': (state, { backlog: key, recipient }) =>
+      remove(state, key, state.backlogs.get(key)?.messages[0], recipient),
+    'reminder.set': (state, { type: _, backlog: key, from: _from, by: _by, ...content }) => {
+      const replaced = reminderIn(state, key, content.reminder);
+      // The new one comes first, since both may have the same large value.
+      add(state, key, { ...content, to: { id: content.id }, at: state.at });
+      if (replaced !== undefined) remove(state, key, replaced);
     },
-    'message.released': (state, { backlog: key, recipient }) => {
-      const backlog = present(state.backlogs.get(key), 'backlog ', key);
-      const message = present(backlog.messages.shift(), 'message in backlog ', key);
-      grow(state, backlog, -delayedBytes(message));
-      handOver(state, backlog, message, recipient);
-      if (backlog.messages.length === 0) state.backlogs.delete(key);
-    },
+    'reminder.cancelled': (state, { backlog: key, reminder }) =>
+      remove(state, key, reminderIn(state, key, reminder)),
     'task.messageDropped': () => undefined,
   },
-  timers: [release],
+  timers: [release, remind],
   checkState: (state, check) => {
     for (const backlog of state.backlogs.values()) checkBacklog(state, backlog, check);
   },
@@ -68,6 +84,7 @@ export const messagesFeature: Feature<'messages'> = {
     'task.messaged': overtaking,
     'message.released': (state, event, { events }) => {
       const first = state.backlogs.get(event.backlog)?.messages[0];
+      if ((first?.dueAt ?? 0) > state.at) return `one of ${event.backlog} is delivered early`;
       const next = events[events.indexOf(event) + 1];
       const sender =
         next?.type === 'task.messaged' ? next.from : next?.type === 'task.messageDropped' ? next.id : null;
@@ -80,6 +97,41 @@ export const messagesFeature: Feature<'messages'> = {
     },
   },
 };
+
+/** Call when the task has completed or was cancelled, and before it is dropped. A successor takes over the reminders. */
+export function forgetReminders(state: FleetState, { spec, durable }: Task): void {
+  if (state.backlogs.size === 0 || durable?.successor !== undefined) return;
+  const key = remindersKeyOf(state, spec.id);
+  for (const message of state.backlogs.get(key)?.messages.slice() ?? []) remove(state, key, message);
+}
+
+function reminderIn({ backlogs }: FleetState, key: string, name?: string): DelayedMessage | undefined {
+  return name === undefined
+    ? undefined
+    : backlogs.get(key)?.messages.find(({ reminder }) => reminder === name);
+}
+
+/** The time by which a backlog is ordered. */
+function turnOf({ at, dueAt }: DelayedMessage): number {
+  return dueAt ?? at;
+}
+
+function add(state: FleetState, key: string, message: DelayedMessage): void {
+  const backlog = getOrMake(state.backlogs, key, (): Backlog => ({ key, messages: [], bytes: 0 }));
+  const previous = backlog.messages.findLastIndex((each) => turnOf(each) <= turnOf(message));
+  backlog.messages.splice(previous + 1, 0, message);
+  for (const value of valuesOfMessage(message)) holdValue(state, value, backlogHolder(key));
+  grow(state, backlog, delayedBytes(message));
+}
+
+function remove(state: FleetState, key: string, found: DelayedMessage | undefined, recipient?: string): void {
+  const backlog = present(state.backlogs.get(key), 'backlog ', key);
+  const message = present(found, 'message in backlog ', key);
+  backlog.messages.splice(backlog.messages.indexOf(message), 1);
+  grow(state, backlog, -delayedBytes(message));
+  handOver(state, backlog, message, recipient);
+  if (backlog.messages.length === 0) state.backlogs.delete(key);
+}
 
 /** The large values of a message that has left its backlog go to its recipient, which the next event gives the message. */
 function handOver(state: FleetState, backlog: Backlog, message: DelayedMessage, recipient?: string): void {
@@ -105,9 +157,12 @@ function checkBacklog(state: FleetState, { key, messages, bytes }: Backlog, chec
   check(messages.length > 0, `${what}: is empty`);
   check(total === bytes, `${what}: has ${total} bytes, but records ${bytes}`);
   check(
-    messages.every(({ at }, i) => at <= (messages[i + 1]?.at ?? state.at)),
+    messages.every((each, i) => each.at <= state.at && turnOf(each) <= turnOf(messages[i + 1] ?? each)),
     `${what}: is out of order`,
   );
+  if (messages[0]?.dueAt === undefined) return;
+  const task = taskAt(state, messages[0]);
+  check(task !== undefined && (!isEnded(task) || task.status === 'failed'), `${what}: has outlived its task`);
 }
 
 function overtaking(state: FleetState, event: EventOf<'task.messaged'>, { events }: Entry): string | null {

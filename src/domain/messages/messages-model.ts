@@ -1,4 +1,4 @@
-/** The events and state of messages between instances that could not be stored in a mailbox when they were sent. */
+/** The events and state of messages that are not in a mailbox yet: those between instances that did not fit, and reminders. */
 import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
@@ -17,7 +17,7 @@ export const dropCauses = ['ended', 'unheld'] as const;
 export type DelayCause = 'holder' | 'room';
 
 interface Envelope {
-  /** The sender, which may no longer be kept. */
+  /** The sender, which may no longer be kept. A reminder counts as sent by its recipient. */
   readonly id: TaskId;
   readonly to: Address;
   readonly messageType: string | null;
@@ -31,6 +31,9 @@ interface Content<Value = LedgerValue> extends Envelope {
   readonly once?: true;
   /** The version that the recipient needs for it, if that is above 1. */
   readonly minVersion?: number;
+  /** Only of a reminder: the ledger time before which it is not delivered, and its name if it has one. Format 5. */
+  readonly dueAt?: number;
+  readonly reminder?: string;
 }
 
 /** A decision also routes a message in this shape, before its values are stored. */
@@ -52,13 +55,21 @@ export interface MessagesEvents {
     /** The task that takes over its large values, if it has any and is stored. */
     readonly recipient?: TaskId;
   };
+  /** The message joins the reminders of task `id`, in the place of one with the same name. `from` or `by` has set it. */
+  'reminder.set': Omit<Content, 'to' | 'start' | 'once'> & {
+    readonly backlog: string;
+    readonly dueAt: number;
+    readonly from?: TaskId;
+    readonly by?: string;
+  };
+  'reminder.cancelled': { readonly backlog: string; readonly id: TaskId; readonly reminder: string };
   /** Changes nothing. */
   'task.messageDropped': DroppedMessage;
 }
 
-/** The delayed messages of one recipient, oldest first. It is never empty. */
+/** The delayed messages of one recipient, oldest first; or its reminders, in the order in which they are due. It is never empty. */
 export interface Backlog {
-  /** See `backlogKeyOf`. */
+  /** See `backlogKeyOf` and `remindersKeyOf`. */
   readonly key: string;
   readonly messages: DelayedMessage[];
   /** The sum of `delayedBytes`. */
@@ -69,8 +80,22 @@ export interface MessagesState {
   readonly backlogs: Map<string, Backlog>;
 }
 
+export function isOfReminders({ messages }: Backlog): boolean {
+  return messages[0]?.dueAt !== undefined;
+}
+
 export function delayedBytes(message: DelayedMessage): number {
   return valueBytes(message);
+}
+
+function reminderEvent(verb: string) {
+  return {
+    about: 'reminder',
+    kind: null,
+    format: formatFor.reminders,
+    describe: ({ id }: { readonly id: TaskId }) =>
+      ({ tone: 'plain', text: `a reminder of task ${id} was ${verb}`, detail: null }) as const,
+  } as const;
 }
 
 export const messagesModel = defineModel<MessagesEvents, MessagesState>()({
@@ -78,6 +103,8 @@ export const messagesModel = defineModel<MessagesEvents, MessagesState>()({
   events: {
     'task.messageDelayed': { about: 'task', kind: 'task.messageDelayed' },
     'message.released': { about: 'message', kind: null },
+    'reminder.set': reminderEvent('set'),
+    'reminder.cancelled': reminderEvent('cancelled'),
     'task.messageDropped': { about: 'task', kind: 'task.messageDropped' },
   },
   state: {

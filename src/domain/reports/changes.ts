@@ -26,6 +26,7 @@ import {
   versionFieldsOf,
   type AddressedMessage,
   type OutgoingMessage,
+  isReminder,
 } from '../tasks/decide-send.ts';
 import {
   contentBytes,
@@ -50,6 +51,7 @@ import type { GivenAnswer } from '../answers/answers-model.ts';
 import { isInCall } from '../workflows/call-cycles.ts';
 import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall, refusalOfCycles } from './actor-calls.ts';
+import { refusalOfReminders } from '../tasks/reminders.ts';
 
 export interface ChildRequest {
   readonly key: string;
@@ -82,6 +84,7 @@ export interface TaskChanges {
   /** Tasks without a parent. */
   readonly starts?: readonly ChildRequest[];
   readonly sends: readonly ReportedMessage[];
+  readonly cancelReminders?: readonly { readonly to: Address; readonly reminder: string }[];
   readonly answers?: readonly GivenAnswer<RequestValue>[];
   readonly accepted?: readonly number[];
   readonly call?: number;
@@ -186,6 +189,7 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if (sends.some(isReminder)) return requireFormat(context, formatFor.reminders, 'a reminder');
   if (changes.isActor === true) return requireFormat(context, formatFor.failedActors, 'an actor');
   if ((changes.call ?? changes.endsCall) !== undefined)
     return requireFormat(context, formatFor.actorCalls, 'a step in the method of an actor');
@@ -375,6 +379,11 @@ export function isOfInstance({ states }: TaskChanges): boolean {
   return states !== undefined;
 }
 
+/** Whether the messages are delayed or dropped instead of refused, as those of a machine are. An actor reports states too, but only with reminders. */
+export function isRouted(changes: TaskChanges): boolean {
+  return isOfInstance(changes) && !changes.sends.some(isReminder);
+}
+
 /** The sends with children addressed by id. Those to an unknown key are left out, and a workflow's to a child that has ended. */
 export function messagesOf({ durable, spec }: Task, changes: TaskChanges): AddressedMessage[] {
   return changes.sends.flatMap(({ to, ...outgoing }) => {
@@ -395,12 +404,14 @@ function refusalOfSends(
 ): Refusal | null {
   if (changes.sends.length === 0) return null;
   const sends = messagesOf(task, changes);
-  if (isOfInstance(changes)) {
+  if (isRouted(changes)) {
     const submitted = changes.children.map((child) => child.task);
     return reasonToWait(context, { sender: task, sends, submitted, hasLimits });
   }
   const found = deliveriesOf(context.state, sends);
   if (found.kind === 'refused') return found;
+  const tooMany = refusalOfReminders(context.state, found.value);
+  if (tooMany !== null) return tooMany;
   const limit = hasLimits ? mailboxLimitOf(found.value) : null;
   if (limit === null) return refusalOfCycles(context.state, task, sends);
   // Actors that wait for room in each other's mailboxes, or in their own, would never make any.

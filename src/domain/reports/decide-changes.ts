@@ -20,11 +20,12 @@ import {
   type ChildRequest,
   type Removals,
   type TaskChanges,
+  isRouted,
 } from './changes.ts';
 import { loggedValues } from './edits.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
-import { store } from '../tasks/decide-send.ts';
+import { store, taskAt } from '../tasks/decide-send.ts';
 import { sendFromInstance } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
 import { requireFormat } from '../formats/format.ts';
@@ -34,6 +35,7 @@ import { tagsOf } from '../tags/tags.ts';
 import { decideTags } from '../tags/tags-feature.ts';
 import { awaitedAnswers } from '../answers/decide-answers.ts';
 import { requestsTo } from '../answers/answer-tables.ts';
+import { cancelReminder } from '../tasks/reminders.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -101,8 +103,11 @@ export function emitChanges(
     }));
     context.emit({ type: 'task.saved', id, attempt: task.attempt, started });
   }
+  for (const { to, reminder } of changes.cancelReminders ?? [])
+    cancelReminder(context, taskAt(context.state, { to }), reminder);
+  const routes = isRouted(changes);
   for (const outgoing of messagesOf(task, changes)) {
-    if (isOfInstance(changes)) sendFromInstance(context, task, outgoing);
+    if (routes) sendFromInstance(context, task, outgoing);
     else store(context, outgoing, { from: id });
   }
   if (changes.stop !== undefined) emitChanges(context, task, { ...noChanges, cancel: changes.stop });

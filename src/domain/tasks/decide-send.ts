@@ -23,7 +23,7 @@ import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { noTask } from './missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
 import { ledgerForm, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
-import { requireFormatOfOptions } from './decide-tasks.ts';
+import { requireFormatOfOptions, decideOnce } from './decide-tasks.ts';
 import { wakingLimitOf } from '../capacity/waking-limits.ts';
 import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
 import { wakesFor } from '../workflows/workflow-state.ts';
@@ -38,10 +38,11 @@ import {
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { hasChildTasks } from '../capacity/reserve.ts';
-import { refusalOfUploads, storeMessage, valuesOfMessage } from '../values/decide-values.ts';
+import { refusalOfUploads, storeMessage, valuesOfMessage, storeValue } from '../values/decide-values.ts';
 import type { Start } from '../workflows/workflows-model.ts';
 import { refusalOfTickets } from '../answers/decide-answers.ts';
 import type { RequestFields } from '../answers/answers-model.ts';
+import { cancelReminder, hasReminder, refusalOfReminders, remindersKeyOf } from './reminders.ts';
 
 /** A validated message. */
 export interface OutgoingMessage extends VersionFields {
@@ -54,6 +55,9 @@ export interface OutgoingMessage extends VersionFields {
   readonly once?: true;
   readonly request?: RequestFields;
   readonly cancellable?: false;
+  /** Makes it a reminder, which may have a name. `start` applies at once. */
+  readonly delayMs?: number;
+  readonly reminder?: string;
 }
 
 export interface AddressedMessage extends OutgoingMessage {
@@ -92,6 +96,8 @@ export function decideSend(
     (starts === 0 ? null : tasksLimitOf(context, starts));
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal =
+    refusalOfReminders(context.state, found.value) ??
+    (messages.some(isReminder) ? requireFormat(context, formatFor.reminders, 'a reminder') : null) ??
     refusalOfTickets(
       context,
       messages.flatMap((each) => each.request?.ticket ?? []),
@@ -114,6 +120,30 @@ export function decideSend(
   return accepted(receipts);
 }
 
+/** Returns whether there was such a reminder. A repeat gets the first answer, and leaves a later reminder of the name alone. */
+export function decideCancelReminder(
+  context: DecisionContext,
+  request: NamedRequest,
+  to: Address,
+  name: string,
+): Verdict<boolean> {
+  const { state } = context;
+  const task = taskAt(state, { to });
+  const tasks = hasReminder(state, task, name) ? [task.spec.id] : [];
+  return decideOnce(context, request, {
+    tasks,
+    decide: () => {
+      cancelReminder(context, task, name);
+      return accepted(tasks.length > 0);
+    },
+    again: () => state.requests.get(request.key)?.tasks.length === 1,
+  });
+}
+
+export function isReminder({ delayMs }: OutgoingMessage): boolean {
+  return delayMs !== undefined;
+}
+
 /** The versions that the messages ask for, for themselves and for the tasks that they may start. */
 export function versionFieldsOf(messages: readonly OutgoingMessage[]): (VersionFields | undefined)[] {
   return messages.flatMap((outgoing) => [outgoing, outgoing.start?.options]);
@@ -126,6 +156,8 @@ interface Delivery {
   readonly type: string | null;
   count: number;
   bytes: number;
+  /** They are not part of `count` and `bytes`, since they do not enter the mailbox yet. */
+  reminders?: OutgoingMessage[];
 }
 
 /** Refuses if a message has no recipient. A message may go to a task that an earlier one starts. */
@@ -136,12 +168,16 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
     const found = deliveries.has(name) ? accepted(null) : recipientOf(state, outgoing);
     if (found.kind === 'refused') return found;
     const task = found.value;
-    const delivery = getOrMake(deliveries, task ?? name, () => ({
+    const delivery = getOrMake(deliveries, task ?? name, (): Delivery => ({
       task,
       type: outgoing.type,
       count: 0,
       bytes: 0,
     }));
+    if (isReminder(outgoing)) {
+      (delivery.reminders ??= []).push(outgoing);
+      continue;
+    }
     delivery.count += 1;
     delivery.bytes +=
       valueBytes(ledgerForm(outgoing.data)) +
@@ -190,11 +226,14 @@ function mayDrainSoon({ state, at }: DecisionContext, { task, count, bytes }: De
 
 /** Why a full fleet cannot take a delivery, or null. A task awaits it if it has read all others, or if it wakes the task. */
 function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]): string | null {
-  for (const { task, type, bytes } of deliveries) {
+  for (const { task, type, bytes, reminders } of deliveries) {
     const { sent = 0, wake = null } = task?.durable ?? {};
     const limit =
-      messageLimitOf(context, bytes, sent === 0 || (wake !== null && wakesFor(wake, type))) ??
-      (task?.cold === undefined ? null : wakingLimitOf(context, task, context.idleBacklog?.()));
+      messageLimitOf(
+        context,
+        bytes,
+        reminders === undefined && (sent === 0 || (wake !== null && wakesFor(wake, type))),
+      ) ?? (task?.cold === undefined ? null : wakingLimitOf(context, task, context.idleBacklog?.()));
     if (limit !== null) return limit;
   }
   return null;
@@ -203,7 +242,7 @@ function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]):
 /** Why a mailbox cannot take its delivery, or null. */
 export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
   for (const { task, type, count, bytes } of deliveries) {
-    if (hasRoomFor({ task, type, count, bytes })) continue;
+    if (count === 0 || hasRoomFor({ task, type, count, bytes })) continue;
     const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
     const who = task === null ? 'the new task' : `task ${task.spec.id}`;
     return `${who} has ${sent} unread messages of ${sentBytes} bytes, and the limit is ${UNREAD_MAX} messages or ${UNREAD_BYTES_MAX} bytes; send again when it has read some`;
@@ -247,6 +286,20 @@ export function store(
   const { type, data, start, once, request } = outgoing;
   const id = task?.spec.id ?? createTask(context, start as TaskRequest);
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
+  if (outgoing.delayMs !== undefined) {
+    context.emit({
+      type: 'reminder.set',
+      backlog: remindersKeyOf(state, id),
+      id,
+      dueAt: context.at + outgoing.delayMs,
+      messageType: type,
+      data: storeValue(context, data),
+      ...given({ reminder: outgoing.reminder, marks: outgoing.marks }),
+      ...(version > FIRST_VERSION && { minVersion: version }),
+      ...sender,
+    });
+    return { id, number: 0, isStarted: task === null };
+  }
   const number = emitMessage(context, id, {
     messageType: type,
     ...storableMarks(context, outgoing),

@@ -56,6 +56,7 @@ export const stepKinds = {
     atReturn: 'finishedIfUnawaited',
     summary: ({ isOpen, line }) => (isOpen ? '' : line),
   },
+  cancelReminder: { waitsFor: null, atReturn: 'finished', summary: nothing },
   reply: { waitsFor: null, atReturn: 'finished', summary: nothing },
 } as const satisfies Record<string, StepKindRow>;
 

@@ -16,6 +16,7 @@ import { EXPIRED } from '../../domain/tasks/expiry.ts';
 import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
 import { timeFor } from '../../domain/base/schedule-time.ts';
 import { sumOf } from '../../lib/sum.ts';
+import { isOfReminders } from '../../domain/messages/messages-model.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<
@@ -121,7 +122,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   const shares = view.capacity?.limits.map(({ setting, used, max }) => [setting, used / max] as const);
   fleet.set('conclave_capacity_used_ratio', 'setting', shares ?? []);
   fleet.setOne('conclave_capacity_waiting_tasks', view.capacity?.waiting ?? null);
-  const backlogs = [...readReplica.state.backlogs.values()];
+  const backlogs = [...readReplica.state.backlogs.values()].filter((each) => !isOfReminders(each));
   fleet.setOne(
     'conclave_task_messages_delayed',
     backlogs.reduce((sum, { messages }) => sum + messages.length, 0),

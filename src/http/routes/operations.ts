@@ -60,6 +60,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   unschedule: [addUnschedule],
   runSchedule: [addScheduleRun],
   statecharts: [addStatecharts],
+  cancelReminder: { omitted: 'only the SDK sets reminders' },
   barrier: { omitted: 'the server sends it itself before a consistent read' },
   trigger: [addTrigger],
   lowerVersion: [addLowerVersion],

@@ -36,6 +36,7 @@ import { replyTo } from './request.ts';
 import { waitChecks } from '../requests/wait-limit.ts';
 import { answerSchemaFor } from '../tasks/answers.ts';
 import { received } from '../tasks/standard-schema.ts';
+import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -66,6 +67,7 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       sendByName(session, definition, { type, name, message }, options, (outbound) =>
         sendMessage(session, outbound, definition),
       ),
+    cancelReminder: (reminder) => session.sends.cancelReminder({ type, name }, reminder),
     request: (message, options = {}) =>
       requestByName(session, definition, { type, name, message }, options) as never,
   };
@@ -79,9 +81,10 @@ export function actorHandle<Handle>(session: FleetSession, type: CallableType<Ha
   return type[actorKey](namedHandle(session, type, name) as NamedTaskHandle, session as never);
 }
 
-const sendChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
+const messageChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
+const sendChecks = { ...messageChecks, ...reminderNames };
 
-export const requestChecks = { ...sendChecks, ...waitChecks };
+export const requestChecks = { ...messageChecks, ...waitChecks };
 
 interface NamedMessage {
   readonly type: string;
@@ -127,6 +130,7 @@ export async function sendByName<Sent>(
   const outgoing = {
     idempotencyKey,
     ...addressed,
+    ...reminderFieldsOf(options),
     ...eventMarksFor(definition, addressed.message),
     ...versionFieldsOf(definition),
   };

@@ -33,6 +33,7 @@ import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
 import { present } from '../../lib/assert.ts';
 import { eventMarksFor } from '../tasks/marked-values.ts';
 import { readFiltered } from './slow-reads.ts';
+import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -174,10 +175,16 @@ export async function sendToTask(
   options: SendOptions,
   type?: TaskType | null,
 ): Promise<Receipt> {
-  checkNames<SendOptions>(options, { idempotencyKey: true });
+  checkNames<SendOptions>(options, { idempotencyKey: true, ...reminderNames });
   return await sendMessage(
     session,
-    { ...to, message, ...eventMarksFor(type, message), idempotencyKey: options.idempotencyKey },
+    {
+      ...to,
+      message,
+      ...eventMarksFor(type, message),
+      ...reminderFieldsOf(options),
+      idempotencyKey: options.idempotencyKey,
+    },
     type,
   );
 }

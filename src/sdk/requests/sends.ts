@@ -13,10 +13,13 @@ import type { Receipt } from '../tasks/task.ts';
 import type { Followed } from './instances.ts';
 import { plainAwait } from './awaiter.ts';
 import type { Answers, StoredRequest } from './answers.ts';
+import { reminderName } from '../tasks/reminders.ts';
 
 export type Outbound = Sendable<Omit<SendMessage, 'key'>> & {
   readonly eventMarks?: string;
   readonly ticket?: string;
+  readonly delayMs?: number;
+  readonly reminder?: string;
 };
 
 type EarlyWaits = Partial<Pick<Followed, 'earlyWait'> & StoredRequest>;
@@ -24,7 +27,7 @@ type EarlyWaits = Partial<Pick<Followed, 'earlyWait'> & StoredRequest>;
 interface SendsOptions {
   readonly clock: Clock;
   readonly random: Pick<Random, 'id'>;
-  readonly caller: Pick<Caller, 'ask'>;
+  readonly caller: Pick<Caller, 'ask' | 'call'>;
   readonly waits: Waits<'instanceWaits'>;
   readonly answers: Answers;
 }
@@ -85,6 +88,18 @@ export class Sends {
     return this.one({ ticket: this.#options.random.id(), ...outbound }) as Promise<Receipt & StoredRequest>;
   }
 
+  /** Resolves with whether the task had such a reminder. */
+  async cancelReminder(to: Pick<Outbound, 'id' | 'type' | 'name'>, name: string): Promise<boolean> {
+    const { caller, random } = this.#options;
+    const body = { ...to, cancelReminder: reminderName(name), key: random.id() };
+    this.#batcher.flush();
+    try {
+      return (await caller.call('cancelReminder', body)).isCancelled;
+    } catch (error) {
+      throw explainOlderRequest(error);
+    }
+  }
+
   /**
    * The number of this client's latest message to the task, or 0 if it has sent none. Null if that is unknown: it may be forgotten,
    * or have been passed on by an earlier task of the name.
@@ -128,7 +143,7 @@ export class Sends {
       if (!this.#turnEnd.isSet) this.#turnEnd.set(0, () => (this.#turn += 1));
       return receipts.map((receipt, i) => {
         const early = earlyWaits[i];
-        this.#remember(messages[i] as Outbound, receipt, sequence);
+        if (receipt.number > 0) this.#remember(messages[i] as Outbound, receipt, sequence);
         return early === undefined ? receipt : Object.assign(early, receipt);
       });
     } catch (error) {

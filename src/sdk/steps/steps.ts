@@ -5,7 +5,7 @@ import type { AskBallot } from '../../wire/messages/workflows.ts';
 import type { ProposalInput } from '../fleet/proposal.ts';
 import type { StandardSchema } from '../tasks/standard-schema.ts';
 import type { taskType } from '../tasks/task-type-key.ts';
-import type { TaskInput, TaskOptions } from '../tasks/task.ts';
+import type { TaskInput, TaskOptions, ReminderOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
 import type { Stored } from './stored.ts';
 import type { AnswerFor, MessageType } from '../tasks/answers.ts';
@@ -56,18 +56,18 @@ export interface WorkflowFunctions<Message = unknown, Payload = unknown> extends
     task: ChildTask,
     options?: CancellableOptions,
   ) => Promise<{ readonly id: string }>;
-  /** `send(name, to, message)` sends a message once. Throws `NOT_FOUND` or `ALREADY_ENDED` if nobody can get it. */
+  /** `send(name, to, message)` sends a message once, or with `{ delayMs }` a reminder. Throws `NOT_FOUND` or `ALREADY_ENDED` if nobody can get it. */
   readonly send: <Input = unknown, Sent = unknown>(
     name: string,
     to: Recipient<Input, Sent>,
     message: NoInfer<Sent>,
-    options?: CancellableOptions,
+    options?: SendStepOptions,
   ) => Promise<void>;
   /** `return continueAsNew(payload)` ends the task and starts its successor, with the same name, options, parent and unread messages. */
   continueAsNew(this: void, payload?: Payload): Continuation;
 }
 
-/** The functions for requests. They are apart from `WorkflowFunctions`, which test doubles of earlier releases implement. */
+/** The functions for requests, and for tasks that are not children. They are apart from `WorkflowFunctions`, which test doubles of earlier releases implement. */
 export interface RequestFunctions<Message = unknown, Answers = unknown> {
   /**
    * `accept(name, options)` waits like `receive`, and returns `{ message, reply, reject }`, or null at its timeout. It rejects a message
@@ -84,6 +84,13 @@ export interface RequestFunctions<Message = unknown, Answers = unknown> {
     message: Sent,
     options?: AnswerWaitOptions,
   ) => Promise<AnswerFor<Replies, MessageType<Sent>, 'output'>>;
+  /** `cancelReminder(name, to, reminder)` removes a task's reminder, once. It does nothing if there is no such task or reminder. */
+  readonly cancelReminder: (
+    name: string,
+    to: TaskReference,
+    reminder: string,
+    options?: CancellableOptions,
+  ) => Promise<void>;
 }
 
 export interface AnswerWaitOptions extends WaitOptions {
@@ -121,6 +128,8 @@ export interface CancellableOptions {
   readonly cancellable?: boolean | undefined;
 }
 
+export interface SendStepOptions extends CancellableOptions, ReminderOptions {}
+
 export interface StepOptions extends CancellableOptions {
   /** How often a failed step is tried again before it throws. `DoNotRetry` ends the tries. Default 0. */
   readonly retries?: number | undefined;
@@ -149,6 +158,17 @@ export type Recipient<Input = unknown, Sent = unknown, Answers = unknown> =
   | string
   | { readonly id: string }
   | NamedRecipient<Input, Sent, Answers>;
+
+/** A task that exists: its id, or its type and name. */
+export type TaskReference<Result = unknown> =
+  | string
+  | { readonly id: string }
+  | {
+      readonly type:
+        | string
+        | { readonly type: string; readonly result: StandardSchema<unknown, Result> | null };
+      readonly name: string;
+    };
 
 export interface NamedRecipient<Input = unknown, Sent = unknown, Answers = unknown> {
   /** The name of a type, or what `defineTask` returned. */

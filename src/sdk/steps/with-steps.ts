@@ -9,7 +9,7 @@ import type {
 import type { TaskContext, AnyHandler } from '../tasks/handler.ts';
 import { call } from './kinds/call.ts';
 import { definitionKey, journalKey, type Definition, type TakesDefinition } from './definition.ts';
-import { continueAsNew, send, start } from './kinds/effects.ts';
+import { cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
 import { Journal } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
@@ -47,6 +47,7 @@ function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContex
     request: (name, to, message, options) => request(journal(), name, to, message, options),
     start: (name, task, options) => start(journal(), name, task, options),
     send: (name, to, message, options) => send(journal(), name, to, message, options),
+    cancelReminder: (name, to, reminder, options) => cancelReminder(journal(), name, to, reminder, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     [definitionKey]: (given) => void (definition = given),
     [journalKey]: journal,

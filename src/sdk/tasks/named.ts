@@ -1,6 +1,6 @@
 /** Client-side types of messages and of tasks that are addressed by name. */
 import type { WorkflowView } from '../../wire/messages/send.ts';
-import type { Receipt, SendOptions, TaskHandle, TaskOptions } from './task.ts';
+import type { Receipt, SendOptions, TaskHandle, TaskOptions, ReminderOptions } from './task.ts';
 import type { WaitForOptions } from '../requests/wait-limit.ts';
 import type { AnswerFor, MessageType } from './answers.ts';
 
@@ -42,7 +42,8 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
 }
 
 /** The options of a request by name. A repeat with the same `idempotencyKey` gets the first answer. */
-export interface NamedRequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
+export interface NamedRequestOptions<Input = unknown>
+  extends Omit<NamedSendOptions<Input>, keyof ReminderOptions>, WaitForOptions {}
 
 /** What `fleet.named` returns for a task or workflow. Later releases may add members. */
 export interface NamedTaskHandle<
@@ -56,6 +57,8 @@ export interface NamedTaskHandle<
     message: Sent,
     options?: NamedRequestOptions<Input>,
   ): Promise<AnswerFor<Answers, MessageType<Sent>, 'output'>>;
+  /** Like `fleet.cancelReminder`. */
+  cancelReminder(reminder: string): Promise<boolean>;
 }
 
 /** The key of a method with which a task type extends its named handles. It is the same symbol in every copy of this package. */

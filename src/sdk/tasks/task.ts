@@ -130,13 +130,20 @@ export interface ResultOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface SendOptions {
+export interface ReminderOptions {
+  /** Makes the message a reminder: the task gets it after this long, unless it has ended. Needs ledger format 5. Default: no delay. */
+  readonly delayMs?: number | undefined;
+  /** With `delayMs`: a name, by which a later reminder to the same task replaces this one, or `cancelReminder` removes it. Default none. */
+  readonly reminder?: string | undefined;
+}
+
+export interface SendOptions extends ReminderOptions {
   /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Default none. */
   readonly idempotencyKey?: string | undefined;
 }
 
 /** The options of a request. A repeat with the same `idempotencyKey` gets the first answer. */
-export interface TaskRequestOptions extends SendOptions, WaitForOptions {}
+export interface TaskRequestOptions extends Omit<SendOptions, keyof ReminderOptions>, WaitForOptions {}
 
 /** The reply to `send`: the task that got the message, the message's number there, and whether it started the task. */
 export type Receipt = ReceiptView;

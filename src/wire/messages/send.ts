@@ -2,7 +2,7 @@
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
 import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
-import { Label, StartSchema, uploadFields, versionFields, WakeSchema } from './workflows.ts';
+import { Label, StartSchema, uploadFields, versionFields, WakeSchema, reminderFields } from './workflows.ts';
 import { Id, key, page, preview, TypeName, Ticket } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
@@ -46,7 +46,7 @@ const delivered = Type.Optional(Type.Array(Ticket, { maxItems: SENDS_MAX }));
 
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
-  messages: Type.Array(Closed({ ...messageFields, ...uploadFields, isFollowed, ticket }), {
+  messages: Type.Array(Closed({ ...messageFields, ...uploadFields, ...reminderFields, isFollowed, ticket }), {
     minItems: 1,
     maxItems: SENDS_MAX,
   }),
@@ -70,14 +70,22 @@ export const SendSchema = Closed({
 export type SendMessage = Static<typeof SendSchema>;
 
 /** A message as the leader gets it, which may name uploads. */
-export const SendOneSchema = Closed({ ...SendSchema.properties, ...uploadFields, ticket, delivered });
+export const SendOneSchema = Closed({
+  ...SendSchema.properties,
+  ...uploadFields,
+  ...reminderFields,
+  ticket,
+  delivered,
+});
+
+export const CancelReminderSchema = Closed({ ...address, cancelReminder: Label, key });
 
 /** Marks an object in a machine's data as the address of a task. Its value names the task. */
 export const ADDRESS_KEY = 'conclave$$to';
 
 export const ReceiptSchema = Closed({
   id: Text('the task that got the message'),
-  number: Count('number of the message within that task, from 1'),
+  number: Count('number of the message within that task, from 1; 0 for a reminder'),
   isStarted: Flag('the message started the task'),
 });
 export type ReceiptView = Shown<typeof ReceiptSchema>;

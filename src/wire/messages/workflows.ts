@@ -12,6 +12,7 @@ import {
   NOTE_LENGTH_MAX,
   STATES_MAX,
   WAKE_TYPES_MAX,
+  WAIT_MS_MAX,
 } from '../../domain/base/workflow-bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/statuses.ts';
 import { COPIES_MAX } from '../../lib/text-edit.ts';
@@ -59,6 +60,27 @@ export const versionFields = {
   minVersion: startFields.minVersion,
   machineVersion: startFields.machineVersion,
 };
+
+/** They make a message a reminder. Format 5. */
+export const reminderFields = {
+  delayMs: Type.Optional(
+    Type.Number({
+      minimum: 0,
+      maximum: WAIT_MS_MAX,
+      description: 'the task gets the message after this many milliseconds, unless it has ended',
+    }),
+  ),
+  reminder: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: NAME_LENGTH_MAX,
+      description: 'a name for the delayed message, by which a later one replaces it, or it is cancelled',
+    }),
+  ),
+};
+
+const addresses = [Closed({ id: Id }), Closed({ type: TypeName, name: Label })] as const;
+const AddressSchema = Type.Union([...addresses]);
 
 /** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
 const cancellable = Type.Optional(Type.Literal(false));
@@ -151,14 +173,11 @@ export const ChangesSchema = Closed({
   sends: Type.Optional(
     Type.Array(
       Closed({
-        to: Type.Union([
-          Closed({ child: Label }),
-          Closed({ id: Id }),
-          Closed({ type: TypeName, name: Label }),
-        ]),
+        to: Type.Union([Closed({ child: Label }), ...addresses]),
         message: Type.Unknown(),
         ...uploadFields,
         ...versionFields,
+        ...reminderFields,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
@@ -168,6 +187,8 @@ export const ChangesSchema = Closed({
       }),
     ),
   ),
+  /** Before `sends` are stored. A task or reminder that does not exist is ignored. Only if the fleet can reach format 5. */
+  cancelReminders: Type.Optional(Type.Array(Closed({ to: AddressSchema, reminder: Label }))),
   /** Answers to requests, by the numbers of their messages. With `isError`, the value is what the caller throws. Only in format 5. */
   answers: Type.Optional(
     Type.Array(

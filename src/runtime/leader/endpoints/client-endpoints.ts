@@ -49,7 +49,7 @@ import { normalizePerson } from '../../../lib/parse/name.ts';
 import { listLimits, removeLimit, setLimit } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
 import { runSchedule, setSchedule, unschedule } from './schedule-requests.ts';
-import { send } from './send-endpoint.ts';
+import { cancelReminder, send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { unlessUnreadable } from '../values/places.ts';
 import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
@@ -91,6 +91,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   retry,
   retryMany: (leader, body, message) => changeMany(leader, body, message, 'retry'),
   send,
+  cancelReminder,
   workflow: (leader, query, message) => {
     list(({ queries }, _, limit) =>
       unlessUnreadable(message, query, queries.workflow(query, fitting(limit))),

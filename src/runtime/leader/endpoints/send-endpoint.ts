@@ -1,7 +1,12 @@
-/** Handles a client's message to a task, or a list of them. */
-import { decideSend, type AddressedMessage } from '../../../domain/tasks/decide-send.ts';
+/** Handles a client's message to a task, a list of them, or the cancellation of a reminder. */
+import {
+  decideSend,
+  type AddressedMessage,
+  decideCancelReminder,
+  isReminder,
+} from '../../../domain/tasks/decide-send.ts';
 import type { NamedRequest } from '../../../domain/keys/request-keys.ts';
-import { ConclaveError, invalidFields, problemOf } from '../../../domain/base/errors.ts';
+import { ConclaveError, invalidFields, problemOf, invalid } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
@@ -24,10 +29,8 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   const { settings, bus, random } = leader.options;
   const upload = leader.values.uploadsOf(message);
   const read = (sent: SendMessage & { readonly ticket?: string }, at: string): AddressedMessage => {
-    const fields = wrongAddress(sent).map((each) => ({ ...each, field: at + each.field }));
-    if (fields.length > 0) throw invalidFields(fields);
-    const { id, type = '', name = '', ticket } = sent;
-    const to = id === undefined ? { type, name } : { id: id as TaskId };
+    const { ticket } = sent;
+    const to = addressIn(sent, at);
     const outgoing = readOutgoing({ to, ...sent }, at, { message, settings, upload });
     if (ticket === undefined) return { to, ...outgoing };
     const { idempotencyKey } = sent;
@@ -73,6 +76,28 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   });
 }
 
+export function cancelReminder(leader: Leader, body: RequestOf<'cancelReminder'>, message: Incoming): void {
+  const fields = wrongAddress(body);
+  if (fields.length > 0) {
+    leader.requestQueue.reject(message, invalid(fields));
+    return;
+  }
+  const request = nameOf(body, message.data, () => leader.options.random.id());
+  leader.requestQueue.decide<boolean>(message, {
+    bytes: message.data.length,
+    decide: (context) => decideCancelReminder(context, request, addressIn(body, ''), body.cancelReminder),
+    view: (isCancelled) => ({ isCancelled }),
+  });
+}
+
+/** Throws `INVALID`. `at` is the prefix for field names in errors. */
+function addressIn(sent: Pick<SendMessage, 'id' | 'type' | 'name'>, at: string): Address {
+  const fields = wrongAddress(sent).map((each) => ({ ...each, field: at + each.field }));
+  if (fields.length > 0) throw invalidFields(fields);
+  const { id, type = '', name = '' } = sent;
+  return id === undefined ? { type, name } : { id: id as TaskId };
+}
+
 /** A plain message that repeats the idempotency key of a request gets a plain receipt. */
 function receiptFor({ ticket }: { readonly ticket?: string }, receipt: MessageReceipt): MessageReceipt {
   const { id, number, isStarted } = receipt;
@@ -94,5 +119,7 @@ function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: Addre
   const key = keyAt(to, idempotencyKey);
   const { data } = outgoing;
   const content = isUploaded(data) ? { hash: data.hash } : { message: fromJsonText(data satisfies JsonText) };
-  return { key, digest: digestOfValue({ to, ...content }), isIdempotency: true };
+  // The length of the delay is left out, since a repeat may compute it from the clock.
+  const kind = isReminder(outgoing) && { reminder: outgoing.reminder ?? null };
+  return { key, digest: digestOfValue({ to, ...content, ...kind }), isIdempotency: true };
 }

@@ -53,9 +53,14 @@ type Addressed = Pick<
   | 'minVersion'
   | 'machineVersion'
   | 'isActorMessage'
+  | 'delayMs'
+  | 'reminder'
 > & {
   readonly to: object;
   readonly once?: boolean;
+  readonly request?: object;
+  readonly ticket?: string;
+  readonly isFollowed?: true;
 };
 
 export function readChanges(changes: Changes, id: TaskId, source: Reading): TaskChanges {
@@ -124,6 +129,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       chart: changes.chart,
       shown: changes.shown,
       stop: changes.stop,
+      cancelReminders: changes.cancelReminders as TaskChanges['cancelReminders'],
       answers: changes.answers?.map(({ number, value, valueUpload: upload, isError }) => ({
         number,
         value: readValue({ value, upload }, `the answer to message ${number}`, source),
@@ -159,8 +165,18 @@ function readValue(
 
 /** `at` is the prefix for field names in errors. */
 export function readOutgoing(sent: Addressed, at: string, source: Reading): OutgoingMessage {
-  const { to, message, orStart, once, minVersion, machineVersion } = sent;
-  const optional = given({ minVersion, machineVersion, marks: sent.eventMarks });
+  const { to, message, orStart, once, minVersion, machineVersion, delayMs, reminder } = sent;
+  if (reminder !== undefined && delayMs === undefined)
+    throw invalidField(`${at}reminder`, 'requires delayMs');
+  if (delayMs !== undefined && (sent.request ?? sent.ticket ?? sent.isFollowed) !== undefined)
+    throw invalidField(`${at}delayMs`, 'is only for a message that has no answer');
+  const optional = given({
+    minVersion,
+    machineVersion,
+    marks: sent.eventMarks,
+    delayMs: delayMs && Math.ceil(delayMs),
+    reminder,
+  });
   const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
   if (!isUploaded(data) && sent.messageType !== undefined)
     throw invalidField(`${at}messageType`, 'requires messageUpload');
@@ -200,6 +216,8 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += bytesOfValue(successor.payload);
   for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);
+  for (const { reminder } of changes.cancelReminders ?? [])
+    bytes += bytesInEntry.event + valueBytes(reminder);
   for (const key of cancel) bytes += bytesInEntry.event + valueBytes(key);
   for (const { key } of [...children, ...votes])
     bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);
@@ -239,11 +257,12 @@ export function inheritedBytesOf(
 }
 
 export function bytesOfOutgoing(
-  { type, data, start, marks, request }: OutgoingMessage,
+  { type, data, start, marks, request, delayMs, reminder }: OutgoingMessage,
   state: FleetState,
 ): number {
   const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
   const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
+  const reminderBytes = delayMs === undefined ? 0 : bytesInEntry.item + valueBytes(reminder);
   const requestBytes = request === undefined ? 0 : bytesInEntry.field + valueBytes(request);
   return (
     bytesInEntry.event +
@@ -252,6 +271,7 @@ export function bytesOfOutgoing(
     bytesOfValue(data) +
     startBytes +
     marksBytes +
+    reminderBytes +
     requestBytes
   );
 }

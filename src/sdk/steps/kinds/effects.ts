@@ -1,4 +1,4 @@
-/** `start`, `send` and `continueAsNew`. The leader does the first two in the entry that stores their record, so each happens once. */
+/** `continueAsNew`, and the steps that act on other tasks. The leader does each of those in the entry that stores its record, and so once. */
 import { invalidField } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
@@ -10,11 +10,19 @@ import { Continuation } from '../continuation.ts';
 import { failedEnd } from '../journal/ends.ts';
 import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
-import type { End, Operation } from '../journal/operation.ts';
+import type { End, Operation, Behaviour } from '../journal/operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
-import type { CancellableOptions, NamedRecipient, Recipient } from '../steps.ts';
+import type {
+  CancellableOptions,
+  NamedRecipient,
+  Recipient,
+  SendStepOptions,
+  TaskReference,
+} from '../steps.ts';
 import { eventMarksFor } from '../../tasks/marked-values.ts';
 import { defaultStartOf } from '../../tasks/named.ts';
+import { reminderFieldsOf, reminderName, reminderNames } from '../../tasks/reminders.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 
@@ -63,21 +71,50 @@ export function send(
   name: string,
   to: Recipient,
   message: unknown,
+  options: SendStepOptions = {},
+): Promise<unknown> {
+  return journal.begin(name, 'send', () => {
+    const { cancellable } = checkedOptions(
+      options,
+      { cancellable: flagCheck, ...reminderNames },
+      '{ cancellable: false }',
+    );
+    const reminder = reminderFieldsOf(options);
+    return effect(journal, { cancellable, needsOrder: 'send' }, async () => {
+      const outgoing = await outgoingOf(to, message);
+      if (reminder !== null) await journal.requireFormat(formatFor.reminders, `reminder ${name}`);
+      return { sends: [{ ...outgoing, ...reminder }] };
+    });
+  });
+}
+
+export function cancelReminder(
+  journal: Journal,
+  name: string,
+  to: TaskReference,
+  reminder: string,
   options: CancellableOptions = {},
 ): Promise<unknown> {
+  return journal.begin(name, 'cancelReminder', () =>
+    effect(journal, { ...cancelFields(options), needsOrder: 'cancelReminder' }, async () => {
+      await journal.requireFormat(formatFor.reminders, `cancelReminder ${name}`);
+      return { cancelReminders: [{ to: addressOf(to), reminder: reminderName(reminder) }] };
+    }),
+  );
+}
+
+/** The behaviour of a step that stores these changes with its record, and has no result. */
+function effect(
+  journal: Journal,
+  fields: Pick<Behaviour, 'cancellable' | 'needsOrder'>,
+  changesOf: () => Promise<Changes>,
+): Omit<Behaviour, 'kind'> {
   const run = async (operation: Operation): Promise<End> => {
     const refused =
-      operation.saved === undefined
-        ? await stored(journal, operation, { sends: [await outgoingOf(to, message)] })
-        : null;
+      operation.saved === undefined ? await stored(journal, operation, await changesOf()) : null;
     return refused ?? { outcome: { value: undefined }, record: { value: null }, stored: 'lazily' };
   };
-  return journal.begin(name, 'send', () => ({
-    ...cancelFields(options),
-    needsOrder: 'send',
-    replay: () => ({ value: undefined }),
-    run,
-  }));
+  return { ...fields, replay: () => ({ value: undefined }), run };
 }
 
 /** Throws `Cancelled`, `INVALID` or `TOO_LARGE`, and `CONFLICT` if the leader is too old. */
@@ -110,12 +147,19 @@ export async function stored(
 }
 
 /** Throws `INVALID`. */
+export function addressOf(to: Recipient | TaskReference): { id: string } | { type: string; name: string } {
+  const given: unknown = to;
+  if (typeof to === 'string') return { id: to };
+  if (!isRecord(given)) throw invalidField('to', "must be a task's id, or like { type, name }");
+  if ('id' in to) return { id: to.id };
+  return { type: isTaskType(to.type) ? to.type.type : (to.type as string), name: to.name };
+}
+
+/** Throws `INVALID`. */
 export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
   const message = asSent(content, 'message');
-  const given: unknown = to;
-  if (typeof to === 'string') return { to: { id: to }, message };
-  if (!isRecord(given)) throw invalidField('to', "must be a task's id, or like { type, name }");
-  if ('id' in to) return { to: { id: to.id }, message };
+  const address = addressOf(to);
+  if (typeof to === 'string' || 'id' in to) return { to: address, message };
   checkNames<NamedRecipient>(to, {
     type: true,
     name: true,
@@ -124,11 +168,11 @@ export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgo
     once: flagCheck,
   });
   const definition = isTaskType(to.type) ? to.type : null;
-  const { name, orStart: payload = defaultStartOf(definition), startOptions, once } = to;
+  const { orStart: payload = defaultStartOf(definition), startOptions, once } = to;
   const type = definition?.type ?? (to.type as string);
   await received(definition?.messages ?? null, structuredClone(message), 'message');
   const outgoing = {
-    to: { type, name },
+    to: address,
     message,
     ...eventMarksFor(definition, content),
     ...versionFieldsOf(definition),

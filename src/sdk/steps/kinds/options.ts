@@ -4,9 +4,7 @@ import { isRecord } from '../../../domain/base/fields.ts';
 import { checkNames } from '../../../wire/validation/unknown-name.ts';
 import { isStandardSchema } from '../../tasks/standard-schema.ts';
 import type { StepOptions, WaitOptions } from '../steps.ts';
-
-/** A hundred years. */
-export const WAIT_MS_MAX = 3_155_760_000_000;
+import { WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
 
 type Check = (value: unknown) => string | null;
 

@@ -1,5 +1,5 @@
 /** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
-import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX, WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
@@ -12,7 +12,7 @@ import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import { misuse } from '../journal/names.ts';
 import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
-import { checkedOptions, schemaCheck, waitChecks, waitMs, WAIT_MS_MAX } from './options.ts';
+import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';

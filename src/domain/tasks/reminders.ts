@@ -1,0 +1,58 @@
+/**
+ * Finds, limits and cancels reminders. A reminder is a delayed message with a time. Those of one task form a backlog of their own, so that
+ * they hold up no other message, and `src/domain/messages/` delivers them like those of any backlog.
+ */
+import { sumOf } from '../../lib/sum.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { ledgerForm, type DecidedValue } from '../base/stored-value.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { REMINDERS_BYTES_MAX, REMINDERS_MAX } from '../base/workflow-bounds.ts';
+import { firstIdOf } from '../workflows/chains.ts';
+
+interface Reminder {
+  readonly data: DecidedValue;
+  readonly marks?: string;
+  readonly reminder?: string;
+}
+
+/** A task's successors share the key. It has no space, so it is never that of a name. */
+export function remindersKeyOf(state: FleetState, id: TaskId): string {
+  return `reminders:${firstIdOf(state, id)}`;
+}
+
+function remindersOf(state: FleetState, task: Task | null | undefined): readonly Reminder[] {
+  return (task && state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages) ?? [];
+}
+
+/** The refusal is lasting, because a sender that waited for room might wait for years. `task` is null if it is yet to start. */
+export function refusalOfReminders(
+  state: FleetState,
+  deliveries: readonly { readonly task: Task | null; readonly reminders?: readonly Reminder[] }[],
+): Refusal | null {
+  for (const { task, reminders } of deliveries) {
+    if (reminders === undefined) continue;
+    const kept = new Map(
+      [...remindersOf(state, task), ...reminders].map((each, i) => [each.reminder ?? i, each]),
+    );
+    const bytes = sumOf(kept.values(), ({ data, marks = '' }) => valueBytes(ledgerForm(data)) + marks.length);
+    if (kept.size > REMINDERS_MAX || bytes > REMINDERS_BYTES_MAX)
+      return refused(
+        'TOO_LARGE',
+        `the task would have ${kept.size} reminders of ${bytes} bytes, and the limit is ${REMINDERS_MAX} reminders or ${REMINDERS_BYTES_MAX} bytes; cancel or replace some`,
+      );
+  }
+  return null;
+}
+
+export function hasReminder(state: FleetState, task: Task | undefined, name: string): task is Task {
+  return remindersOf(state, task).some(({ reminder }) => reminder === name);
+}
+
+/** Does nothing if there is no such task or reminder. */
+export function cancelReminder(context: DecisionContext, task: Task | undefined, reminder: string): void {
+  if (!hasReminder(context.state, task, reminder)) return;
+  const { id } = task.spec;
+  context.emit({ type: 'reminder.cancelled', backlog: remindersKeyOf(context.state, id), id, reminder });
+}

@@ -1,0 +1,57 @@
+/** What one call does to its actor's own reminders. It goes into the write that has the call's state, so the two never disagree. */
+import { invalidField } from '../domain/base/errors.ts';
+import { given } from '../domain/base/fields.ts';
+import { marksOf } from '../machines/sent-values.ts';
+import { reminderFieldsOf, reminderName } from '../sdk/tasks/reminders.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
+import type { Changes } from '../wire/messages/workflows.ts';
+import { checkNames } from '../wire/validation/unknown-name.ts';
+import type { ActorCode } from './code.ts';
+import { callMessage } from './handle.ts';
+import type { ActorReminderOptions, ActorReminders } from './types.ts';
+
+export interface OwnReminder {
+  readonly delayMs: number;
+  readonly message: unknown;
+  readonly eventMarks?: string;
+}
+
+/** By name, the last thing that the call has done. Null cancels the reminder. */
+export type ReminderChanges = Map<string, OwnReminder | null>;
+
+/** The `reminders` of a method's context, which records into `changes`. */
+export function remindersFor(
+  code: ActorCode,
+  changes: ReminderChanges,
+  isInStep: () => boolean,
+): ActorReminders {
+  const record = (name: string, reminder: OwnReminder | null): void => {
+    if (isInStep())
+      throw invalidField(
+        'reminders',
+        'must not be changed inside a step, which does not run again after a wait or a crash',
+      );
+    changes.set(name, reminder);
+  };
+  return {
+    set: (name, options) => {
+      checkNames<ActorReminderOptions>(options, { delayMs: true, method: true, argument: true });
+      const delay = reminderFieldsOf(options);
+      if (delay === null) throw invalidField('delayMs', 'is required');
+      const message = callMessage(code, options.method ?? name, options.argument);
+      const marks = given({ eventMarks: marksOf(message, 'message') });
+      record(reminderName(name), { ...delay, ...marks, message: asSent(message, 'message') });
+    },
+    cancel: (name) => record(reminderName(name), null),
+  };
+}
+
+/** As the report of the actor with this id has them, or undefined if there are none. */
+export function reportedReminders(id: string, changes: ReminderChanges): Changes | undefined {
+  if (changes.size === 0) return undefined;
+  const [to, all] = [{ id }, [...changes]];
+  return {
+    sends: all.flatMap(([reminder, set]) => (set === null ? [] : { to, reminder, ...set })),
+    cancelReminders: all.flatMap(([reminder, set]) => (set === null ? { to, reminder } : [])),
+  };
+}
