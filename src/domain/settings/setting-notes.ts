@@ -200,7 +200,8 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   endedRunsBytesMax: {
     unit: 'bytes',
-    reason: 'Maximum bytes that ended runs take in memory. Default: `endedTasksBytesMax`, if that is given.',
+    reason:
+      'Maximum bytes that ended stateful tasks take in memory. Default: `endedTasksBytesMax`, if that is given.',
   },
   endedRunsMs: {
     unit: 'ms',
@@ -208,7 +209,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   failedRunsMax: {
     unit: 'tasks',
-    reason: 'Maximum retained failed runs. Default: `failedTasksMax`, if that is given.',
+    reason: 'Maximum retained failed stateful tasks. Default: `failedTasksMax`, if that is given.',
   },
   idempotencyWindowMs: {
     unit: 'ms',

@@ -51,7 +51,7 @@ export interface TaskFilter extends TaskChoice, PageFilter {
   /** Status of the task. `open` matches every task that has not ended. */
   readonly status?: TaskView['status'] | 'open' | undefined;
   /**
-   * Lists only runs, which are the tasks with a name or saved state, sorted by their name (if they have one), their state, or the
+   * Lists only the tasks with a name or saved state, sorted by their name (if they have one), their state, or the
    * time at which they entered it. `order: 'newest'` reverses the list. Default: all tasks, by the time of submission.
    */
   readonly sort?: 'name' | 'state' | 'entered' | undefined;
