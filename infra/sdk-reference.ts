@@ -380,7 +380,7 @@ function membersOf(node: Declaration, isWanted: (member: ts.Node) => boolean): [
 function declaredIn(node: Declaration): readonly (ts.TypeElement | ts.ClassElement)[] {
   if (ts.isFunctionDeclaration(node)) return [];
   if (!ts.isTypeAliasDeclaration(node)) return node.members;
-  const parts = ts.isIntersectionTypeNode(node.type) ? node.type.types : [node.type];
+  const parts: readonly ts.TypeNode[] = ts.isIntersectionTypeNode(node.type) ? node.type.types : [node.type];
   return parts.filter(ts.isTypeLiteralNode).flatMap(({ members }) => [...members]);
 }
 

@@ -196,7 +196,8 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   endedRunsMax: {
     unit: 'tasks',
-    reason: 'Maximum retained completed and cancelled runs. Default: `endedTasksMax`, if that is given.',
+    reason:
+      'Maximum retained completed and cancelled stateful tasks, which have a name or saved state. Default: `endedTasksMax`, if that is given.',
   },
   endedRunsBytesMax: {
     unit: 'bytes',
@@ -205,7 +206,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   endedRunsMs: {
     unit: 'ms',
-    reason: 'Maximum age of a retained ended run. Default: `endedTasksMs`, if that is given.',
+    reason: 'Maximum age of a retained ended stateful task. Default: `endedTasksMs`, if that is given.',
   },
   failedRunsMax: {
     unit: 'tasks',
