@@ -12,11 +12,16 @@ export function writeValue(output: Output, running: RunningAttempt, value: unkno
   if (running.isRevoked !== true) output.write(running, encodeValue(value), writerIn(running));
 }
 
-export function writeLog(output: Output, running: RunningAttempt, text: unknown, fields: unknown): void {
+export function writeLog(
+  output: Output,
+  running: RunningAttempt,
+  text: unknown,
+  fields: unknown,
+  writer: Writer = writerIn(running),
+): void {
   const piece = encodeLog(text, fields);
   if (running.isRevoked === true) output.addToLogTail(running, piece);
   else {
-    const writer = writerIn(running);
     const { step, try: stepTry } = typeof writer === 'string' ? {} : writer;
     output.write(running, step === undefined ? piece : withStep(piece, step, stepTry), writer);
   }

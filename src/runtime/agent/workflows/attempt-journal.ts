@@ -289,10 +289,16 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     return () => clock.clearTimeout(timer);
   }
 
-  warn(text: string): void {
+  warn(text: string, { isAboutReplay = false } = {}): void {
     const { id, assignment } = this.#running;
     this.#host.log.warn({ task: id, type: assignment.type }, text);
-    writeLog(this.#host.output, this.#running, `warning: ${text}`, undefined);
+    writeLog(
+      this.#host.output,
+      this.#running,
+      `warning: ${text}`,
+      undefined,
+      isAboutReplay ? 'handler' : undefined,
+    );
   }
 
   randomness(): number {

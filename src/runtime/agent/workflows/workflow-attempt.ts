@@ -131,8 +131,11 @@ export interface WorkflowAttempt {
   expectRejections(): void;
   /** Returns the function that stops the timer. A simulation skips idle time only on the ledger's clock. */
   setTimer(ms: number, clock: 'ledger' | 'local', run: () => void): () => void;
-  /** Tells of a likely mistake in the handler, in the agent's log and in the task's. */
-  warn(text: string): void;
+  /**
+   * Tells of a likely mistake in the handler, in the agent's log and in the task's. The task's log leaves out what a replay repeats, so
+   * set `isAboutReplay` for a warning that the first run cannot have given.
+   */
+  warn(text: string, options?: { readonly isAboutReplay: boolean }): void;
   /** A random number in [0, 1). */
   randomness(): number;
   /** The handler has returned, thrown, suspended or failed. Nothing more may begin. */

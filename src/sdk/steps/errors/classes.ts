@@ -9,6 +9,7 @@ import { classNamesFrom, defineHidden, prototypesFrom } from '../../../runtime/a
 type Matchers = WeakMap<object, (prototype: object) => boolean>;
 
 const unmatched = new WeakMap<object, string>();
+const standIns = new WeakSet();
 
 /**
  * The name of the class that the thrown error had and this restored one lacks. Null if none was lost, and once an `instanceof` has
@@ -59,7 +60,36 @@ function setClass(error: Error, known: object, missing: readonly string[]): void
 /** It keeps `constructor.name`, and so the names of an error that is stored again. */
 function standIn(parent: object, name: string): object {
   const named = Object.defineProperty(class extends Error {}, 'name', { value: name });
+  standIns.add(named);
   return Object.setPrototypeOf(named.prototype, parent) as object;
+}
+
+/**
+ * `error.constructor === Declined` is false while a class stands in, and nothing can intercept that comparison. Loggers read `constructor`
+ * too, but then ask for its name. Returns null if no class stands in. Otherwise the returned function ends the watch, and gives the name
+ * of the class if it seems to have been compared.
+ */
+export function watchConstructor(error: unknown): (() => string | null) | null {
+  if (!(error instanceof Error) || !standIns.has(error.constructor) || Object.hasOwn(error, 'constructor'))
+    return null;
+  const { constructor: standInClass } = error;
+  const { name } = standInClass;
+  let isCompared = false;
+  const readName = (): string => {
+    isCompared = false;
+    return name;
+  };
+  const readClass = (): unknown => {
+    const { constructor } = Object.getPrototypeOf(error) as object;
+    isCompared ||= constructor === standInClass;
+    return constructor;
+  };
+  Reflect.defineProperty(standInClass, 'name', { get: readName });
+  Reflect.defineProperty(error, 'constructor', { get: readClass, configurable: true });
+  return () => {
+    Reflect.deleteProperty(error, 'constructor');
+    return isCompared ? name : null;
+  };
 }
 
 const fallbacks = new Map<PropertyKey, (error: Error) => unknown>([

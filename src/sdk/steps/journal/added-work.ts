@@ -2,6 +2,7 @@
  * The open operations that have no place in the recorded run, although that run got further. Usually a deployment has added them. But a
  * step that a crash has cut off has no record either, and a replay of unchanged code must not treat it differently from the first run.
  */
+import { isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { History, RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 
@@ -37,6 +38,11 @@ export class AddedWork {
   /** An added wait that is still open may stand before the winner of a race, or in its place. */
   get hasWait(): boolean {
     return this.all.some(({ operation, isPoolWork }) => operation.state === 'waiting' && !isPoolWork);
+  }
+
+  /** Whether the end with this order has led to an added wait that is still open. */
+  hasWaitAfter(order: number): boolean {
+    return this.all.some(({ operation, position }) => position === order && isWait(operation.kind));
   }
 
   has(operation: Operation): boolean {

@@ -25,7 +25,7 @@ export class GracefulCancellation {
   #awaited: unknown[] = [];
   /** For the work that was open at the first throw, how often it had been awaited by then. */
   #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
-  /** The patterns of the names of ordinary work that ran beside other work. */
+  /** The traits of the ordinary work that ran beside other work. */
   #parallelWork: Set<string> | undefined;
   #hasBegunCleanup = false;
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
@@ -83,6 +83,7 @@ export class GracefulCancellation {
     if (!operation.precedesCancellation)
       this.#attempt.warn(
         `the new ${kind} ${name} throws Cancelled, so the cleanup does not know of the steps that had run after it`,
+        { isAboutReplay: true },
       );
   }
 
@@ -90,11 +91,15 @@ export class GracefulCancellation {
     if (this.cleanupMs === 0 && this.#informed === null) return;
     const { kind, name, behaviour } = operation;
     if (!this.isCleanup(cause)) {
-      if (this.#open.size > 1) (this.#parallelWork ??= new Set<string>()).add(patternOf(name));
+      if (this.#open.size > 1)
+        for (const trait of traitsOf(operation)) (this.#parallelWork ??= new Set<string>()).add(trait);
       return;
     }
-    // Nothing but its name tells the next job of a limiter from a cleanup, and a name is too little to withhold a cleanup.
-    if (behaviour.cancellable !== false && this.#parallelWork?.delete(patternOf(name)) === true)
+    // The next job of a limiter resembles the earlier ones. So may a cleanup, which must not be withheld for that.
+    if (
+      behaviour.cancellable !== false &&
+      traitsOf(operation).filter((trait) => this.#parallelWork?.delete(trait) === true).length > 0
+    )
       this.#attempt.warn(
         `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted()`,
       );
@@ -135,4 +140,9 @@ export class GracefulCancellation {
     this.#isSignalled = true;
     this.#attempt.renewSignal(this.error());
   }
+}
+
+/** What the jobs of one limiter have in common: the pattern of their names, or the text of their functions. */
+function traitsOf({ name, behaviour: { fn } }: Operation): string[] {
+  return fn === undefined ? [patternOf(name)] : [patternOf(name), String(fn)];
 }

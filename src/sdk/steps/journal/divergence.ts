@@ -112,6 +112,12 @@ export class Divergence {
     });
   }
 
+  /** Call when the work that had followed `winner` follows `loser` instead. */
+  doubtWinner(winner: RecordedWork, loser: RecordedWork, isResolved: () => boolean): void {
+    const what = `the run went on when ${stepOf(winner)} ended, and the replay goes on when ${stepOf(loser)} ends`;
+    this.#doubts.push({ isResolved, error: () => refusal(what, winner) });
+  }
+
   raise(doubt: Doubt): void {
     this.#doubts.push(doubt);
   }

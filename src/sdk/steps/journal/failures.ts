@@ -6,7 +6,9 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { watchConstructor } from '../errors/classes.ts';
 import { chainOf } from '../errors/error-chain.ts';
+import { IDENTITY } from '../errors/losses.ts';
 import { unmatchedClassOf } from '../errors/stored-error.ts';
 import type { StepNames } from './names.ts';
 import type { Operation, StepTry } from './operation.ts';
@@ -44,6 +46,8 @@ export class Failures {
   readonly #unstored = new Set<Unstored>();
   /** The step of each stored error. */
   readonly #stored = new Map<unknown, string>();
+  /** The first operation without a record that has begun since a stored failure was last thrown. */
+  #firstNew: Operation | undefined;
 
   constructor(attempt: WorkflowAttempt, names: StepNames, onUnhandled: (reason: unknown) => void) {
     this.#attempt = attempt;
@@ -73,10 +77,11 @@ export class Failures {
     const [, use, next] = /^(\d+):(.*)$/s.exec(id) ?? [];
     // Other code may rightly leave out later steps.
     const isSameCode = version === startVersion && !isLowered && scope === null;
+    const hasBegunNext = (): boolean => next === undefined || this.#names.usesOf(next) >= Number(use);
+    this.#watchReaction(name, error, () => (isSameCode && !hasBegunNext() ? next : undefined));
     const isResolved = (): boolean => {
-      const hasBegunNext = next === undefined || this.#names.usesOf(next) >= Number(use);
-      if (unmatchedClassOf(error) === null) return lacks === undefined || hasBegunNext;
-      return hasBegunNext && !(isSameCode && replay.hasUnclaimedAhead);
+      if (unmatchedClassOf(error) === null) return lacks === undefined || hasBegunNext();
+      return hasBegunNext() && !(isSameCode && replay.hasUnclaimedAhead);
     };
     replay.divergence.raise({
       isResolved,
@@ -84,7 +89,16 @@ export class Failures {
     });
   }
 
-  begun(operation: Operation): void {
+  /** Call when the record of a failure is written. */
+  stored(step: string, { lacks }: FailureRecord): void {
+    if (lacks === IDENTITY)
+      this.#attempt.warn(
+        `step ${step} threw a constant, and a replay throws a copy for which === is false; throw a new error, and test it with instanceof, name or code`,
+      );
+  }
+
+  begun(operation: Operation, isNew: boolean): void {
+    if (isNew) this.#firstNew ??= operation;
     if (this.#unstored.size > 0)
       for (const failure of this.#awaitedIn(operation.scope)) failure.next ??= operation;
   }
@@ -134,6 +148,27 @@ export class Failures {
       if (step !== undefined) return { step, isStored: true };
     }
     return null;
+  }
+
+  /**
+   * Warns of signs that a `catch` block has told a restored error from the thrown one. They are too weak for a refusal, because a step
+   * that a deployment has added to the block looks the same. `missedNext` gives the recorded reaction if the handler has not repeated it.
+   */
+  #watchReaction(step: string, error: unknown, missedNext: () => string | undefined): void {
+    const endWatch = watchConstructor(error);
+    const warn = (text: string): void => this.#attempt.warn(text, { isAboutReplay: true });
+    this.#firstNew = undefined;
+    this.#attempt.afterMicrotasks(() => {
+      const [compared, next] = [endWatch?.() ?? null, missedNext()];
+      if (compared !== null)
+        warn(
+          `the stored error of step ${step} has another constructor than the thrown one; test it with instanceof, or give the step { errors: [${compared}] }`,
+        );
+      else if (next !== undefined && this.#firstNew !== undefined)
+        warn(
+          `after the stored failure of step ${step}, the first run went on with ${next}, and the replay with ${this.#firstNew.name}; unless the code has changed, test the error with instanceof, name or code instead of ===`,
+        );
+    });
   }
 
   #awaitedIn(scope: StepTry | null): Unstored[] {

@@ -104,6 +104,10 @@ export class History {
     return pending !== null && (order <= 0 || pending > order);
   }
 
+  get(name: string): RecordedWork | undefined {
+    return this.#byName.get(name);
+  }
+
   /** Registers that the handler has begun the operation of this record. Returns nothing if the record is not one of this scope. */
   claim(name: string, state: 'claimed' | 'done'): RecordedWork | undefined {
     const entry = this.#byName.get(name);
@@ -115,12 +119,20 @@ export class History {
     return entry;
   }
 
-  /** Whether work that began after the end `from` has ended, by the order `to`, while no step ran. All that began earlier has a record then. */
+  /**
+   * Whether all that the end `from` has led to must have a record. That is so if the handler is known to have got that end, and a later end
+   * up to the order `to` found no step running. It had got it if other work began after it. The same is true if a wait ended after it,
+   * because a wait ends only when all earlier ends have been delivered.
+   */
   hasRunPast(from: number, to: number): boolean {
+    const quiet = this.#ends.findLast(
+      ({ order, saved }) => order <= to && saved.journal?.beside === undefined,
+    );
+    const showsDelivery = ({ after, order, saved }: RecordedWork): boolean =>
+      after >= from || (order > from && isWait(saved.kind) && saved.journal?.mark === undefined);
     return (
-      this.#ends.findLast(
-        ({ after, order, saved }) => after >= from && order <= to && saved.journal?.beside === undefined,
-      ) !== undefined
+      quiet !== undefined &&
+      this.#ends.findLast((each) => each.order <= quiet.order && showsDelivery(each)) !== undefined
     );
   }
 

@@ -104,7 +104,8 @@ export class Journal implements JournalParts {
     }
     const intercepted = this.intercept?.(operation) ?? null;
     if (intercepted !== null) return intercepted;
-    const problem = this.#claim(operation) ?? this.#open(operation, sequencer);
+    const moved = operation.name === name ? null : this.names.refusalOfMove(name, operation);
+    const problem = moved ?? this.#claim(operation) ?? this.#open(operation, sequencer);
     return problem === null ? operation.promise : this.fail(problem, operation);
   }
 
@@ -193,7 +194,7 @@ export class Journal implements JournalParts {
     const recordName = this.records.nameOf(operation);
     const saved = this.records.recordOf(operation, recordName);
     if (operation.kind === 'step') this.attempt.failingPlace?.asked(operation.name);
-    this.failures.begun(operation);
+    this.failures.begun(operation, saved === undefined);
     sequencer.open(operation);
     if (saved !== undefined) this.#restore(operation, recordName, saved);
     if (scope === null) this.lifecycle.begun(operation, saved);

@@ -87,8 +87,28 @@ export class StepNames {
     )
       this.#attempt.warn(
         `step ${name} does not run, and gives the result that it had inside ${owner}; if it is other work, give it its own name`,
+        { isAboutReplay: true },
       );
     return name;
+  }
+
+  /**
+   * Call for an inner step whose record does not have the `given` name. Two outer steps may share a helper, but a deployment may also have
+   * moved the step out of one that has completed, and then it would run twice. The records cannot tell, because a completed step is not
+   * called again. Returns an error if the text of the two functions shows a move, and warns if it shows nothing.
+   */
+  refusalOfMove(given: string, { name, scope }: Operation): Error | null {
+    const owner = this.#used.get(this.#ownerOf(given) ?? '');
+    const wasReplayed = typeof owner === 'object' && owner.running === null;
+    if (!wasReplayed || scope === null || this.#ownerOf(name) !== undefined) return null;
+    const outer = scope.operation;
+    const [before, now] = [String(owner.behaviour.fn), String(outer.behaviour.fn)];
+    if (before === now || beginsStep(before, given)) return null;
+    const what = `step ${given} has run inside ${owner.name}, and is now inside ${outer.name}`;
+    const remedy = 'if it was moved, guard that with startVersion; if it is other work, give it its own name';
+    if (beginsStep(now, given)) return new ConclaveError('CONFLICT', `${what}; ${remedy}`);
+    this.#attempt.warn(`${what}, where it runs again; ${remedy}`);
+    return null;
   }
 
   /** How often this attempt has begun an operation of this name. */
@@ -177,6 +197,11 @@ export class StepNames {
     if (saved === undefined || savedBy === kind) return null;
     return changed(`${name} was saved by ${savedBy}, and is now used for ${kind}`);
   }
+}
+
+/** Whether the text of a function has a call of `step` with this name written out. */
+function beginsStep(text: string, name: string): boolean {
+  return [...text.matchAll(/\bstep\d*\(\s*(['"`])(.*?)\1\s*,/g)].some(([, , each]) => each === name);
 }
 
 function qualifiedName(outer: string, inner: string): string {

@@ -162,7 +162,7 @@ export class NewEnds {
 
   /** Returns whether a replay will throw the failure from its record. */
   #storeFailure(ordered: OrderedEnd, next: Operation | null): boolean {
-    const { work, names, recorder } = this.#parts;
+    const { work, names, recorder, failures } = this.#parts;
     const { operation, end } = ordered;
     const { name, use, scope } = operation;
     const { record } = end;
@@ -181,6 +181,7 @@ export class NewEnds {
       ...(next !== null && { next: next.id }),
       ...(scope !== null && { outer: scope.operation.name }),
     };
+    failures.stored(name, value);
     if (problem === null) this.#record(ordered, { ...end, record: { ...record, value } });
     else void work.fail(problem, operation);
     return problem === null;

@@ -47,7 +47,7 @@ export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mar
 
 /** What an operation waits for while it runs no code. */
 export interface OpenWait {
-  /** Completes "the task …". Lists find the step's name in it, by the wordings in `src/domain/workflows/current-steps.ts`. */
+  /** Completes "the task …". Lists find the step's name in it, by the wordings in `src/domain/workflows/wait-notes.ts`. */
   readonly note: string;
   /** Ledger time at which it ends if nothing else has ended it. */
   readonly until?: number | undefined;
@@ -74,6 +74,8 @@ export interface Behaviour {
   readonly replay: (saved: SavedValue, operation: Operation) => StepOutcome | Promise<StepOutcome>;
   /** Does the work. It throws only for bad input, before any effect. */
   readonly run: (operation: Operation) => Promise<End>;
+  /** The function of a step. Its text helps to recognise likely mistakes, and never decides that something runs. */
+  readonly fn?: (...args: never[]) => unknown;
   readonly cancellable?: boolean | undefined;
   /** What about it needs ledger format 4, as in `the signal of sleep`. */
   readonly needsOrder?: string | undefined;

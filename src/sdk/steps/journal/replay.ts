@@ -7,6 +7,7 @@
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { AddedWork, holdUntil, type Addition } from './added-work.ts';
+import { ChangedWinners } from './changed-winners.ts';
 import { Divergence } from './divergence.ts';
 import { History, markSkipped, type RecordedWork } from './history.ts';
 import { isSameItem } from './names.ts';
@@ -45,6 +46,8 @@ export class Replay {
   readonly #isInner: boolean;
   readonly #claims = new Heap<ClaimedEnd>((a, b) => a.entry.order < b.entry.order);
   readonly #added: AddedWork;
+  readonly #winners: ChangedWinners;
+  readonly #records: StepRecords;
   /** Steps and background waits without a record that an earlier attempt has, or may have, begun beside recorded work. */
   readonly #repeated = new Set<Operation>();
   readonly #overtakers = new Set<Operation>();
@@ -53,16 +56,20 @@ export class Replay {
   readonly #missed: Set<number | string>;
   #hasMissedMore = false;
   #hasMetCutOff = false;
+  #hasWarned = false;
   #isReleased = false;
   /** The order of the latest delivery that was not of added work. */
   #lastOrder = 0;
-  /** Of the latest delivery: its name, and whether it was recorded. */
+  /** Of the latest delivery: its name, its record if it has one, and whether that was of its end. */
   #lastName = '';
+  #lastEntry: RecordedWork | undefined;
   #wasReplayed = false;
 
   constructor(records: StepRecords, names: ReadonlySet<string>, isInner: boolean) {
     this.history = new History(records, names);
     this.#added = new AddedWork(this.history);
+    this.#winners = new ChangedWinners(this.history, this.#added, this.divergence);
+    this.#records = records;
     this.#isInner = isInner;
     this.#missed = new Set(records.get(MISSED_NAME)?.value as readonly (number | string)[] | undefined);
   }
@@ -107,6 +114,8 @@ export class Replay {
     if (entry === undefined) return null;
     const prompt = !isPrompted ? 'none' : this.#added.latest === undefined ? 'end' : 'added';
     this.divergence.beganRecorded(entry, prompt);
+    if (prompt === 'end' && this.#lastEntry !== undefined && !this.#isInner)
+      this.#winners.began(entry, this.#lastEntry);
     if (entry.isUnprompted) this.#firedAt.add(operation.startedAt);
     if (!isPrompted) this.#missed.delete(keyOf(entry));
     markSkipped(entry);
@@ -189,6 +198,7 @@ export class Replay {
     if (this.#claims.peek() === claim) this.#claims.pop();
     else this.#claims.keep((each) => each !== claim);
     entry.state = 'done';
+    this.#winners.delivering(entry);
     if (!operation.isAdded && (this.#claims.peek()?.entry.order ?? Infinity) < entry.order) {
       const passed = Array.from(this.#claims.values(), (each) => each.entry);
       const rivals = passed.filter(({ order, followers }) => order < entry.order && followers.length > 0);
@@ -211,6 +221,7 @@ export class Replay {
   /** Call for every delivery, recorded or new. */
   delivered(operation: Operation, order: number): void {
     this.#lastName = operation.name;
+    this.#lastEntry = this.history.get(this.#records.nameOf(operation));
     this.#wasReplayed = operation.state === 'replaying';
     if (!operation.isAdded) this.#lastOrder = order;
     this.#added.delivered(operation);
@@ -244,8 +255,8 @@ export class Replay {
     return until > now ? { awaits: 'addedWork', until } : { awaits: 'handler', ms: this.#graceFor(missing) };
   }
 
-  /** Ends a stall: lets one end pass the work that is missing, and has the handler's reaction checked. */
-  overtake(blocked: readonly Operation[]): void {
+  /** Ends a stall: lets one end pass the work that is missing, and has the handler's reaction checked. Returns a warning for the first end that does so. */
+  overtake(blocked: readonly Operation[]): string | null {
     const { operation, order, entry } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order).filter(({ isSkipped }) => !isSkipped);
     const earlier = missing.filter((each) => each.order < order);
@@ -268,7 +279,18 @@ export class Replay {
     });
     this.#overtakers.add(operation);
     operation.isAdded ||= this.#added.has(operation);
+    const passed =
+      missing.find((each) => !this.#missed.has(keyOf(each))) ??
+      this.#added.all.find((each) => each.operation.state === 'waiting' && each.operation.saved === undefined)
+        ?.operation;
     this.#noteMissed(missing);
+    if (passed === undefined || operation.isAdded || this.#hasWarned) return null;
+    this.#hasWarned = true;
+    // A race that nothing follows directly leaves the same records as a `Promise.all`, whose members may change freely.
+    return (
+      `the code around ${passed.name} has changed, and the replay lets ${operation.name} end without it; ` +
+      'if the two are in a race, its winner may change, so guard such a change with startVersion'
+    );
   }
 
   /** Ledger time until which open added work may still lead to what is missing. */

@@ -314,7 +314,8 @@ export class ScopeSequencer {
     const waiting = [...new Set([...blocked, ...this.#ends.finished.map(({ operation }) => operation)])];
     const stall = replay.stall(waiting, attempt.now());
     if (stall.awaits === 'handler' && this.#hasWaited(stall.ms)) {
-      replay.overtake(waiting);
+      const warning = replay.overtake(waiting);
+      if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
       this.schedule();
     } else if (stall.awaits === 'handler') this.#watch();
     else if (this.#isBusy) {

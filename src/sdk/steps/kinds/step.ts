@@ -44,6 +44,7 @@ export function step(
     const options = given === undefined ? {} : checkedStepOptions(given);
     const described = Object.assign({ journal, taskId, fn }, options);
     return {
+      fn,
       errors: options.errors,
       cancellable: options.cancellable,
       needsOrder:

@@ -1,0 +1,135 @@
+/** Decisions whose result the handler uses only later. A replay keeps them, is refused, or warns where the records cannot tell. */
+import { inspect } from 'node:util';
+import { describe, expect, test } from 'vitest';
+import { DAY, HOUR, MINUTE } from '../simulation/support/workflow-stage.ts';
+import { outcomeOf } from './support/deployed.ts';
+
+const againstLimit = (more) => (context) => [
+  context.receive('approval', { type: 'approve' }).then(() => context.isNew && more(context)),
+  context.sleep('limit', MINUTE),
+];
+const shortened = (more) => (context) => [
+  context.act('b', 500).then(() => context.act('c', 500)),
+  context.act('a', 100).then(() => context.isNew || more(context)),
+];
+/** `branches` gives the winner and the loser. The code changes after an hour, and `use` may wait for longer. */
+const raced = (branches, use) =>
+  outcomeOf(
+    async (context) => {
+      const [winner, loser] = branches(context);
+      const race = Promise.race([winner.then(() => 'pay'), loser.then(() => 'reject')]);
+      return context.act(await use(race, context));
+    },
+    { messages: ['approve'] },
+  );
+const afterStep = (race, { act }) => race.finally(() => act('log'));
+const afterWait = (race, { sleep }) => race.finally(() => sleep('later', 2 * HOUR));
+const besideWait = (race, { sleep }) => sleep('later', 2 * HOUR).then(() => race);
+
+describe.each([
+  ['winner gains a receive', againstLimit(({ receive }) => receive('more', { type: 'more' }))],
+  ['loser loses a step', shortened(({ act }) => act('more', 2_000))],
+  ['loser loses a wait', shortened(({ sleep }) => sleep('more', DAY))],
+])('a race whose %s', (_name, branches) => {
+  test.each([
+    ['step', afterStep],
+    ['wait', afterWait],
+  ])('is refused although the same %s follows both branches', async (_kind, use) => {
+    const { error, effects } = await raced(branches, use);
+    expect(effects).not.toContain('reject');
+    expect(error.message).toContain('startVersion');
+  });
+
+  test('is named in the log if nothing follows it', async () => {
+    expect((await raced(branches, besideWait)).log).toContain('the code around more has changed');
+  });
+});
+
+test('a race that nothing follows keeps a winner which gains a step', async () => {
+  const branches = againstLimit(({ act }) => act('more', 9_000));
+  expect((await raced(branches, besideWait)).result).toBe('pay');
+});
+
+test('a pool goes on when some of its items lose a step', async () => {
+  const { status } = await outcomeOf(({ act, isNew }) => {
+    const items = [0, 1, 2];
+    const worker = async () => {
+      for (let i = items.shift(); i !== undefined; i = items.shift()) {
+        await act(`get-${i}`, 100 + 100 * i);
+        if (i === 0 && !isNew) await act('extra', 2_000);
+      }
+    };
+    return Promise.all([worker(), worker()]).then(() => null);
+  });
+  expect(status).toBe('completed');
+});
+
+describe('the log warns of a catch block', () => {
+  class Declined extends Error {}
+  const logOf = async (error, handle) =>
+    (
+      await outcomeOf(({ step, act }) =>
+        step('card', () => Promise.reject(error())).catch((thrown: unknown) => handle(thrown, act)),
+      )
+    ).log;
+
+  test('that compares a constructor', async () => {
+    const log = await logOf(
+      () => new Declined(),
+      (error) => error.constructor === Declined,
+    );
+    expect(log).toContain('{ errors: [Declined] }');
+  });
+
+  test.each([
+    'at file:///shop.mjs:1:1\n    at ModuleJob.run (node:internal/modules/esm/module_job:1:1)',
+    'at file:///shop.mjs:1:1',
+  ])('that gets a constant with the stack %j', async (frames) => {
+    const constant = Object.assign(new Error('sold out'), { stack: `Error: sold out\n    ${frames}` });
+    expect(
+      await logOf(
+        () => constant,
+        (error) => error === constant,
+      ),
+    ).toContain('step card threw a constant');
+  });
+
+  test('that takes another branch in a replay', async () => {
+    const known = new Error('sold out');
+    const log = await logOf(
+      () => known,
+      (error, act) => act(error === known ? 'wait' : 'refund'),
+    );
+    expect(log).toContain('went on with wait, and the replay with refund');
+  });
+
+  test('but not of one that logs the error and tests its class', async () => {
+    const log = await logOf(
+      () => new Declined(),
+      (error) => [inspect(error), error.constructor.name, error instanceof Declined],
+    );
+    expect(log).toBe('');
+  });
+});
+
+describe('an inner step that moves out of a completed step', () => {
+  test('is refused', async () => {
+    let charges = 0;
+    const charge = () => (charges += 1);
+    const { error } = await outcomeOf(async ({ step, sleep, isNew }) => {
+      await step('reserve', isNew ? () => null : () => step('charge', charge));
+      await sleep('later', 2 * HOUR);
+      await step('ship', () => step('charge', charge));
+    });
+    expect([error?.message, charges]).toEqual([expect.stringContaining('has run inside reserve'), 1]);
+  });
+
+  test('is named in the log if it is in a helper, which two steps may also share', async () => {
+    const { status, log } = await outcomeOf(async ({ step, sleep, act, isNew }) => {
+      await step('reserve', () => isNew || act('charge'));
+      await sleep('later', 2 * HOUR);
+      await step('ship', () => act('charge'));
+    });
+    expect([status, log]).toEqual(['completed', expect.stringContaining('where it runs again')]);
+  });
+});
