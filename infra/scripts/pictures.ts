@@ -2,23 +2,29 @@
  * Takes the console screenshots for the docs (`make pictures`). A real browser views the scripted night of `test/night` on a
  * real server. Both clocks are stopped, so the pictures are reproducible. Those of runs are of a live fleet.
  */
+import { execa } from 'execa';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { playNight } from '../../test/e2e/one-run-night.ts';
-import { startHttpServer, startPrivateServer } from '../../src/index.ts';
+import { joinFleet, startHttpServer, startPrivateServer } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { binary } from '../../test/support/nats-server.ts';
 import { incidents } from '../../test/night/incidents.ts';
 import { perimeter } from '../../test/night/perimeter.ts';
 import { stage, type StagedStory } from '../../test/night/stage.ts';
 import { browserPath } from '../../test/support/browser.ts';
-import { root } from '../../test/support/docs.ts';
+import { root, textOf } from '../../test/support/docs.ts';
+import { stepsOf } from '../../test/support/tutorial.ts';
+import { until } from '../../test/support/until.ts';
 
 interface Picture {
   readonly name: string;
   readonly scheme: 'light' | 'dark';
   readonly address: string;
+  /** Shows only the top of a narrower window, so that a short page stays legible in the README. */
+  readonly crop?: { readonly width: number; readonly height: number };
   /** Interaction before the screenshot. */
   readonly act?: (page: Page) => Promise<void>;
 }
@@ -50,6 +56,7 @@ if (executablePath === null) throw new Error('there is no Chromium: install the 
 const visitor = makeToken('oncall', ['read', 'operate', 'admin']);
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
+  await takeCheckout();
   await takeRuns();
   await takeAll(perimeter(), pictures);
   await takeAll(await incidents(), incidentPictures);
@@ -63,6 +70,37 @@ async function takeAll(story: StagedStory, all: readonly Picture[]): Promise<voi
     for (const picture of all) await take(picture, shown.http.url, story.now);
   } finally {
     await shown.close();
+  }
+}
+
+/** Runs the README's first program as its reader does: once with a crash, and once more. */
+async function takeCheckout(): Promise<void> {
+  const [program] = stepsOf(textOf('README.md'));
+  if (program?.kind !== 'save') throw new Error('the README does not begin with a program');
+  // Inside the package, the name `conclave` resolves to the package itself.
+  const cwd = join(root, 'dist');
+  writeFileSync(join(cwd, program.file), program.text);
+  const nats = await startPrivateServer({ binary, syncAlways: false });
+  const options = { servers: nats.url, log: silentLog };
+  const agents = await Promise.all(
+    [1, 2, 3].map((number) => joinFleet({ ...options, id: `agent_${number}` })),
+  );
+  const http = await startHttpServer({ ...options, port: 0, tokens: [visitor.entry] });
+  try {
+    const run = execa({ cwd, env: { NATS_URL: nats.url }, preferLocal: true });
+    await run('tsx', [program.file, '--crash'], { reject: false });
+    await until(async () => (await agents[0]?.fleet.tasks({ status: 'pending' }))?.total === 1);
+    await run('tsx', [program.file]);
+    const listed = await agents[0]?.fleet.tasks();
+    const address = `#/tasks/${listed?.tasks[0]?.id}`;
+    const act = (page: Page) => page.getByText('cooling-off').first().waitFor();
+    const crop = { width: 1100, height: 478 };
+    for (const scheme of ['light', 'dark'] as const)
+      await take({ name: `checkout-${scheme}`, scheme, address, crop, act }, http.url, null);
+  } finally {
+    await http.close();
+    await Promise.all(agents.map((agent) => agent.leave()));
+    await nats.stop();
   }
 }
 
@@ -88,10 +126,19 @@ function regionsDrawn(page: Page): Promise<void> {
 }
 
 /** `now` stops the browser's clock. A live page keeps reading, so its network is never idle. */
-async function take({ name, scheme, address, act }: Picture, url: string, now: number | null): Promise<void> {
+async function take(
+  { name, scheme, address, crop, act }: Picture,
+  url: string,
+  now: number | null,
+): Promise<void> {
   const place: BrowserContextOptions = { timezoneId: 'UTC', locale: 'en-GB', reducedMotion: 'reduce' };
-  const size = { width: 1440, height: 900 };
-  const context = await browser.newContext({ ...place, viewport: size, colorScheme: scheme });
+  const size = { width: crop?.width ?? 1440, height: 900 };
+  const context = await browser.newContext({
+    ...place,
+    viewport: size,
+    colorScheme: scheme,
+    deviceScaleFactor: crop === undefined ? 1 : 2,
+  });
   const session = { data: { token: visitor.token }, headers: { Origin: url } };
   await context.request.post(`${url}/coordination/session`, session);
   const page = await context.newPage();
@@ -100,6 +147,9 @@ async function take({ name, scheme, address, act }: Picture, url: string, now: n
   await page.locator('.track .reign:not(.empty)').first().waitFor();
   await act?.(page);
   if (now !== null) await page.waitForLoadState('networkidle');
-  await page.screenshot({ path: join(root, 'docs', 'guides', 'pictures', `${name}.png`) });
+  await page.screenshot({
+    path: join(root, 'docs', 'guides', 'pictures', `${name}.png`),
+    clip: { x: 0, y: 0, ...size, ...crop },
+  });
   await context.close();
 }

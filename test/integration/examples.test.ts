@@ -1,6 +1,5 @@
 /**
- * The examples, as they are and as they are built, on a nats-server that they share. The README shows the first of them
- * word for word, and docs/README.md how to run each.
+ * The examples, as they are and as they are built, on a nats-server that they share. docs/README.md shows how to run each.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -16,7 +15,6 @@ import { PATIENCE_MS } from '../support/until.ts';
 const server = withServer();
 /** For the one that uses the default fleet and counts what is in it. */
 const fresh = withServer();
-const readme = textOf('README.md');
 
 /** What it prints, and nothing on standard error. */
 async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {}): Promise<string> {
@@ -30,12 +28,6 @@ async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {})
   expect(stderr).toBe('');
   return stdout;
 }
-
-test('the README shows the first example word for word', () => {
-  const example = textOf('examples/hello-fleet.ts');
-  expect(readme).toContain('```ts\n' + example + '```\n');
-  expect(example.trimEnd().split('\n')).toHaveLength(20);
-});
 
 test('hello-fleet: an agent greets, and the fleet agrees', async () => {
   expect(await outputOf('hello-fleet')).toBe('hello world, says ada\nthe fleet agrees\n');

@@ -1,4 +1,4 @@
-/** 45 minutes of a simulated fleet that follows incidents with a statechart, for the picture that opens the README. */
+/** 45 minutes of a simulated fleet that follows incidents with a statechart, for a picture in the README. */
 import { setup } from 'xstate';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';

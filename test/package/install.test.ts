@@ -32,7 +32,7 @@ const repository = join(folder, 'repository');
 const clone = join(folder, 'clone');
 const projects = { 'a git URL': join(folder, 'from-git'), '`npm pack`': join(folder, 'from-archive') };
 const project = projects['`npm pack`'];
-const [, example = ''] = /^```ts\n([\s\S]*?)^```$/m.exec(textOf('README.md')) ?? [];
+const example = textOf('examples/hello-fleet.ts');
 const exampleOutput = /^hello world, says (ada|bob)\nthe fleet agrees$/;
 /** The largest of the packages that only checks and tests use. They have no install scripts, and would double the time of an install. */
 const unusedByBuild =
@@ -62,7 +62,7 @@ beforeAll(async () => {
 }, 8 * PATIENCE_MS);
 
 describe.each(Object.entries(projects))('installed from %s', (_, cwd) => {
-  test("`conclave up` serves the console, and runs a task and the README's example", async () => {
+  test('`conclave up` serves the console, and runs a task and an example', async () => {
     const env = { PATH: await binWith([]), HOME: newFolder(), CONCLAVE_NATS_SERVER: natsServer };
     const { servers, http } = await up(cwd, env, ['--http', String(await freePort())]);
     const client = { cwd, env: { ...env, NATS_URL: servers }, extendEnv: false };

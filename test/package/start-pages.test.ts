@@ -1,105 +1,144 @@
 /**
- * The README and each start page work as printed, in a new project that has installed the package. `test/support/tutorial.ts`
- * describes how a page is read. A page that does not run `conclave up` itself finds it running.
+ * One reader follows the README and then every start page, in one folder and against the installed package. What a page leaves
+ * running or stored is still there on the next. `test/support/tutorial.ts` describes how a page is read.
  */
 import { execa } from 'execa';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { blocksByHeading, root, textOf } from '../support/docs.ts';
 import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
 import { packedArchive } from '../support/packed-package.ts';
 import { outputPattern, stepsOf, withValues, type TutorialStep } from '../support/tutorial.ts';
+import { PATIENCE_MS } from '../support/until.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
-const installed = join(folder, 'installed');
-const npmEnv = { npm_config_prefer_offline: 'true', npm_config_audit: 'false' };
-/** install.test.ts covers the other ways that install.md describes. */
-const pages = readdirSync(join(root, 'docs/start'))
-  .filter((name) => name !== 'install.md')
-  .map((name) => `docs/start/${name}`);
-const up: TutorialStep = {
-  kind: 'run',
-  script: 'conclave up',
-  keepsRunning: true,
-  output: '…\nPress Ctrl-C to stop everything.\n',
-};
-let archive = '';
+/** A command that keeps running. */
+interface Terminal {
+  readonly script: string;
+  /** Waits until the unread output matches, and returns the values of its placeholders. */
+  read(output: string): Promise<Values>;
+  interrupt(): Promise<void>;
+}
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+type Values = Record<string, string>;
 
-beforeAll(async () => {
-  archive = await packedArchive();
-  const [install = ''] = blocksByHeading(textOf('docs/start/install.md'), 'sh').get('In a project') ?? [];
-  mkdirSync(installed);
-  await execa('bash', ['-ec', fromArchive(install)], { cwd: installed, env: npmEnv });
+const cwd = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
+const pages = pagesAfter('README.md');
+
+afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+
+test('the links from the README lead through every start page, in the order of the index', () => {
+  expect([...pages, 'install.md'].toSorted()).toEqual(readdirSync(join(root, 'docs/start')).toSorted());
+  expect(textOf('docs/README.md').match(/(?<=^\d\. .*\(start\/)[\w.-]+/gm)).toEqual(pages);
 });
 
-test('README.md works as printed, in an empty folder', async () => {
+// install.test.ts covers the other ways that the page describes.
+test('install.md sets up the same project as the README, and leads to the same pages', () => {
+  const [install] = blocksByHeading(textOf('docs/start/install.md'), 'sh').get('In a project') ?? [];
+  expect(textOf('README.md')).toContain(install);
+  expect(pagesAfter('docs/start/install.md')).toEqual(pages);
+});
+
+test('the README and the start pages work as printed, in order', { timeout: 8 * PATIENCE_MS }, async () => {
+  // The guide to web services continues with the same project.
+  const text = ['README.md', ...pages.map((page) => `docs/start/${page}`), 'docs/guides/web-service.md']
+    .map((path) => textOf(path))
+    .join('\n')
+    .replaceAll(/\b3000\b/g, String(await freePort()))
+    // An archive installs the same files as the git URL, without building them again.
+    .replaceAll('git+file:///path/to/conclave', await packedArchive());
   // `make` is for the clone.
-  const steps = stepsOf(textOf('README.md')).filter((step) => !step.script?.startsWith('make '));
-  await follow(steps, mkdtempSync(join(folder, 'readme-')));
+  const steps = stepsOf(text).filter((step) => step.kind !== 'run' || !step.script.startsWith('make '));
+  await follow(steps, await environment());
+  await checkTypes();
 });
 
-test.each(pages)('%s works as printed', async (page) => {
-  const cwd = mkdtempSync(join(folder, 'page-'));
-  // Hard links, because no page changes an installed file.
-  await execa('cp', ['-RPl', `${installed}/.`, cwd]);
-  const steps = stepsOf(textOf(page));
-  await follow(steps.some(startsFleet) ? steps : [up, ...steps], cwd);
-});
+function pagesAfter(path: string): string[] {
+  const [, next] = /^\**Next\b.*?([\w-]+\.md)\)/m.exec(textOf(path)) ?? [];
+  return next === undefined ? [] : [next, ...pagesAfter(`docs/start/${next}`)];
+}
 
-async function follow(steps: readonly TutorialStep[], cwd: string): Promise<void> {
-  expect(steps.filter((step) => step.output !== undefined && step !== up)).not.toEqual([]);
-  const env = await environmentIn(cwd);
-  const values: Record<string, string> = {};
-  const interrupts: (() => Promise<void>)[] = [];
+async function follow(steps: readonly TutorialStep[], env: Values): Promise<void> {
+  const values: Values = {};
+  const terminals: Terminal[] = [];
   onTestFinished(async () => {
-    for (const interrupt of interrupts.toReversed()) await interrupt();
+    for (const terminal of terminals.toReversed()) await terminal.interrupt();
   });
   for (const step of steps) {
     if (step.kind === 'save') writeFileSync(join(cwd, step.file), step.text);
-    else if (step.kind === 'interrupt') await interrupts.pop()?.();
-    else {
-      const words = ['-ec', fromArchive(withValues(step.script, values))];
-      const output = step.output ?? (startsFleet(step) ? up.output : '…\n');
-      const pattern = outputPattern(output);
-      const message = `${step.script}should print:\n${output}`;
-      let printed = '';
-      if (step.keepsRunning) {
-        const running = execa('bash', words, { cwd, env, stdin: 'ignore', detached: true, reject: false });
-        const hasEnded = () => running.exitCode !== null || running.signalCode !== null;
-        running.stdout.on('data', (data: Buffer) => (printed += data.toString()));
-        interrupts.push(async () => {
-          // As a terminal does, to the whole process group.
-          if (!hasEnded()) process.kill(-Number(running.pid), 'SIGINT');
-          await running;
-        });
-        await expect.poll(() => hasEnded() || pattern.test(printed), { message }).toBe(true);
-        if (hasEnded()) throw new Error(`${step.script}has ended: ${(await running).stderr}`);
-      } else {
-        const run = async () =>
-          (printed = `${(await execa('bash', words, { cwd, env, input: '' })).stdout}\n`);
-        // A reader who looks too early looks again.
-        if (/^conclave (?:task|explain|status) [^\n]*\n$/.test(step.script))
-          await expect.poll(run, { message }).toMatch(pattern);
-        else expect(await run(), message).toMatch(pattern);
-      }
-      Object.assign(values, pattern.exec(printed)?.groups);
-    }
+    else if (step.kind === 'insert') {
+      const parts = readFileSync(join(cwd, step.file), 'utf8').split(step.above);
+      expect(parts, `${step.file} should have one "${step.above}"`).toHaveLength(2);
+      writeFileSync(join(cwd, step.file), parts.join(step.text + step.above));
+    } else if (step.kind === 'interrupt') await terminals.pop()?.interrupt();
+    else if (step.kind === 'look') {
+      const terminal = terminals.find(({ script }) => script.includes(step.at));
+      if (terminal === undefined) throw new Error(`${step.at} is not running`);
+      Object.assign(values, await terminal.read(step.output));
+    } else if (step.keepsRunning) {
+      const terminal = openTerminal(step.script, env);
+      terminals.push(terminal);
+      const ready = startsFleet(step.script) ? '…\nPress Ctrl-C to stop everything.\n' : '…\n';
+      Object.assign(values, await terminal.read(step.output ?? ready));
+    } else Object.assign(values, await run(withValues(step.script, values), step.output ?? '…\n', env));
   }
-  await checkTypes(steps, cwd);
+}
+
+async function run(script: string, output: string, env: Values): Promise<Values> {
+  const pattern = outputPattern(output);
+  const message = `${script}should print:\n${output}`;
+  let printed = '';
+  const once = async () =>
+    (printed = `${(await execa('bash', ['-ec', script], { cwd, env, input: '' })).stdout}\n`);
+  // A reader who looks too early looks again.
+  if (/^(?:npx conclave (?:task|explain)|curl) \S+\n$/.test(script))
+    await expect.poll(once, { message }).toMatch(pattern);
+  else expect(await once(), message).toMatch(pattern);
+  return { ...pattern.exec(printed)?.groups };
+}
+
+function openTerminal(script: string, env: Values): Terminal {
+  const running = execa('bash', ['-ec', script], {
+    cwd,
+    env,
+    stdin: 'ignore',
+    detached: true,
+    reject: false,
+  });
+  const hasEnded = () => running.exitCode !== null || running.signalCode !== null;
+  let unread = '';
+  // tsx clears the screen when it restarts.
+  running.stdout.on('data', (data: Buffer) => (unread += stripVTControlCharacters(data.toString())));
+  return {
+    script,
+    async read(output) {
+      const pattern = outputPattern(output);
+      const message = `${script}should print:\n${output}`;
+      await expect.poll(() => hasEnded() || pattern.test(unread) || unread, { message }).toBe(true);
+      if (hasEnded()) throw new Error(`${script}has ended: ${(await running).stderr}`);
+      const values = { ...pattern.exec(unread)?.groups };
+      // A later page returns to the fleet's summary.
+      if (!startsFleet(script)) unread = '';
+      return values;
+    },
+    async interrupt() {
+      // As a terminal does, to the whole process group.
+      if (!hasEnded()) process.kill(-Number(running.pid), 'SIGINT');
+      await running;
+    },
+  };
 }
 
 /** Only the ports and the server's binary differ from a reader's machine. */
-async function environmentIn(cwd: string): Promise<Record<string, string>> {
+async function environment(): Promise<Values> {
   const port = await freePort();
   return {
-    ...npmEnv,
-    PATH: [join(cwd, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
+    npm_config_prefer_offline: 'true',
+    npm_config_audit: 'false',
     XDG_CONFIG_HOME: join(cwd, 'no-such-folder'),
     NO_COLOR: '1',
     NATS_URL: `nats://127.0.0.1:${port}`,
@@ -110,9 +149,8 @@ async function environmentIn(cwd: string): Promise<Record<string, string>> {
 }
 
 /** tsx runs a file without checking its types. */
-async function checkTypes(steps: readonly TutorialStep[], cwd: string): Promise<void> {
-  const files = steps.flatMap(({ file }) => (file?.endsWith('ts') ? [file] : []));
-  if (files.length === 0) return;
+async function checkTypes(): Promise<void> {
+  const files = readdirSync(cwd).filter((name) => name.endsWith('.mts'));
   const compilerOptions = {
     strict: true,
     noEmit: true,
@@ -125,11 +163,6 @@ async function checkTypes(steps: readonly TutorialStep[], cwd: string): Promise<
   await execa(join(root, 'node_modules/typescript-native/bin/tsc'), { cwd });
 }
 
-function startsFleet(step: TutorialStep): boolean {
-  return step.kind === 'run' && /\bconclave up\b/.test(step.script);
-}
-
-/** An archive installs the same files as the git URL, without building them again. */
-function fromArchive(script: string): string {
-  return script.replaceAll('git+file:///path/to/conclave', archive);
+function startsFleet(script: string): boolean {
+  return script.includes('conclave up');
 }

@@ -1,15 +1,20 @@
 /**
  * Reads a page of the manual as the steps that its reader takes. The conventions:
  *
- * - A code block is a whole file. The paragraph before it names it: "Save this as `hello.mts`".
+ * - A code block is a whole file. The paragraph before it names it: "Save this as `hello.mts`". After "Add this to `hello.mts`, above
+ *   `await`", it is inserted before that text instead.
  * - A block in `sh` is run with bash. If its last line ends with `# keeps running`, it runs beside the later steps, until a
  *   paragraph begins with "Press Ctrl-C".
  * - A block in `text` is the standard output of the last block in `sh`. `…` stands for any text within a line, or alone on its line
  *   for any lines. `TASK`, `PROPOSAL` and `PID` stand for one word, which replaces them in later commands.
+ * - After "The service prints:", such a block is what `tsx watch` has printed since the last one. After "`conclave up` printed:", it
+ *   is all of that command's output.
  */
 export type TutorialStep =
   | { readonly kind: 'save'; readonly file: string; readonly text: string }
   | { readonly kind: 'run'; readonly script: string; readonly keepsRunning: boolean; output?: string }
+  | { readonly kind: 'insert'; readonly file: string; readonly text: string; readonly above: string }
+  | { readonly kind: 'look'; readonly at: 'tsx watch' | 'conclave up'; readonly output: string }
   | { readonly kind: 'interrupt' };
 
 const placeholders = /\b(?:TASK|PROPOSAL|PID)\b/g;
@@ -19,13 +24,20 @@ export function stepsOf(page: string): TutorialStep[] {
   for (const [, prose = '', language, text = ''] of page.matchAll(/([\s\S]*?)^```(\w*)\n([\s\S]*?)^```$/gm)) {
     if (/\n\nPress Ctrl-C/.test(prose)) steps.push({ kind: 'interrupt' });
     const last = steps.at(-1);
-    if (language === 'sh')
+    const paragraph = prose.trimEnd().split('\n\n').at(-1) ?? '';
+    const [, edited, above = ''] = /Add this to `(.+?)`, above `(.+?)`:$/.exec(paragraph) ?? [];
+    if (edited !== undefined) steps.push({ kind: 'insert', file: edited, text, above });
+    else if (paragraph.endsWith('The service prints:'))
+      steps.push({ kind: 'look', at: 'tsx watch', output: text });
+    else if (paragraph.endsWith('`conclave up` printed:'))
+      steps.push({ kind: 'look', at: 'conclave up', output: text });
+    else if (language === 'sh')
       steps.push({ kind: 'run', script: text, keepsRunning: text.endsWith('# keeps running\n') });
     else if (language === 'text' || language === '') {
       if (last?.kind !== 'run' || last.output !== undefined) throw new Error(`no command prints:\n${text}`);
       last.output = text;
     } else {
-      const [, file] = /\bas\s`([\w-]+\.\w+)`/.exec(prose.trimEnd().split('\n\n').at(-1) ?? '') ?? [];
+      const [, file] = /\bas\s`([\w.-]+\.\w+)`/.exec(paragraph) ?? [];
       if (file === undefined) throw new Error(`the page does not say where to save:\n${text}`);
       steps.push({ kind: 'save', file, text });
     }

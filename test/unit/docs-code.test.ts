@@ -8,10 +8,11 @@ import { blocksByHeading, documents, root, textOf } from '../support/docs.ts';
 const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => withoutIndent(textOf(`examples/${name}`)));
-/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages, as test/e2e/order-page.test.ts runs the browser's guide. */
+/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages and the web service, as test/e2e/order-page.test.ts runs the browser's guide. */
 const toCopy = documents.filter(
   (path) =>
-    !/^(README|docs\/(start\/|reference\/|guides\/browser))/.test(path) || /\/(sdk|machines)\.md$/.test(path),
+    !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service)))/.test(path) ||
+    /\/(sdk|machines)\.md$/.test(path),
 );
 const program = programOf(false);
 
@@ -22,7 +23,7 @@ test.each(toCopy)('every TypeScript block in %s comes from an example', (path) =
   expect(strange).toEqual([]);
 });
 
-// The name is not ours in any registry. Only the README uses `npx`, in the folder where it has just installed the package.
+// The name is not ours in any registry. Only the README and the start pages use `npx`, in the folder where they have installed the package.
 test.each(documents.filter((path) => path !== 'CHANGELOG.md'))(
   '%s has no command that fetches `conclave` from a registry',
   (path) => {
@@ -31,7 +32,7 @@ test.each(documents.filter((path) => path !== 'CHANGELOG.md'))(
       /\b(?:npm|pnpm|yarn|bun) (?:install|i|add|dlx|exec)(?: [\w@-]+)* conclave(?![\w./-])/,
     );
     expect(text).not.toMatch(/command"?(?::| =) "npx"/);
-    if (path !== 'README.md') expect(text).not.toMatch(/\bnpx(?: -\S+)* conclave/);
+    if (!/^(README|docs\/start\/)/.test(path)) expect(text).not.toMatch(/\bnpx(?: -\S+)* conclave/);
   },
 );
 
