@@ -22,6 +22,16 @@ export class RemoteError extends Error {
   }
 }
 
+/** The task has answered a request or call with an error. Its code is `REJECTED`. */
+export class RemoteRejection extends RemoteError {
+  /** What a page may see of that error. */
+  declare readonly cause: { readonly name: string; readonly message: string; readonly code?: unknown };
+
+  constructor(message: string, cause: RemoteRejection['cause']) {
+    super('REJECTED', message, false, { cause });
+  }
+}
+
 interface Token {
   readonly text: string;
   readonly claims: { readonly id?: string; readonly type?: string; readonly name?: string };
@@ -31,11 +41,13 @@ interface Token {
 
 export interface Call {
   /** The last segment of the route. */
-  readonly route: 'messages' | 'requests' | 'snapshots' | 'output' | 'turns';
+  readonly route: 'messages' | 'requests' | 'calls' | 'state' | 'snapshots' | 'output' | 'turns';
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: object;
   readonly signal: AbortSignal;
+  /** Gets each error after which `request` tries again. */
+  readonly onRetry?: (error: RemoteError) => void;
 }
 
 export interface ServerEvent {
@@ -75,6 +87,7 @@ export class Connection {
       } catch (error) {
         const failure = retryable(error, call.signal);
         if (failures + 1 >= tries) throw failure;
+        call.onRetry?.(failure);
       }
       await backOff(failures, call.signal);
     }
@@ -157,10 +170,15 @@ export class Connection {
     const { ok, status } = response;
     if (ok) return response;
     // A proxy's answer may be anything.
-    const problem = (await response.json().catch(() => ({}))) as { code?: string; detail?: string };
+    const problem = (await response.json().catch(() => ({}))) as {
+      code?: string;
+      detail?: string;
+      error: RemoteRejection['cause'];
+    };
     if (status === 401 && this.#token === token) this.#token = null;
     if (status === 401 && !isRepeat) return this.#fetch(call, true);
     const { code = 'UNREACHABLE', detail = `the server answered with status ${status}` } = problem;
+    if (code === 'REJECTED') throw new RemoteRejection(detail, problem.error);
     throw new RemoteError(code, detail, status >= 500 || [401, 408, 429].includes(status));
   }
 

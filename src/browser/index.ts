@@ -1,10 +1,12 @@
 /** `conclave/browser`: a page's client for the one task that its token names. It imports nothing at run time. */
-export { RemoteError, type RemoteOptions } from './connection.ts';
+export { RemoteError, RemoteRejection, type RemoteOptions } from './connection.ts';
 export type { RemoteSendOptions } from './message-sender.ts';
 export {
   remoteActor,
   type RemoteActor,
   type RemoteActorOptions,
+  type RemoteActorHandle,
+  type RemoteRequestSnapshot,
   type RemoteSnapshot,
 } from './remote-actor.ts';
 export { remoteTask, type RemoteOutputOptions, type RemotePiece, type RemoteTask } from './remote-task.ts';

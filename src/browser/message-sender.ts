@@ -11,7 +11,7 @@ export interface RemoteSendOptions {
 }
 
 const TIMEOUT_MS = 60_000;
-/** How long a request that waits for its snapshot holds up later messages. */
+/** How long a request that waits for its answer holds up later messages. */
 const FIRST_WAIT_MS = 1_000;
 
 export function randomKey(): string {
@@ -27,9 +27,9 @@ export class MessageSender {
     this.#connection = connection;
   }
 
-  /** Resolves with the receipt or, for `requests`, the snapshot. */
+  /** Resolves with the receipt, or the response that has the answer. For `calls`, `message` has `method` and `argument`. */
   async send(
-    route: 'messages' | 'requests',
+    route: 'messages' | 'requests' | 'calls',
     message: unknown,
     options: RemoteSendOptions = {},
   ): Promise<unknown> {
@@ -38,12 +38,14 @@ export class MessageSender {
       throw new RemoteError('INVALID', 'idempotencyKey must be printable ASCII');
     options.signal?.throwIfAborted();
     const stop = new AbortController();
+    let lastFailure = '';
     const call: Call = {
       route,
       // A copy, because the caller may change the message while it waits.
-      body: JSON.parse(JSON.stringify({ message })) as object,
+      body: JSON.parse(JSON.stringify(route === 'calls' ? message : { message })) as object,
       headers: { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey },
       signal: stop.signal,
+      onRetry: (error) => (lastFailure = `; the last error was: ${error.message}`),
     };
     const abort = (): void => stop.abort(options.signal?.reason);
     options.signal?.addEventListener('abort', abort);
@@ -51,12 +53,12 @@ export class MessageSender {
       stop.abort(
         new RemoteError(
           'TIMEOUT',
-          `no answer within ${timeoutMs} ms; the message may have been stored`,
+          `no answer within ${timeoutMs} ms; the message may have been stored${lastFailure}`,
           true,
         ),
       );
     }, timeoutMs);
-    const query = route === 'requests' ? { timeout_ms: FIRST_WAIT_MS } : {};
+    const query = route === 'messages' ? {} : { timeout_ms: FIRST_WAIT_MS };
     const stored = this.#tail.then(() => this.#connection.request({ ...call, query }));
     // The caller gets the error.
     this.#tail = stored.catch(() => undefined);

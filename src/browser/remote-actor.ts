@@ -1,4 +1,4 @@
-/** An instance of a statechart as an XState actor reference. */
+/** An actor, or an instance of a machine, as an XState actor reference. */
 import type {
   AnyStateMachine,
   ContextFrom,
@@ -11,6 +11,7 @@ import type {
 import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
 import { Connection, RemoteError, type RemoteOptions } from './connection.ts';
 import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
+import type { CallParameters, MessageTo, MethodOf, ResultOf, StateOfActor } from './task-types.ts';
 
 export interface RemoteActorOptions extends RemoteOptions {
   /** Gets the error of a `send` that was refused or has timed out. Default: `console.error`. */
@@ -38,15 +39,25 @@ export interface RemoteSnapshot<Machine extends AnyStateMachine = AnyStateMachin
   hasTag(tag: TagsFrom<Machine>): boolean;
 }
 
+/** The snapshot may include later events, but these two fields concern only the event of the request. */
+export interface RemoteRequestSnapshot<
+  Machine extends AnyStateMachine = AnyStateMachine,
+> extends RemoteSnapshot<Machine> {
+  /** What the action `reply` gave, or null. Undefined below ledger format 5. */
+  readonly answer?: unknown;
+  /** The event has caused no transition. */
+  readonly isIgnored?: boolean | undefined;
+}
+
 /** Its functions need no `this`. */
 export interface RemoteActor<Machine extends AnyStateMachine = AnyStateMachine> {
   /** Sends an event. Events are stored once and in order, and retried for 60 s. */
   readonly send: (event: EventFromLogic<Machine>) => void;
-  /** Like `send`, but resolves with a snapshot that includes the event, or rejects with a `RemoteError`. */
+  /** Like `send`, but resolves with a snapshot that includes the event and has its `answer` and `isIgnored`, or rejects with a `RemoteError`. */
   readonly request: (
     event: EventFromLogic<Machine>,
     options?: RemoteSendOptions,
-  ) => Promise<RemoteSnapshot<Machine>>;
+  ) => Promise<RemoteRequestSnapshot<Machine>>;
   /** The latest known snapshot. It is the same object until something changes. */
   readonly getSnapshot: () => RemoteSnapshot<Machine>;
   /** Reports each change. The actor is connected while it has a subscriber. */
@@ -57,6 +68,35 @@ export interface RemoteActor<Machine extends AnyStateMachine = AnyStateMachine> 
   ) => Subscription;
 }
 
+type ActorSnapshot<Actor> = Pick<RemoteSnapshot, 'status' | 'error' | 'connection'> & {
+  readonly context: StateOfActor<Actor>;
+};
+
+/** What `remoteActor` returns for the type of an actor. Its functions need no `this`. */
+export interface RemoteActorHandle<Actor> {
+  /** Calls a method once, and resolves with its result. Throws `RemoteRejection` with the method's error, or another `RemoteError`. */
+  readonly call: <Name extends MethodOf<Actor>>(
+    method: Name,
+    ...rest: CallParameters<Actor, Name, RemoteSendOptions>
+  ) => Promise<ResultOf<Actor, Name>>;
+  /** A one-way call, as `{ type: 'deposit', argument: 50 }`. Calls of both kinds are stored in order. */
+  readonly send: (message: MessageTo<Actor>) => void;
+  /** The fields of the stored state that the token grants, or null if nobody has called the actor or it has ended. */
+  readonly state: () => Promise<StateOfActor<Actor> | null>;
+  /** The latest known snapshot, whose `context` has those fields. It is empty until the actor exists. */
+  readonly getSnapshot: () => ActorSnapshot<Actor>;
+  /** Reports each change, until the actor ends. This page's next call continues with the new actor of the name. */
+  readonly subscribe: (
+    observer: Observer<ActorSnapshot<Actor>> | ((snapshot: ActorSnapshot<Actor>) => void) | undefined,
+    error?: (error: unknown) => void,
+    complete?: () => void,
+  ) => Subscription;
+}
+
+/** Reading the state is tried this often, and for this long. */
+const STATE_TRIES = 5;
+const STATE_TIMEOUT_MS = 60_000;
+
 /** What the server has told of the instance. */
 interface Stored {
   readonly task_id?: string;
@@ -66,6 +106,11 @@ interface Stored {
   readonly tags?: readonly string[];
   readonly output?: unknown;
   readonly sequence?: number;
+}
+
+interface Answered extends Stored {
+  readonly answer?: unknown;
+  readonly is_ignored?: boolean;
 }
 
 type Link = Pick<RemoteSnapshot, 'connection' | 'error'>;
@@ -79,7 +124,12 @@ const statuses: Readonly<Record<string, RemoteSnapshot['status']>> = {
 /** The instance that the token names. Create it once, outside of rendering: `remoteActor<typeof machine>({ url, token })`. */
 export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
   options: RemoteActorOptions,
-): RemoteActor<Machine> {
+): RemoteActor<Machine>;
+/** The actor that the token names: `remoteActor<typeof account>({ url, token })`. */
+export function remoteActor<Actor extends { readonly type: string }>(
+  options: RemoteActorOptions,
+): RemoteActorHandle<Actor>;
+export function remoteActor(options: RemoteActorOptions): object {
   const connection = new Connection(options);
   const sender = new MessageSender(connection);
   const instance = new Instance(connection);
@@ -87,15 +137,21 @@ export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
   const { onError = console.error } = options;
   const actor: RemoteActor = {
     send: (event) =>
-      void sender.send('messages', event).then((receipt) => {
-        if (instance.isNew(receipt as Stored)) instance.resume();
-      }, onError),
+      void sender.send('messages', event).then((receipt) => instance.expect(receipt as Stored), onError),
     request: async (event, sending) => {
-      const stored = (await sender.send('requests', event, sending)) as Stored;
+      const {
+        answer,
+        is_ignored: isIgnored,
+        ...stored
+      } = (await sender.send('requests', event, sending)) as Answered;
       const isNew = instance.isNew(stored);
       instance.update(stored);
       if (isNew) instance.resume();
-      return snapshotOf(stored, { connection: instance.snapshot.connection, error: undefined });
+      return {
+        ...snapshotOf(stored, { connection: instance.snapshot.connection, error: undefined }),
+        answer,
+        isIgnored,
+      };
     },
     getSnapshot: () => instance.snapshot,
     subscribe: (next, error, complete) =>
@@ -103,7 +159,23 @@ export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
         typeof next === 'object' ? next : ({ next, error, complete } as Observer<RemoteSnapshot>),
       ),
   };
-  return actor;
+  return {
+    ...actor,
+    call: async (method: string, argument?: unknown, sending?: RemoteSendOptions) => {
+      const answered = (await sender.send('calls', { method, argument }, sending)) as Answered;
+      instance.expect(answered);
+      return answered.answer;
+    },
+    state: async () => {
+      const signal = AbortSignal.timeout(STATE_TIMEOUT_MS);
+      // Another server may have taken this page's last call.
+      const { body } = await connection.request(
+        { route: 'state', query: { consistent: true }, signal },
+        STATE_TRIES,
+      );
+      return (body as { readonly state: unknown }).state;
+    },
+  };
 }
 
 class Instance {
@@ -113,6 +185,8 @@ class Instance {
   #link: Link = { connection: 'connecting', error: undefined };
   /** Stops the stream, if there is one. */
   #following: AbortController | null = null;
+  /** A task that has got this page's message, while the stream may still be that of an earlier task of the name. */
+  #expected: Stored | null = null;
   snapshot = snapshotOf(this.#stored, this.#link);
 
   constructor(connection: Connection) {
@@ -135,6 +209,13 @@ class Instance {
   /** Whether a reply is about another task than the known one, as when an event has started the name again. */
   isNew({ task_id: id }: Stored): boolean {
     return id !== this.#stored.task_id;
+  }
+
+  /** Makes sure that the task of this reply is followed. */
+  expect(reply: Stored): void {
+    if (!this.isNew(reply)) return;
+    this.#expected = reply;
+    this.resume();
   }
 
   /** Opens the stream if it is wanted, and not open. */
@@ -179,6 +260,8 @@ class Instance {
     this.#following = null;
     this.update({}, { connection: 'closed', error });
     this.#tell((observer) => (error === undefined ? observer.complete?.() : observer.error?.(error)));
+    if (error === undefined && this.#expected !== null && this.isNew(this.#expected)) this.resume();
+    this.#expected = null;
   }
 
   #tell(call: (observer: Observer<RemoteSnapshot>) => void): void {

@@ -2,6 +2,7 @@
 import type { LogPiece, OutputPiece } from '../runtime/output/pieces.ts';
 import { Connection, type RemoteOptions } from './connection.ts';
 import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
+import type { AnswerOf, MessageTo } from './task-types.ts';
 
 /** A page never gets log lines. */
 export type RemotePiece = Exclude<OutputPiece, LogPiece>;
@@ -19,18 +20,23 @@ export interface RemoteOutputOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface RemoteTask {
+export interface RemoteTask<Type = unknown> {
   /** Resolves when the message is stored. Messages are stored in the order of the calls. */
   send(
-    message: unknown,
+    message: MessageTo<Type>,
     options?: RemoteSendOptions,
   ): Promise<{ readonly id: string; readonly number: number }>;
+  /** Like `send`, but resolves with the task's answer. Throws `RemoteRejection` with its error, or `ALREADY_ENDED` if it ends first. */
+  request<const Sent extends MessageTo<Type>>(
+    message: Sent,
+    options?: RemoteSendOptions,
+  ): Promise<AnswerOf<Type, Sent>>;
   /** Each piece once, across reconnects. Throws `NOT_FOUND` if there is no such task. */
   output(options?: RemoteOutputOptions): AsyncGenerator<RemotePiece>;
 }
 
-/** A client for the task that the token names. It connects on first use. */
-export function remoteTask(options: RemoteOptions): RemoteTask {
+/** A client for the task that the token names. It connects on first use. `remoteTask<typeof checkout>` types its messages and answers. */
+export function remoteTask<Type = unknown>(options: RemoteOptions): RemoteTask<Type> {
   const connection = new Connection(options);
   const sender = new MessageSender(connection);
   return {
@@ -40,6 +46,9 @@ export function remoteTask(options: RemoteOptions): RemoteTask {
         number: number;
       };
       return { id: receipt.task_id, number: receipt.number };
+    },
+    async request(message, sending) {
+      return ((await sender.send('requests', message, sending)) as { answer: never }).answer;
     },
     async *output({ signal = new AbortController().signal, ...query } = {}) {
       for await (const { event, data } of connection.events({ route: 'output', query, signal }))

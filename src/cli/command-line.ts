@@ -49,6 +49,7 @@ import { addProgramOptions, addSharedOptions, configure, sharedOptionsOf } from 
 import { addStatecharts } from './commands/statecharts.ts';
 import { addRunSchedule, addSchedule, addSchedules, addUnschedule } from './commands/schedules.ts';
 import { addAcceptLoss } from './commands/accept-loss.ts';
+import { addCall, addRequest, addState } from './commands/call.ts';
 
 const headings = ['Run:', 'Tasks:', 'Votes:', 'Fleet:', 'Diagnose:', 'Set up:'] as const;
 /** The heading under which the help lists some commands, and the functions that add them. */
@@ -74,7 +75,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   retryMany: { omitted: '`retry` takes a filter' },
   outcomes: { omitted: '`task` shows an outcome' },
   outcomeWaits: { omitted: '`submit --wait` uses it' },
-  answerWaits: { omitted: 'only the SDK makes requests that have answers' },
+  answerWaits: ['Tasks:', addCall, addState, addRequest],
   instanceWaits: { omitted: '`send` and `snapshot` use it' },
   send: ['Tasks:', addSend],
   workflow: ['Tasks:', addTries],

@@ -37,6 +37,12 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   task: ['conclave task 01M8343JPDZWZFWX0000000000'],
   output: ['conclave output 01M8343JPDZWZFWX0000000000 --follow'],
   tries: ['conclave tries order-17 --step charge'],
+  call: [
+    'conclave call account alice deposit 50',
+    'conclave call account alice withdraw 20 --key invoice-17',
+  ],
+  state: ['conclave state account alice'],
+  request: ['conclave request --type checkout --name order-17 --message \'{"type":"change","quantity":2}\''],
   send: [
     'conclave send 01M8343JPDZWZFWX0000000000 --message \'{"type":"closed"}\'',
     'conclave send --type triage --name host-7 --message @alert.json --or-start \'"host-7"\'',

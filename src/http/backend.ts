@@ -1,7 +1,7 @@
 /** The dependencies of the routes: a read replica, writes through the leader, and a way to wait for ledger state. */
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../ports.ts';
-import type { InstanceConnection } from '../sdk/client.ts';
+import type { Answers, InstanceConnection } from '../sdk/client.ts';
 import type {
   InstanceLogs,
   OutputOptions,
@@ -31,6 +31,8 @@ export interface Backend {
   /** The snapshots of watched instances, from this server's replica. */
   readonly instances: Pick<InstanceLogs, 'watch'>;
   readonly instanceConnection: InstanceConnection;
+  readonly answers: Answers;
+  readonly replica: Pick<ReadReplica, 'state'>;
   readonly shutdown: Pick<Shutdown, 'onBegin' | 'hasBegun'>;
   /** Whether callers are identified by tokens. */
   readonly hasTokens: boolean;

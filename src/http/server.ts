@@ -12,7 +12,7 @@ import {
   readFamily,
   type OutputSource,
 } from '../runtime/reads/index.ts';
-import { defaultLog, openObserver, type Observer, Waits } from '../sdk/client.ts';
+import { Answers, defaultLog, openObserver, type Observer, Waits } from '../sdk/client.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
 import { EventLog } from './events/event-log.ts';
@@ -113,6 +113,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   });
   readReplica.onGap(() => instances.restart());
   const waits = new Waits('instanceWaits', caller, { bus, clock, random });
+  const answers = new Answers(new Waits('answerWaits', caller, { bus, clock, random }), caller);
   const backend: Backend = {
     queries,
     writes,
@@ -124,6 +125,8 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     output: outputSourceOf({ bus, clock, subjects, readReplica }),
     instances,
     instanceConnection: { caller, clock, waits },
+    answers,
+    replica: readReplica,
     shutdown,
     hasTokens: options.tokens !== undefined,
     freshKey: () => random.id(),
@@ -132,7 +135,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   };
   const close = async (): Promise<void> => {
     await past.close();
-    for (const part of [source, events, metrics, waits, caller]) part.close();
+    for (const part of [source, events, metrics, waits, answers.waits, caller]) part.close();
   };
   return { bus, clock, log, subjects, readReplica, events, counts, metrics, backend, shutdown, close };
 }

@@ -1,7 +1,7 @@
 /** Lets a machine answer the request whose event it is taking. */
 import type { AnyStateMachine } from 'xstate';
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
-import { storedError } from '../sdk/steps/errors/stored-error.ts';
+import { storedRejection } from '../sdk/steps/errors/stored-error.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { addEffect } from './action-effects.ts';
 import type { StepEffect } from './effects.ts';
@@ -17,7 +17,7 @@ export function reply(_: unknown, value: object | string | number | boolean | nu
 
 /** Like `reply`, but the `request` throws the error in `params`. The transition takes place all the same. */
 export function reject(_: unknown, error: Error): void {
-  addEffect({ kind: 'answer', answer: { value: storedError(error) ?? null, isError: true } });
+  addEffect({ kind: 'answer', answer: { value: storedRejection(error, true), isError: true } });
 }
 
 /** Only for such a machine does a client ask for an answer, so the requests to any other cost nothing more and need no newer format. */

@@ -34,7 +34,7 @@ import { catchUpOf, isFallingBehind } from './catch-up.ts';
 import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
 import { startOf } from './start.ts';
 import { answerAmong } from './answers.ts';
-import { isAboutToForget, withIgnored, type IgnoredRuns } from './ignored.ts';
+import { isAboutToForget, withIgnored, type IgnoredRuns } from '../wire/messages/ignored-events.ts';
 import { rejection } from '../sdk/steps/errors/stored-error.ts';
 
 export interface InstanceAttempt {

@@ -36,7 +36,7 @@ import { receivedValue } from '../wire/encoding/json-text.ts';
 import { marksOf, withMarks } from './sent-values.ts';
 import { limitedWait } from '../sdk/fleet/request.ts';
 import { replyIn } from '../sdk/steps/errors/reply-in.ts';
-import { isIgnoredIn } from './ignored.ts';
+import { isIgnoredIn } from '../wire/messages/ignored-events.ts';
 import type { StoredRequest } from '../sdk/requests/answers.ts';
 import { historyOf, type HistoryOptions } from '../sdk/fleet/history.ts';
 

@@ -5,8 +5,10 @@ export interface Grants {
   readonly submit: readonly string[] | '*';
   /** Every task that the model submits needs the fleet's approval. */
   readonly hasApproval: boolean;
-  /** Types of the tasks that the model may send messages to; `*` allows any. */
+  /** The messages and requests that the model may send to open tasks, as `order` or `order#pay`; `*` allows any. */
   readonly send: readonly string[] | '*';
+  /** The actors that the model may call and so create, as `account` or `account#deposit`; `*` allows any. */
+  readonly call: readonly string[] | '*';
   readonly propose: boolean;
   /** The model may cancel a task, after a person confirms. */
   readonly cancel: boolean;
@@ -18,6 +20,7 @@ export const readOnly: Grants = {
   submit: [],
   hasApproval: false,
   send: [],
+  call: [],
   propose: false,
   cancel: false,
   voter: null,

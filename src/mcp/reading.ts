@@ -15,7 +15,7 @@ import { latestTask, outlineOf } from './workflows.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
 
 /** Below the one-minute timeout that clients apply to a tool call. */
-const WAIT_MS = 50_000;
+export const WAIT_MS = 50_000;
 /** Duration of one long poll. Kept short because the leader may change. */
 const ASK_MS = 1_500;
 /** Limit on the agents in an explanation. Those closest to being able to take the task come first. */

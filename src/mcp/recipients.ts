@@ -4,6 +4,7 @@ import { isRecord } from '../domain/base/fields.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
 import type { Grants } from './grants.ts';
 import type { Ask } from './tool.ts';
+import { isGranted } from '../lib/parse/message-grant.ts';
 
 interface Recipient {
   readonly id?: unknown;
@@ -11,10 +12,16 @@ interface Recipient {
 }
 
 /** Throws `FORBIDDEN`. A recipient with neither an id nor a type is left for the leader to refuse. */
-export async function checkRecipient(ask: Ask, types: Grants['send'], to: Recipient): Promise<void> {
+export async function checkRecipient(
+  ask: Ask,
+  types: Grants['send'],
+  to: Recipient,
+  message?: unknown,
+): Promise<void> {
   if (types === '*') return;
   const named = typeof to.id === 'string' ? [(await ask('task', { id: to.id })).type] : [];
-  if ([...named, to.type].every((type) => type === undefined || types.some((each) => each === type))) return;
+  const messageType = isRecord(message) ? message['type'] : undefined;
+  if ([...named, to.type].every((type) => type === undefined || isGranted(types, type, messageType))) return;
   const allowed = types.length === 0 ? 'no task' : `only tasks of type ${types.join(', ')}`;
   throw new ConclaveError('FORBIDDEN', `messages, and reply addresses in data, may reach ${allowed}`);
 }

@@ -29,6 +29,7 @@ export function serveStdio(options: ConnectOptions & { readonly log: Log }, gran
   const toolContext: ToolContext = {
     ask: async (operation, body) => (await connect()).caller.call(operation, body),
     readValue: async (address, range) => (await connect()).caller.readValue(address, range),
+    answer: async (ticket, signal) => (await connect()).answers.until({ ticket }, signal),
     output: async (id, reading) => (await connect()).output(id, reading),
     proposer: grants.voter ?? 'mcp',
     keyOf: (key) => key,

@@ -6,6 +6,7 @@ import type { AnswerTo, OperationName, RequestBody } from '../wire/operations.ts
 import { truncatedField, withinBudget } from './budget.ts';
 import type { OutputOptions, OutputPiece } from '../runtime/reads/index.ts';
 import type { ValueReader } from '../sdk/client.ts';
+import type { AnswerView } from '../wire/messages/waits.ts';
 
 /** Sends a request to the leader on behalf of the server's caller. Throws as `Caller.ask` does. */
 export type Ask = <V extends OperationName>(operation: V, body: RequestBody<V>) => Promise<AnswerTo<V>>;
@@ -14,6 +15,8 @@ export type Ask = <V extends OperationName>(operation: V, body: RequestBody<V>) 
 export interface ToolContext {
   readonly ask: Ask;
   readonly readValue: ValueReader['readValue'];
+  /** Waits for the answer to a stored request. Throws `NOT_FOUND`, or an error when the signal is aborted. */
+  readonly answer: (ticket: string, signal: AbortSignal) => Promise<AnswerView>;
   /** Reads a task's output. Throws `NOT_FOUND`. */
   readonly output: (id: string, options: OutputOptions) => Promise<AsyncIterable<OutputPiece>>;
   /** The name under which proposals are opened. */

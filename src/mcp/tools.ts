@@ -7,12 +7,12 @@ import type { Tool } from './tool.ts';
 import { cancelTool, proposeTool, submitTool, voteTool } from './writing.ts';
 import { readValue } from './read-value.ts';
 import { readOutput } from './read-output.ts';
-import { sendTool } from './workflows.ts';
+import { actorState, callTool, sendTools } from './messages.ts';
 
 const forOperators = { omitted: 'only operators may do this' };
 
 /** A row returns null if the grants do not allow its tool. */
-const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
+const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = {
   storedOutput: () => readOutput,
   status: () => fleetStatus,
   agents: () => listAgents,
@@ -27,6 +27,7 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   outcomes: () => waitForTask,
   proposals: () => listProposals,
   proposal: { omitted: 'list_proposals shows the same' },
+  workflow: () => actorState,
   submit: (grants) => (grants.submit.length === 0 ? null : submitTool(grants)),
   propose: ({ propose }) => (propose ? proposeTool : null),
   vote: ({ voter }) => (voter === null ? null : voteTool(voter)),
@@ -34,10 +35,9 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   cancelMany: forOperators,
   delete: forOperators,
   deleteMany: forOperators,
-  send: ({ send }) => (send.length === 0 ? null : sendTool(send)),
-  workflow: { omitted: 'explain_task outlines it, and read_value reads a step' },
+  send: (grants) => (grants.send.length === 0 ? null : sendTools(grants)),
   outcomeWaits: { omitted: 'wait_for_task waits for one task' },
-  answerWaits: { omitted: 'only the SDK makes requests that have answers' },
+  answerWaits: (grants) => (grants.call.length === 0 ? null : callTool(grants)),
   instanceWaits: { omitted: 'explain_task shows the state of an instance' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },

@@ -1,4 +1,4 @@
-/** Tasks that wait: the outline that `explain_task` shows, and the tool that sends a message. */
+/** Tasks that wait: the outline that `explain_task` shows. */
 import {
   byStatusOf,
   notableOf,
@@ -6,14 +6,9 @@ import {
   stepsOf,
   valueLine,
 } from '../domain/workflows/workflow-outline.ts';
-import { ConclaveError } from '../domain/base/errors.ts';
-import { shapeOf } from '../wire/validation/naming.ts';
-import { Type } from '../wire/validation/schema.ts';
-import { Closed, type TaskView } from '../wire/views/views.ts';
-import { ReceiptSchema, SendSchema, type WorkflowView } from '../wire/messages/send.ts';
-import type { Grants } from './grants.ts';
-import { checkRecipient, checkReplyAddresses } from './recipients.ts';
-import { pick, toolOf, type Ask, type Tool } from './tool.ts';
+import type { TaskView } from '../wire/views/views.ts';
+import type { WorkflowView } from '../wire/messages/send.ts';
+import type { Ask } from './tool.ts';
 
 /** Few enough to leave most of an answer's budget to the payload, the result and the attempts. */
 const STEPS_SHOWN = 20;
@@ -43,34 +38,4 @@ export async function outlineOf(ask: Ask, task: TaskView): Promise<object> {
     children: notableOf(children, ITEMS_SHOWN),
     childrenByStatus: byStatusOf(children),
   };
-}
-
-/** It cannot start a task, since that would bypass the grant to submit and its approval. */
-export function sendTool(types: Grants['send']): Tool {
-  const only = types === '*' ? '' : ` Only tasks of these types: ${types.join(', ')}.`;
-  return toolOf({
-    name: 'send_message',
-    description: `Sends a message to an open task, or an event to a statechart. explain_task says which types it waits for.${only}`,
-    hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true, openWorldHint: true },
-    takes: Closed({
-      key: Type.String({ minLength: 1, maxLength: 255 }),
-      ...pick(SendSchema.properties, 'id', 'type', 'name', 'message'),
-    }),
-    says: {
-      key: 'idempotency key that you choose; reuse it when you retry',
-      id: 'task id; or give type and name',
-      type: 'task type, with name',
-      name: 'name of the task, with type',
-      message: 'any JSON, usually an object with a `type`',
-    },
-    gives: shapeOf(ReceiptSchema, new Map()),
-    run: async ({ ask, keyOf }, { key, ...outgoing }) => {
-      await checkRecipient(ask, types, outgoing);
-      await checkReplyAddresses(ask, types, outgoing.message);
-      return ask('send', { ...outgoing, idempotencyKey: keyOf(key) }).catch((error: unknown) => {
-        if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
-        throw new ConclaveError(error.code, error.message.replace(/; send with orStart.*/, ''));
-      });
-    },
-  });
 }

@@ -20,9 +20,7 @@ import { actorCodeKey, upToDate, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
 import type { ActorDefinition, ActorMethods, ActorType } from './types.ts';
-
-/** More than the crashes after which a call is rejected, whatever the fleet's own default is. */
-const RETRIES = 5;
+import { actorDefaults } from '../wire/messages/calls.ts';
 
 const marking: Marking = {
   eventMarks: (message) => marksOf(message, 'message'),
@@ -46,7 +44,7 @@ export function defineActor<State extends object, Methods extends ActorMethods<S
   };
   const check: MachineCheck = (session, options) => checkInstances(session, [[type, load]], options);
   return {
-    ...defineTask(type, { version, defaults: { maxRetries: RETRIES, ...given(definition.defaults ?? {}) } }),
+    ...defineTask(type, { version, defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) } }),
     handle: () => ({ type, handler: withCode(handler, { version }), version }),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,

@@ -90,6 +90,8 @@ class ActorAttempt {
   #hasEnded = false;
   /** Of the current call. */
   #reminders: ReminderChanges = new Map();
+  /** The latest call whose method has begun. */
+  #begun: Call | null = null;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -170,10 +172,17 @@ class ActorAttempt {
   }
 
   #reject(call: Call, state: StoredActorState, error: unknown): void {
-    const { context, batch } = this.#parts;
+    const { code, context, batch } = this.#parts;
+    // An error from before the method is about the call itself. What a method throws may tell of the state, or of other systems.
+    const isPublic =
+      (this.#begun !== call && error instanceof ConclaveError) ||
+      code.errors.some((listed) => error instanceof listed);
     this.#hasEnded = false;
     if (call.isRequest !== true) context.log(`call ${call.number} was rejected: ${errorMessage(error)}`);
-    batch.add({ error: 'the call was rejected', ...takenCall(call, state, rejection(call.number, error)) });
+    batch.add({
+      error: 'the call was rejected',
+      ...takenCall(call, state, rejection(call.number, error, isPublic)),
+    });
   }
 
   async #outcomeOf(call: Call, state: object): Promise<StepOutcome> {
@@ -194,6 +203,7 @@ class ActorAttempt {
       if (this.#isResumed) throw error;
       return { error };
     }
+    this.#begun = call;
     const outcome = await this.#runMethod(call, state, method);
     if (this.#journal === null) return outcome;
     // To the journal, a throw is a return too: it gives up the losers of races, and finishes the work that nobody awaits.

@@ -9,6 +9,7 @@ import { methodNamed, type ActorCode } from './code.ts';
 import { followState, readState } from './state-reads.ts';
 import type { ActorHandle } from './types.ts';
 import { reminderNames } from '../sdk/tasks/reminders.ts';
+import { messageOfCall } from '../wire/messages/calls.ts';
 
 /** The handle of an actor whose methods are not known to the compiler. */
 export type UntypedHandle = ActorHandle<
@@ -19,7 +20,7 @@ export type UntypedHandle = ActorHandle<
 /** Only the agent validates the argument. An asynchronous schema here would let a later call overtake an earlier one. */
 export function callMessage(code: ActorCode, type: string, argument: unknown): object {
   methodNamed(code, type);
-  return argument === undefined ? { type } : { type, argument };
+  return messageOfCall(type, argument);
 }
 
 export function handleOf(code: ActorCode, named: NamedTaskHandle, session: FleetSession): UntypedHandle {

@@ -91,7 +91,7 @@ export interface ActorDefinition<State, Methods> {
     | undefined;
   /** Options for the task of each actor. Default `{ maxRetries: 5 }`. */
   readonly defaults?: NamedSendOptions['startOptions'];
-  /** Classes that errors in a state or argument get at once. Any other comes back at the first `instanceof` with it. Default none. */
+  /** Classes of the errors whose name, code and message a page may see. Errors in a state or argument get these classes at once, and any other at the first `instanceof`. Default none. */
   readonly errors?: readonly ErrorClass[] | undefined;
 }
 

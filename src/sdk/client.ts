@@ -16,11 +16,14 @@ import { DEFAULT_FLEET } from './options/defaults.ts';
 import { readOutput } from './fleet/output.ts';
 import type { ConnectOptions } from './options/options.ts';
 import { plainAwait } from './requests/awaiter.ts';
+import { Answers } from './requests/answers.ts';
+import { Waits } from './requests/waits.ts';
 
 export { lowerInSteps } from './fleet/lower-version.ts';
 export { openInstanceClient, type InstanceClient } from './instance-client.ts';
 export { decoded, untilTaken, type InstanceConnection } from './requests/instances.ts';
-export { Waits } from './requests/waits.ts';
+export { Answers, Waits };
+export { Unanswered } from './steps/errors/unanswered.ts';
 export { answered } from '../runtime/messaging/answered.ts';
 export { inSteps, type BulkOptions, type TaskSelection } from './fleet/bulk.ts';
 export type { Answer, Caller } from './requests/caller.ts';
@@ -50,6 +53,7 @@ type ClientOptions = ConnectOptions & { readonly log: Log };
 
 export interface Client {
   readonly caller: Caller;
+  readonly answers: Answers;
   output(id: string, options: OutputOptions): AsyncIterable<OutputPiece>;
   close(): Promise<void>;
 }
@@ -71,10 +75,13 @@ export async function openClient(options: ClientOptions, timeoutMs: number): Pro
   const rejections = new Rejections(ports.clock, options.log);
   const caller = new Caller({ ports, subjects, rejections, timeoutMs });
   const dependencies = { clock: ports.clock, bus: ports.bus, subjects, rejections };
+  const answers = new Answers(new Waits('answerWaits', caller, ports), caller);
   return {
     caller,
+    answers,
     output: (id, reading) => readOutput({ dependencies, caller, wait: plainAwait }, id, reading),
     close: () => {
+      answers.waits.close();
       caller.close();
       return ports.close();
     },

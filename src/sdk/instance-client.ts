@@ -1,4 +1,4 @@
-/** The command's client for instances of statecharts, whose code it does not have. */
+/** The command's client for actors, workflows and instances of machines, whose code it does not have. */
 import { errorText } from '../domain/base/error-text.ts';
 import { ConclaveError, problem } from '../domain/base/errors.ts';
 import { present } from '../lib/assert.ts';
@@ -17,10 +17,23 @@ import { followSnapshots, readHistory, untilTaken } from './requests/instances.t
 import type { NamedSendOptions } from './tasks/named.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../wire/messages/instance-history.ts';
 import type { Sendable } from '../wire/operations.ts';
+import { actorStateFrom } from '../wire/messages/calls.ts';
+import type { AnswerView } from '../wire/messages/waits.ts';
+import type { Outbound } from './requests/sends.ts';
+import { withinLimit } from './requests/wait-limit.ts';
 
 export interface InstanceClient {
   /** Like `request` of an instance. Only a name can have `orStart`. */
   request(to: InstanceAddress, message: unknown, options: NamedSendOptions): Promise<InstanceView>;
+  /** Sends a request to any task, which needs only the right to send. Throws `TIMEOUT` if it has been stored for `timeoutMs` without an answer. */
+  answer(
+    to: InstanceAddress,
+    message: unknown,
+    options: NamedSendOptions,
+    timeoutMs: number,
+  ): Promise<AnswerView>;
+  /** The stored state of an actor, or null. */
+  state(address: InstanceAddress): Promise<unknown>;
   /** Throws `NOT_FOUND`, or `CONFLICT` if the task has saved something other than the state of a statechart. */
   check(address: InstanceAddress): Promise<void>;
   /** Like `subscribe`. `onEnd` gets `CONFLICT` if the task has ended without the state of a statechart. */
@@ -42,11 +55,25 @@ export async function openInstanceClient(
   const ports = await openNatsPorts({ ...address, mayCreate: false });
   const session = new FleetSession(ports, fleet, { ...fleetOptionsOf(options), log });
   const { caller, sends } = session;
+  const store = <Sent>(
+    to: InstanceAddress,
+    message: unknown,
+    sending: NamedSendOptions,
+    send: (outbound: Outbound) => Promise<Sent>,
+  ): Promise<Sent> =>
+    'id' in to
+      ? send({ ...to, message, idempotencyKey: sending.idempotencyKey })
+      : sendByName(session, null, { ...to, message }, sending, send);
   return {
+    answer: async (to, message, sending, timeoutMs) => {
+      const stored = await store(to, message, sending, (outbound) => sends.request(outbound));
+      const text = (timeout: string): string =>
+        `no answer within ${timeout}; the request is not withdrawn, and may be taken later: see \`conclave explain ${stored.id}\``;
+      return withinLimit(ports.clock, { timeoutMs }, text, (signal) => session.answers.until(stored, signal));
+    },
+    state: (of) => actorStateFrom((query) => caller.call('workflow', query), of),
     request: async (to, message, sending) => {
-      const receipt = await ('id' in to
-        ? sends.followed({ ...to, message, idempotencyKey: sending.idempotencyKey })
-        : sendByName(session, null, { ...to, message }, sending, (outbound) => sends.followed(outbound)));
+      const receipt = await store(to, message, sending, (outbound) => sends.followed(outbound));
       return present(
         instanceView(await untilTaken(session.instances, receipt)),
         'state of task ',

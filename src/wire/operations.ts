@@ -66,7 +66,7 @@ import {
 import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
-import { instanceSession, outcomeSession, answerSession } from './messages/waits.ts';
+import { instanceSession, outcomeSession, answerSession, AnswerViewSchema } from './messages/waits.ts';
 import { StorageQuerySchema, StorageViewSchema } from './views/storage.ts';
 import { TypeSummaryQuerySchema, TypeSummarySchema } from './views/type-summary.ts';
 
@@ -166,6 +166,8 @@ const withOwnSubject = {
         ...ReceiptSchema.properties,
         delivery: Type.Optional(MessageDeliverySchema),
         ticket: Type.Optional(Ticket),
+        /** Only with `answerWaitMs`. Null if there is none yet. */
+        answer: Type.Optional(Type.Union([AnswerViewSchema, Type.Null()])),
       }),
       Type.Object({ receipts: Type.Array(ReceiptSchema) }),
     ]),

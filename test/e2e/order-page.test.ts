@@ -12,6 +12,10 @@ import { freePort } from '../support/free-port.ts';
 import { stepsOf } from '../support/tutorial.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { hasNoBrowser, launchBrowser, patientWords } from './console-session.ts';
+import { defineActor, joinFleet, mintTaskToken } from '../../src/index.ts';
+import { agentOptions } from '../http/site.ts';
+import { createServer } from 'node:http';
+import { once } from 'node:events';
 
 const port = await freePort();
 const origin = `http://127.0.0.1:${port}`;
@@ -32,6 +36,17 @@ async function bundle(input: string): Promise<string> {
   const { output } = await bundler.generate({ format: 'iife', minify: true });
   await bundler.close();
   return output[0].code;
+}
+
+/** Checks the types of `page.tsx`, and bundles it. */
+async function checkedPage(folder: string): Promise<string> {
+  const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
+  const flags = '--strict --noEmit --skipLibCheck --jsx react-jsx --module nodenext --types node';
+  // Against the sources, since `make e2e` builds no declarations.
+  const sources =
+    '--customConditions conclave-source --allowImportingTsExtensions --exactOptionalPropertyTypes';
+  await execa(tsc, `${flags} ${sources} page.tsx`.split(' '), { cwd: folder });
+  return bundle(join(folder, 'page.tsx'));
 }
 
 test('the client is a few kilobytes, and imports nothing', async () => {
@@ -58,13 +73,7 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
         .replace('http://127.0.0.1:8200', http);
       writeFileSync(join(folder, step.file), text);
     }
-    const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
-    const flags = '--strict --noEmit --skipLibCheck --jsx react-jsx --module nodenext --types node';
-    // Against the sources, since `make e2e` builds no declarations.
-    const sources =
-      '--customConditions conclave-source --allowImportingTsExtensions --exactOptionalPropertyTypes';
-    await execa(tsc, `${flags} ${sources} page.tsx`.split(' '), { cwd: folder });
-    writeFileSync(join(folder, 'page.js'), await bundle(join(folder, 'page.tsx')));
+    writeFileSync(join(folder, 'page.js'), await checkedPage(folder));
     const backend = execa(process.execPath, ['--import', 'tsx', 'backend.ts'], {
       cwd: folder,
       reject: false,
@@ -100,5 +109,51 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
     await shows('shipped, items: 3');
     expect(await button('Pay').isDisabled()).toBe(true);
     expect(errors).toEqual([]);
+  });
+
+  test('calls an actor, and follows its state with useSelector', async () => {
+    const { http: url, servers } = up().document;
+    const definition = `defineActor('account', { state: () => ({ balance: 0 }), methods: { deposit: (_, amount: number) => amount } })`;
+    const account = defineActor('account', {
+      state: () => ({ balance: 0 }),
+      methods: { deposit: ({ state }, amount) => (state.balance += amount) },
+    });
+    const bank = await joinFleet(
+      agentOptions({ servers, id: 'bank', electable: false, tasks: [account.handle()] }),
+    );
+    onTestFinished(() => bank.leave());
+    const grants = { send: ['deposit'], context: ['balance'], start: {}, once: false };
+    const { token } = await mintTaskToken({ url, type: 'account', name: 'alice', ...grants });
+    const folder = project();
+    writeFileSync(
+      join(folder, 'account.ts'),
+      `import { defineActor } from 'conclave'; export const account = ${definition};`,
+    );
+    writeFileSync(
+      join(folder, 'page.tsx'),
+      `import { useSelector } from '@xstate/react';
+      import { remoteActor } from 'conclave/browser';
+      import { createRoot } from 'react-dom/client';
+      import type { account } from './account.js';
+      const [url, token] = ['${url}', () => '${token}'];
+      ${/^const alice = [^`]*/m.exec(textOf('docs/guides/browser.md'))[0]}
+      const onClick = async () => (document.title = String(await deposit()));
+      createRoot(document.getElementById('root')!).render(<><Balance /><button onClick={onClick}>Deposit</button></>);`,
+    );
+    const script = await checkedPage(folder);
+    const html = '<!doctype html><div id=root></div><script src=/page.js></script>';
+    const backend = createServer((request, response) => response.end(request.url === '/' ? html : script));
+    await once(backend.listen(port, '127.0.0.1'), 'listening');
+    onTestFinished(() => void backend.close());
+    const browser = await launchBrowser();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    page.setDefaultTimeout(PATIENCE_MS);
+    await page.goto(origin);
+    await page.getByText('0', { exact: true }).waitFor();
+    await page.getByRole('button').click();
+    await expect.poll(() => page.title()).toBe('50');
+    await bank.fleet.actor(account, 'alice').call('deposit', 7);
+    await page.getByText('57', { exact: true }).waitFor();
   });
 });

@@ -88,12 +88,14 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /coordination/tasks',
     'GET /coordination/tasks/output',
     'GET /coordination/tasks/snapshots',
+    'GET /coordination/tasks/state',
     'GET /coordination/tasks/turns',
     'GET /coordination/tasks/{task_id}',
     'GET /coordination/tasks/{task_id}/explanation',
     'GET /coordination/tasks/{task_id}/history',
     'GET /coordination/tasks/{task_id}/output',
     'GET /coordination/tasks/{task_id}/snapshots',
+    'GET /coordination/tasks/{task_id}/state',
     'GET /coordination/tasks/{task_id}/tries',
     'GET /coordination/tasks/{task_id}/turns',
     'GET /coordination/tasks/{task_id}/workflow',
@@ -111,12 +113,14 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/session',
     'POST /coordination/task-tokens',
     'POST /coordination/tasks',
+    'POST /coordination/tasks/calls',
     'POST /coordination/tasks/cancel',
     'POST /coordination/tasks/delete',
     'POST /coordination/tasks/lower-version',
     'POST /coordination/tasks/messages',
     'POST /coordination/tasks/requests',
     'POST /coordination/tasks/retry',
+    'POST /coordination/tasks/{task_id}/calls',
     'POST /coordination/tasks/{task_id}/delete',
     'POST /coordination/tasks/{task_id}/messages',
     'POST /coordination/tasks/{task_id}/requests',
@@ -285,7 +289,7 @@ test('the example bodies work when posted', async () => {
         const [method = '', template = ''] = name.split(' ');
         const { status } = await here.call(await addressFor(here, template), { method, json });
         // No agent takes the event of a request.
-        const wanted = template.endsWith('/requests') ? [202] : [200, 201];
+        const wanted = /(requests|calls)$/.test(template) ? [202] : [200, 201];
         expect.soft(wanted, `${name} ${JSON.stringify(json)}: ${status}`).toContain(status);
       }
     }
@@ -307,11 +311,12 @@ async function addressFor(here: Site, template: string): Promise<string> {
     await task?.outcome();
     return template.replace('{task_id}', task?.id ?? '');
   }
-  if (template.endsWith('/requests'))
-    return `${(await addressFor(here, template.replace('requests', 'messages'))).replace('messages', 'requests')}?timeout_ms=1`;
-  if (template.endsWith('/messages')) {
+  if (/(messages|requests|calls)$/.test(template)) {
     const { body } = await here.call(`${root}/tasks`, { json: { task_type: 'nobody_runs_it' } });
-    return template.replace('{task_id}', String(body['task_id']));
+    return (
+      template.replace('{task_id}', String(body['task_id'])) +
+      (template.endsWith('/messages') ? '' : '?timeout_ms=1')
+    );
   }
   const { id } = here.agents[0] ?? { id: '' };
   const path = template.replace('{agent_id}', id).replace('{name}', 'type:scan');

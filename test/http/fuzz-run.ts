@@ -2,7 +2,7 @@
  * Sends a seeded stream of concurrent requests and checks every response. Elections are rare, because each pauses the fleet, and
  * drained agents are resumed.
  */
-import { SNAPSHOT_WAIT_MS_MAX } from '../../src/http/requests/limits.ts';
+import { ANSWER_WAIT_MS_MAX } from '../../src/http/requests/limits.ts';
 import fc from 'fast-check';
 import { clientOf, type FuzzClient } from './fuzz-client.ts';
 import type { ApiDocument, Operation } from './fuzz-document.ts';
@@ -105,12 +105,12 @@ function* streamOf({ document, seed, requests }: FuzzOptions): Generator<FuzzReq
 
 const WAITED_SECONDS = 0.05;
 
-/** Gives a short deadline to a wait for a snapshot and to an awaited proposal. */
+/** Gives a short deadline to a wait for an answer and to an awaited proposal. */
 function patient(request: FuzzRequest): FuzzRequest {
   const { query, body } = request;
-  if (request.operation.id.startsWith('requestSnapshot')) {
+  if (/^(requestSnapshot|callActor)/.test(request.operation.id)) {
     const timeouts = query.filter(([name]) => name === 'timeout_ms').map(([, value]) => value);
-    const isLong = timeouts.every((ms) => /^\d{3,}$/.test(ms) && Number(ms) <= SNAPSHOT_WAIT_MS_MAX);
+    const isLong = timeouts.every((ms) => /^\d{3,}$/.test(ms) && Number(ms) <= ANSWER_WAIT_MS_MAX);
     const others = query.filter(([name]) => name !== 'timeout_ms');
     return isLong && timeouts.length < 2 ? { ...request, query: [...others, ['timeout_ms', '50']] } : request;
   }

@@ -76,9 +76,10 @@ test('a request tells of a dropped event, a failure, a task of another kind, and
   expect(await request({ message: add })).toMatchObject(problemLike(404, 'NOT_FOUND'));
   const or_start = { payload: null, max_retries: 0 };
   expect(await request({ message: 7, or_start })).toMatchObject(problemLike(400, 'INVALID'));
-  expect(await request({ message: add, or_start, task_type: 'reader' })).toMatchObject(
-    problemLike(409, 'CONFLICT'),
-  );
+  expect(await request({ message: add, or_start, task_type: 'reader' })).toMatchObject({
+    status: 200,
+    body: { answer: null },
+  });
   await fleet.pause('type:counter');
   expect(await request({ message: add }, '?timeout_ms=50')).toMatchObject({
     status: 202,
@@ -89,7 +90,7 @@ test('a request tells of a dropped event, a failure, a task of another kind, and
   expect(await failing).toMatchObject(problemLike(409, 'ALREADY_ENDED'));
 });
 
-test('a request needs both scopes, and stores nothing without them', async () => {
+test('a request needs the scope operate, and its snapshot also read', async () => {
   const [operate, read, both] = [
     makeToken('a', ['operate']),
     makeToken('b', ['read']),
@@ -98,9 +99,9 @@ test('a request needs both scopes, and stores nothing without them', async () =>
   const { request, url } = await start({ tokens: [operate.entry, read.entry, both.entry] });
   const as = ({ token }: typeof both) => ({ authorization: `Bearer ${token}` });
   const body = { message: add, or_start: { payload: null } };
-  for (const token of [operate, read])
-    expect(await request(body, '', as(token))).toMatchObject(problemLike(403, 'FORBIDDEN'));
+  expect(await request(body, '', as(read))).toMatchObject(problemLike(403, 'FORBIDDEN'));
   expect((await request(body, '', as(both))).body).toMatchObject({ context: { n: 1 } });
+  expect((await request(body, '', as(operate))).body).not.toHaveProperty('context');
   expect((await fetch(url, { headers: as(operate) })).status).toBe(403);
 });
 

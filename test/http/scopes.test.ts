@@ -131,7 +131,7 @@ describe.each(['operate', 'admin'] as const)('a token with %s', (scope) => {
       const statuses: number[] = [];
       for (const path of pathsOf(operation.path, planted))
         for (const json of bodiesFor(operation.id, route, planted)) {
-          const answer = await started.site.call(path, {
+          const answer = await started.site.call(path.replace(/(requests|calls)$/, '$1?timeout_ms=100'), {
             method: operation.method,
             json,
             headers: bearer(scopes),
@@ -141,10 +141,7 @@ describe.each(['operate', 'admin'] as const)('a token with %s', (scope) => {
           expect.soft(document.faultsOf(operation, { ...answer, contentType }), operation.id).toEqual([]);
           statuses.push(answer.status);
         }
-      if (route.config?.showsState === true)
-        expect.soft(new Set(statuses), operation.id).toEqual(new Set([403]));
-      else
-        expect.soft(Math.min(...statuses), `${operation.id} needs a request that succeeds`).toBeLessThan(300);
+      expect.soft(Math.min(...statuses), `${operation.id} needs a request that succeeds`).toBeLessThan(300);
     }
   });
 

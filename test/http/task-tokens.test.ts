@@ -112,16 +112,10 @@ async function expiredToken({ mint, call }, grants) {
 /** Every route that accepts a task token. */
 const accepting = [
   'GET /coordination/tasks/:task_id',
-  'GET /coordination/tasks/:task_id/output',
-  'GET /coordination/tasks/:task_id/snapshots',
-  'GET /coordination/tasks/:task_id/turns',
-  'GET /coordination/tasks/output',
-  'GET /coordination/tasks/snapshots',
-  'GET /coordination/tasks/turns',
-  'POST /coordination/tasks/:task_id/messages',
-  'POST /coordination/tasks/:task_id/requests',
-  'POST /coordination/tasks/messages',
-  'POST /coordination/tasks/requests',
+  ...['/coordination/tasks', '/coordination/tasks/:task_id'].flatMap((path) => [
+    ...['output', 'snapshots', 'turns', 'state'].map((last) => `GET ${path}/${last}`),
+    ...['messages', 'requests', 'calls'].map((last) => `POST ${path}/${last}`),
+  ]),
 ];
 
 describe.each([
@@ -147,7 +141,12 @@ describe.each([
         {
           method,
           headers: { ...bearer(token), 'Content-Type': 'application/json' },
-          body: isRead ? undefined : JSON.stringify({ ...byAddress, message: add }),
+          body: isRead
+            ? undefined
+            : JSON.stringify({
+                ...byAddress,
+                ...(path.endsWith('/calls') ? { method: 'add' } : { message: add }),
+              }),
         },
       );
       if (response.headers.get('Content-Type')?.includes('event-stream')) await response.body?.cancel();

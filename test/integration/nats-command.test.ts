@@ -7,7 +7,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
+import { connectFleet, defineActor, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { program } from '../support/command.ts';
 import { root, textOf } from '../support/docs.ts';
@@ -34,10 +34,14 @@ beforeAll(async () => {
         reject(new Error('stopped'));
       });
     });
+  const { handler: account } = defineActor('account', {
+    state: () => ({ balance: 0 }),
+    methods: { deposit: ({ state }, amount: number) => (state.balance += amount) },
+  }).handle();
   agents = [
     await joinFleet({ ...shared, id: 'ada', priority: 2 }),
     await joinFleet({ ...shared, id: 'bob', priority: 1 }),
-    await joinFleet({ ...shared, id: 'cas', electable: false, slots: 4, tasks: { scan, patrol } }),
+    await joinFleet({ ...shared, id: 'cas', electable: false, slots: 4, tasks: { scan, patrol, account } }),
     await joinFleet({ ...shared, id: 'cas', fleet: 'night', tasks: { scan } }),
   ];
   fleet = await connectFleet({ servers: server().url, log: silentLog });

@@ -22,6 +22,14 @@ const permission = { rule: '4, permissions', breaksAlso: [19] } as const;
 export const permissions: readonly Mutant[] = [
   {
     rule: 'scopes',
+    breaks: 'a caller that may not read sees whatever a method throws',
+    file: 'src/http/access/write-only.ts',
+    find: 'if (isPublicRejection(stored))',
+    replace: 'if (stored !== undefined)',
+    tests: of('http/calls', 'without read, a caller sees only the errors that are meant for it'),
+  },
+  {
+    rule: 'scopes',
     breaks: 'a write returns the whole task to a token that may not read',
     file: 'src/http/requests/reads.ts',
     find: '...visibleTo(reply.request, body)',

@@ -100,7 +100,7 @@ export const requests: readonly Mutant[] = [
   {
     rule,
     breaks: 'a batch forgets which of its events were ignored',
-    file: 'src/machines/ignored.ts',
+    file: 'src/wire/messages/ignored-events.ts',
     find: '?? 0) > number',
     replace: '?? 0) > Infinity',
     tests: of(

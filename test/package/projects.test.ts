@@ -113,7 +113,7 @@ test.each(['index', 'machines', 'testing'])(
 
 /** A machine, typed by the project's own XState. Errors and classes must be the same through every entry point. */
 const machineProgram = `
-import { ConclaveError, defineTask } from 'conclave';
+import { ConclaveError, defineActor, defineTask } from 'conclave';
 import { remoteActor } from 'conclave/browser';
 import { defineMachine, fromTask } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
@@ -140,6 +140,10 @@ export const shown: number | undefined = remote.getSnapshot().context.n;
 remote.getSnapshot().matches('gone');
 // @ts-expect-error The machine has no such event.
 export const stop = () => remote.send({ type: 'stop' });
+
+const tally = defineActor('tally', { state: () => ({ n: 0 }), methods: { add: ({ state }, by: number) => (state.n += by) } });
+const remoteTally = remoteActor<typeof tally>({ url: '', token: () => '' });
+export const added = (): Promise<number> => remoteTally.call('add', remoteTally.getSnapshot().context.n ?? 1);
 
 async function main() {
   const simulated = simulateFleet({ seed: 7 });

@@ -183,7 +183,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:async_hooks',
     'npm:ai',
   ],
-  'src/browser/': ['type:xstate', 'type:src/runtime/output/'],
+  'src/browser/': ['type:xstate', 'type:src/runtime/output/', 'type:src/sdk/steps/stored.ts'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],
   // It shows a chat as the handler and the page do.

@@ -5,7 +5,7 @@ import type { Grants } from '../../mcp/grants.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
-import { list, name, repeated } from '../input/values.ts';
+import { list, messageGrant, name, repeated } from '../input/values.ts';
 
 interface Options {
   readonly allow?: readonly Allowed[];
@@ -13,7 +13,7 @@ interface Options {
   readonly voter?: string;
 }
 
-const operations = ['submit', 'send', 'propose', 'vote', 'cancel'] as const;
+const operations = ['submit', 'send', 'call', 'propose', 'vote', 'cancel'] as const;
 interface Allowed {
   readonly operation: (typeof operations)[number];
   /** Allowed task types, or null for any. */
@@ -31,7 +31,7 @@ export function addMcp(program: Command): void {
     .description('serve the fleet as tools for an AI assistant (Model Context Protocol)')
     .option(
       '--allow <what>',
-      `${operations.join(', ')}, or submit=scan,hash and send=triage for these task types only; may be repeated`,
+      `${operations.join(', ')}, or submit=scan,hash, send=triage and call=account#deposit for only these task types, message types and methods; may be repeated`,
       repeated(allowed),
     )
     .option('--approval', 'every submitted task needs approval by a vote of the fleet')
@@ -43,9 +43,15 @@ export function addMcp(program: Command): void {
 function allowed(text: string): Allowed {
   const [word = '', types] = text.split('=', 2);
   const operation = operations.find((each) => each === word);
-  if (operation === undefined || (types !== undefined && operation !== 'submit' && operation !== 'send'))
+  if (operation === undefined || (types !== undefined && !['submit', 'send', 'call'].includes(word)))
     throw invalidField('allow', `must be one of ${operations.join(', ')}, or submit=scan,hash, not ${text}`);
-  return { operation, types: types === undefined ? null : list(name('allow', 'type'))(types) };
+  if (operation === 'call' && types === undefined)
+    throw invalidField(
+      'allow',
+      'call needs the types of actors, as in call=account, since a call can start a task of any type',
+    );
+  const parse = operation === 'submit' ? name('allow', 'type') : messageGrant('allow');
+  return { operation, types: types === undefined ? null : list(parse)(types) };
 }
 
 async function mcp(options: Options, command: Command): Promise<void> {
@@ -68,6 +74,7 @@ function grantsOf({ allow = [], approval = false, voter }: Options): Grants {
   return {
     submit: typesFor('submit'),
     send: typesFor('send'),
+    call: typesFor('call'),
     hasApproval: approval,
     propose: may.has('propose'),
     cancel: may.has('cancel'),

@@ -1,5 +1,5 @@
 /** `conclave send`: a message to a task, addressed by its id or by its type and name. */
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { withFleet } from '../fleet-connection.ts';
@@ -7,13 +7,17 @@ import { jsonOption, type JsonOption } from '../input/json-input.ts';
 import { text } from '../input/values.ts';
 import { printAnswer } from '../output/terminal.ts';
 import { addressOf, snapshotLine, withAddress, withInstances, type AddressOptions } from './snapshot.ts';
+import type { NamedSendOptions } from '../../index.ts';
 
-interface Options extends AddressOptions {
+export interface MessageOptions extends AddressOptions {
   readonly message: JsonOption;
-  readonly wait?: true;
   readonly orStart?: JsonOption;
   readonly once?: true;
   readonly key?: string;
+}
+
+interface Options extends MessageOptions {
+  readonly wait?: true;
 }
 
 const help = `
@@ -21,8 +25,15 @@ The task reads the message with \`receive\`; an instance of a statechart takes i
 read. \`conclave task\` shows the unread messages, and which types the task waits for.`;
 
 export function addSend(program: Command): void {
-  const label = { min: 1, max: NAME_LENGTH_MAX };
-  withAddress(program.command('send').description('send a message to a task; returns once it is stored'))
+  withMessage(program.command('send').description('send a message to a task; returns once it is stored'))
+    .option('--wait', 'for a statechart: wait for the first snapshot that includes the event, and print it')
+    .addHelpText('after', help)
+    .action(send);
+}
+
+/** Adds the address of a task, and the options of a message to it. */
+export function withMessage(command: Command): Command {
+  return withAddress(command)
     .requiredOption('--message <json>', 'JSON, @file, or - for standard input', jsonOption('message'))
     .option(
       '--or-start <json>',
@@ -30,23 +41,31 @@ export function addSend(program: Command): void {
       jsonOption('or-start'),
     )
     .option('--once', 'with --or-start: fail instead of starting a second task of that name')
-    .option(
-      '--key <key>',
-      'idempotency key: a repeat stores nothing, until an hour after the task has ended',
-      text('key', label),
-    )
-    .option('--wait', 'for a statechart: wait for the first snapshot that includes the event, and print it')
-    .addHelpText('after', help)
-    .action(send);
+    .addOption(keyOption());
 }
 
-async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
-  const { message, orStart, once, key: idempotencyKey } = options;
+export function keyOption(): Option {
+  return new Option(
+    '--key <key>',
+    'idempotency key: a repeat stores nothing, until an hour after the task has ended',
+  ).argParser(text('key', { min: 1, max: NAME_LENGTH_MAX }));
+}
+
+/** Throws `INVALID`. */
+export function sendOptionsOf(
+  id: string | undefined,
+  { orStart, once, key }: MessageOptions,
+): NamedSendOptions {
   if (once === true && orStart === undefined) throw invalidField('once', 'needs --or-start');
   if (id !== undefined && orStart !== undefined)
     throw invalidField('or-start', 'needs --type and --name instead of a task id');
+  return { idempotencyKey: key, orStart: orStart?.value, once };
+}
+
+async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
+  const { message, key: idempotencyKey } = options;
+  const sending = sendOptionsOf(id, options);
   const to = await addressOf(command, id, options);
-  const sending = { idempotencyKey, orStart: orStart?.value, once };
   if (options.wait === true) {
     await withInstances(command, async (client, isJson) => {
       const view = await client.request(to, message.value, sending).catch(withFlagName);
@@ -63,7 +82,7 @@ async function send(id: string | undefined, options: Options, command: Command):
   });
 }
 
-function withFlagName(error: unknown): never {
+export function withFlagName(error: unknown): never {
   if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
   throw new ConclaveError(error.code, error.message.replace('with orStart', 'with --or-start'));
 }

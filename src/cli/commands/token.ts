@@ -4,11 +4,15 @@ import { makeToken, scopes, type Scope } from '../../http/access/tokens.ts';
 import { colors, compose } from '../output/styled.ts';
 import { printAnswer } from '../output/terminal.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
-import { list, name, oneOf } from '../input/values.ts';
+import { list, messageGrant, name, oneOf } from '../input/values.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { given } from '../../domain/base/fields.ts';
 
 interface Options {
   readonly name: string;
   readonly scope?: readonly Scope[];
+  readonly send?: readonly string[];
+  readonly call?: readonly string[];
 }
 
 const help = `
@@ -27,15 +31,29 @@ export function addToken(program: Command): void {
     )
     .option(
       '--scope <scope>',
-      `${scopes.join(', ')}; may be repeated (default: read)`,
+      `${scopes.join(', ')}; may be repeated (default: read, or none with --send or --call)`,
       list(oneOf('scope', scopes)),
+    )
+    .option(
+      '--send <grant>',
+      'instead of operate: may send to open tasks of a type, like order or order#pay; may be repeated',
+      list(messageGrant('send')),
+    )
+    .option(
+      '--call <grant>',
+      'instead of operate: may call and create actors, like account or account#deposit; may be repeated',
+      list(messageGrant('call')),
     )
     .addHelpText('after', help)
     .action(token);
 }
 
-function token({ name: who, scope = ['read'] }: Options, command: Command): void {
-  const made = makeToken(who, [...new Set(scope)]);
+function token({ name: who, scope, send, call }: Options, command: Command): void {
+  const isLimited = (send ?? call) !== undefined;
+  if (isLimited && scope?.includes('operate') === true)
+    throw invalidField('scope', 'operate allows every message, and cannot be combined with --send or --call');
+  const plain = makeToken(who, [...new Set<Scope>(scope ?? (isLimited ? [] : ['read']))]);
+  const made = { ...plain, entry: { ...plain.entry, ...given({ send, call }) } };
   printAnswer(sharedOptionsOf(command).isJson, made, () => [
     compose`${colors.bold('token')}     ${made.token}`,
     compose`${colors.bold('for file')}  ${JSON.stringify(made.entry)}`,

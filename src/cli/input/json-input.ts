@@ -11,7 +11,7 @@ export interface JsonOption {
 }
 
 /** The options whose value may go to the value stream. */
-const largeFields: ReadonlySet<string> = new Set(['payload', 'message', 'or-start']);
+const largeFields: ReadonlySet<string> = new Set(['payload', 'message', 'argument', 'or-start']);
 
 /** Like `json`, as the parser of an option. */
 export function jsonOption(field: string): (text: string) => JsonOption {

@@ -12,6 +12,7 @@ import { parseInteger, type NumberRange } from '../../lib/parse/number.ts';
 import { quoted } from '../../lib/parse/parsed.ts';
 import { parseTimestamp } from '../../lib/parse/timestamp.ts';
 import { parseName, type NameKind } from '../../lib/parse/name.ts';
+import { isMessageGrant, MESSAGE_GRANT_FORM } from '../../lib/parse/message-grant.ts';
 
 export type Parser<T> = (text: string) => T;
 
@@ -43,6 +44,13 @@ export function fraction(field: string): Parser<number> {
 /** The id of a task or proposal, in any letter case. */
 export function recordId(field: string): Parser<string> {
   return (given) => text(field, { min: 1, max: 63 })(normalizeId(given));
+}
+
+export function messageGrant(field: string): Parser<string> {
+  return (given) => {
+    if (isMessageGrant(given.trim())) return given.trim();
+    throw invalidField(field, `must be ${MESSAGE_GRANT_FORM}`);
+  };
 }
 
 export function name(field: string, kind: NameKind = 'id'): Parser<string> {

@@ -5,7 +5,7 @@ import { invalid } from '../base/errors.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { taskAt, type AddressedMessage } from '../tasks/decide-send.ts';
-import { cycleThrough } from '../workflows/call-cycles.ts';
+import { CYCLE_TEXT, cycleThrough } from '../workflows/call-cycles.ts';
 import { recordKinds } from '../workflows/step-kinds.ts';
 
 export function refusalOfCycles(
@@ -17,10 +17,7 @@ export function refusalOfCycles(
     const callee = outgoing.request && taskAt(state, outgoing);
     const cycle = callee === undefined ? null : cycleThrough(state, caller, callee);
     if (cycle !== null)
-      return refused(
-        'CONFLICT',
-        `the request would close a cycle of actors that wait for each other: ${cycle}; use send, or let a workflow call both`,
-      );
+      return refused('CONFLICT', `${CYCLE_TEXT}: ${cycle}; use send, or let a workflow call both`);
   }
   return null;
 }

@@ -13,6 +13,9 @@ export function isInCall(task: Task | null | undefined): boolean {
   return task?.durable?.call !== undefined;
 }
 
+/** How the refusal of such a request begins. A caller that may not read is told only this much. */
+export const CYCLE_TEXT = 'the request would close a cycle of actors that wait for each other';
+
 /** The cycle that a request from `caller` to `callee` would close, as `account a → account b → account a`, or null. */
 export function cycleThrough(state: FleetState, caller: Task, callee: Task): string | null {
   if (!isInCall(callee)) return null;

@@ -20,8 +20,8 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The required scope. Default: `read` for GET and HEAD, `admin` for other methods. */
     readonly scope?: Scope | 'open';
-    /** A write whose whole response is state, so it also needs the scope `read`. */
-    readonly showsState?: true;
+    /** A token that has this list needs no scope. The route checks its message with `checkMessageGrant`. */
+    readonly grant?: 'send' | 'call';
     /** The response may stay open indefinitely, so it must end with its token or session, like a WebSocket. */
     readonly isStream?: true;
   }
@@ -99,14 +99,13 @@ export function guardScopes(app: FastifyInstance, { tokens, publicUrl }: Access)
   app.addHook('preParsing', (request, reply, _body, done) => {
     const scope = scopeOf(request);
     const { identity } = request;
+    const { grant } = request.routeOptions.config;
     // A task token has no scopes, and its own checks.
     if (scope === 'open' || request.taskToken !== null) done();
     else if (identity === null) {
       done(unauthenticated(reply, 'log in, or send a valid token as Authorization: Bearer'));
-    } else if (!identity.scopes.includes(scope)) {
+    } else if (!identity.scopes.includes(scope) && (grant && identity[grant]) === undefined) {
       done(new ConclaveError('FORBIDDEN', `the token of ${identity.name} lacks the scope ${scope}`));
-    } else if (request.routeOptions.config.showsState === true && !identity.scopes.includes('read')) {
-      done(new ConclaveError('FORBIDDEN', `the token of ${identity.name} lacks the scope read`));
     } else done();
   });
 }

@@ -16,6 +16,7 @@ import { bearerOf, scopeOf, unauthenticated } from './auth.ts';
 import type { TaskGrants, TaskToken, TaskTokens } from './task-tokens.ts';
 import { hasReference } from './task-views.ts';
 import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
+import { matchesType } from '../../lib/parse/message-grant.ts';
 
 declare module 'fastify' {
   interface FastifyContextConfig {
@@ -162,15 +163,21 @@ export function checkGrant(request: FastifyRequest, grant: 'descendants'): void 
   if (!hasGrant(request, grant)) throw forbidden(`read the output of ${grant}`);
 }
 
+/** Throws `FORBIDDEN` for a task token without `context`, to which null would say that there is no actor. */
+export function checkContextGrant({ taskToken }: FastifyRequest): void {
+  if (taskToken !== null && (taskToken.grants.context ?? false) === false)
+    throw forbidden('read the state without the grant context');
+}
+
 /** The message as it may be sent: with a task token, checked against its grants and with its `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */
 export function permittedMessage({ taskToken }: FastifyRequest, outgoing: MessageRequest): MessageRequest {
   if (taskToken === null) return outgoing;
   const { grants } = taskToken;
-  const { id, type: _type, name: _name, isFollowed: _isFollowed, message, ...others } = outgoing;
+  const { id, type: _type, name: _name, message, ...others } = outgoing;
   if (Object.keys(given(others)).length > 0) throw forbidden('send anything but an address and a message');
   const { send = [], start, once = true } = grants;
   const type = isRecord(message) ? message['type'] : undefined;
-  if (typeof type !== 'string' || !send.some((pattern) => matches(pattern, type)))
+  if (!send.some((pattern) => matchesType(pattern, type)))
     throw forbidden(
       send.length === 0 ? 'send messages' : `send a message whose type is not ${send.join(' or ')}`,
     );
@@ -180,12 +187,6 @@ export function permittedMessage({ taskToken }: FastifyRequest, outgoing: Messag
   if (hasReference(message)) throw forbidden('send a reference to a task or actor');
   if (start === undefined || id !== undefined) return outgoing;
   return { ...outgoing, orStart: start, ...(once && { once }) };
-}
-
-function matches(pattern: string, type: string): boolean {
-  // XState's routes skip a machine's transitions, so no wildcard covers them.
-  if (pattern.endsWith('*')) return type.startsWith(pattern.slice(0, -1)) && !type.startsWith('xstate.');
-  return type === pattern;
 }
 
 function messageBytesOf({ messageBytes = TASK_MESSAGE_BYTES }: TaskGrants): number {

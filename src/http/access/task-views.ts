@@ -6,6 +6,8 @@ import type { OutputPiece } from '../../runtime/reads/index.ts';
 import { ADDRESS_KEY } from '../../wire/messages/send.ts';
 import type { TaskGrants } from './task-tokens.ts';
 import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
+import { answerGone } from '../../domain/answers/decide-answers.ts';
+import { Unanswered } from '../../sdk/client.ts';
 
 /** The fields of a receipt, a snapshot and a task. */
 export const receiptFields = ['task_id', 'number', 'is_started'];
@@ -25,7 +27,9 @@ const failure = { name: 'Error', message: 'the task has failed' };
 export function taskTokenView(body: object, shows: readonly string[], grants: TaskGrants): object {
   const shown = (field: string, value: unknown): unknown => {
     if (field === 'error') return failure;
-    return withoutReferences(field === 'context' ? grantedContext(value, grants) : value);
+    return withoutReferences(
+      field === 'context' || (field === 'state' && value !== null) ? grantedContext(value, grants) : value,
+    );
   };
   return Object.fromEntries(
     Object.entries(body).flatMap(([field, value]) =>
@@ -86,6 +90,7 @@ const texts: Partial<Record<ErrorCode, string>> = {
 /** The error as the caller may see it. */
 export function errorFor({ taskToken }: FastifyRequest, error: unknown): unknown {
   if (taskToken === null || !(error instanceof ConclaveError) || unchanged.includes(error.code)) return error;
+  if (error instanceof Unanswered || error.message === answerGone.message) return error;
   return new ConclaveError(error.code, texts[error.code] ?? 'the request cannot be served now');
 }
 

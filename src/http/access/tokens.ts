@@ -7,6 +7,7 @@ import { isRecord } from '../../domain/base/fields.ts';
 import { invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
 import { unknownText } from '../../wire/validation/unknown-name.ts';
 import { isPersonName, nameProblem, normalizePerson } from '../../lib/parse/name.ts';
+import { isMessageGrant, MESSAGE_GRANT_FORM } from '../../lib/parse/message-grant.ts';
 
 /** `read`: queries. `operate`: tasks, proposals and ballots. `admin`: elections and agents. No scope implies another. */
 export const scopes = ['read', 'operate', 'admin'] as const;
@@ -19,17 +20,21 @@ export interface TokenEntry {
   /** SHA-256 of the token's text, 64 hexadecimal digits. */
   readonly sha256: string;
   readonly scopes: readonly Scope[];
+  /** In place of `operate`: the messages and requests that it may send to open tasks, as `order` or `order#pay`. Default none. */
+  readonly send?: readonly string[];
+  /** In place of `operate`: the actors that it may call and so create, as `account` or `account#deposit`. Default none. */
+  readonly call?: readonly string[];
 }
 
 /** An authenticated caller. */
-export type Identity = Pick<TokenEntry, 'name' | 'scopes'>;
+export type Identity = Pick<TokenEntry, 'name' | 'scopes' | 'send' | 'call'>;
 
 /** Mints the task tokens of a server without tokens. */
 export const localCaller: TokenEntry = { name: 'http', sha256: '', scopes };
 
 const TOKEN_BYTES = 32;
 const SIGNING_KEY_LENGTH_MIN = 32;
-const tokenFields = ['name', 'sha256', 'scopes'] as const;
+const tokenFields = ['name', 'sha256', 'scopes', 'send', 'call'] as const;
 
 /** Creates a token, to be shown once, and its entry for the token file. */
 export function makeToken(
@@ -88,11 +93,25 @@ function digestOf(token: string): Buffer {
 
 function problemsOf(entry: unknown, at: string): FieldProblem[] {
   if (!isRecord(entry)) return [{ field: at, message: 'must be an object' }];
-  const { name, sha256, scopes: granted, ...others } = entry;
+  const { name, sha256, scopes: granted, send, call, ...others } = entry;
+  const grants = Object.entries({ send, call }).filter(([, list]) => list !== undefined);
+  const mayOperate = Array.isArray(granted) && granted.includes('operate');
   const rules: readonly (readonly [boolean, string, string])[] = [
     [typeof name === 'string' && isPersonName(name), 'name', nameProblem('person')],
     [typeof sha256 === 'string' && /^[0-9a-f]{64}$/i.test(sha256), 'sha256', 'must be 64 hexadecimal digits'],
-    [areScopes(granted), 'scopes', `must be a list of ${scopes.join(', ')}`],
+    [
+      areScopes(granted) && granted.length + grants.length > 0,
+      'scopes',
+      `must be a list of ${scopes.join(', ')}`,
+    ],
+    ...grants.flatMap(([key, list]) => [
+      [
+        Array.isArray(list) && list.every(isMessageGrant),
+        key,
+        `must be a list, each item ${MESSAGE_GRANT_FORM}`,
+      ] as const,
+      [!mayOperate, key, 'cannot be combined with the scope operate, which allows every message'] as const,
+    ]),
     ...Object.keys(others).map((key) => [false, key, unknownText(key, tokenFields)] as const),
   ];
   return rules
@@ -100,6 +119,6 @@ function problemsOf(entry: unknown, at: string): FieldProblem[] {
     .map(([, field, message]) => ({ field: `${at}.${field}`, message }));
 }
 
-function areScopes(value: unknown): boolean {
-  return Array.isArray(value) && value.length > 0 && value.every((each) => scopes.includes(each as Scope));
+function areScopes(value: unknown): value is Scope[] {
+  return Array.isArray(value) && value.every((each) => scopes.includes(each as Scope));
 }

@@ -6,6 +6,8 @@ import type { FastifyRequest } from 'fastify';
 import { searchesIn, type TaskChoice } from '../../domain/tasks/filters.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { taskTokenView } from './task-views.ts';
+import { CYCLE_TEXT } from '../../domain/workflows/call-cycles.ts';
+import { isPublicRejection, rejectionView, type RejectionView } from '../../wire/messages/calls.ts';
 
 declare module 'fastify' {
   interface FastifyContextConfig {
@@ -18,6 +20,8 @@ const idsAndStatuses: ReadonlySet<string> = new Set([
   ...['task_id', 'task_ids', 'proposal_id', 'agent_id', 'status'],
   // Of a message, a bulk change and an election.
   ...['number', 'is_started', 'count', 'before', 'has_leader', 'leader_id', 'term'],
+  // Whoever may send a request gets its answer.
+  'answer',
 ]);
 
 /** The fields of `body` that the caller may see. */
@@ -39,6 +43,17 @@ export function checkMaySearch(request: FastifyRequest, choice: TaskChoice): voi
   throw new ConclaveError('FORBIDDEN', `the filter ${filter} needs a token that also has the scope read`);
 }
 
-function mayRead({ identity }: FastifyRequest): boolean {
+/** What the caller may see of the stored error with which its request was rejected. */
+export function rejectionFor(request: FastifyRequest, stored: unknown): RejectionView {
+  const whole = rejectionView(stored);
+  if (mayRead(request)) return whole;
+  const { name, code, message } = whole;
+  if (isPublicRejection(stored)) return { name, code, message };
+  // The rest of the text names other actors.
+  if (message.startsWith(CYCLE_TEXT)) return { name: 'ConclaveError', code: 'CONFLICT', message: CYCLE_TEXT };
+  return { name: 'Error', message: 'the request has failed' };
+}
+
+export function mayRead({ identity }: FastifyRequest): boolean {
   return identity === null || identity.scopes.includes('read');
 }

@@ -51,12 +51,14 @@ function encoded(value: unknown): Encoded {
   return { text: new TextEncoder().encode(toJsonText(value)), type, hasReference: hasReference(value) };
 }
 
-/** Replaces, in place, the users' values in the body of a submit, a message or a schedule. The body has not been validated yet. */
+/** Replaces, in place, the users' values in the body of a submit, a message, a call or a schedule. The body has not been validated yet. */
 function replacingValues(body: unknown, replace: (value: unknown) => unknown): unknown {
   if (!isRecord(body)) return body;
   const tasks = [body, body['task'], body['or_start'], body['tasks']].flat().filter(isRecord);
   for (const task of tasks) if ('payload' in task) Object.assign(task, { payload: replace(task['payload']) });
-  return 'message' in body ? Object.assign(body, { message: replace(body['message']) }) : body;
+  for (const field of ['message', 'argument'])
+    if (field in body) Object.assign(body, { [field]: replace(body[field]) });
+  return body;
 }
 
 if (parentPort !== null && isRecord(workerData) && workerData['role'] === ROLE)

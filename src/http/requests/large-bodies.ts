@@ -23,6 +23,12 @@ export class LargeBodies {
     if (!raw.destroyed) raw.once('close', this.#hold(bytes));
   }
 
+  /** Like `take`, but waits for room. It is for a response to a write that has happened, which a refusal would make the caller repeat. */
+  async takeWhenFree(reply: FastifyReply, bytes: number, signal: AbortSignal): Promise<void> {
+    while (this.#bytes + bytes > LARGE_BYTES_MAX) await once(this.#releases, 'release', { signal });
+    this.take(reply, bytes);
+  }
+
   /** Counts these bytes until the returned function is called. Throws `LIMIT_REACHED`. */
   #hold(bytes: number): () => void {
     if (this.#bytes + bytes > LARGE_BYTES_MAX)

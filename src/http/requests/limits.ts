@@ -40,9 +40,9 @@ export const SHUTDOWN_FLUSH_MS = 2_000;
 export const OUTPUT_STREAMS_MAX = 1_000;
 /** Concurrent streams of instances' snapshots. */
 export const SNAPSHOT_STREAMS_MAX = 5_000;
-/** How long a request to an instance waits for its snapshot: by default, and at most. */
-export const SNAPSHOT_WAIT_MS = 30_000;
-export const SNAPSHOT_WAIT_MS_MAX = 60_000;
+/** How long a request to a task waits for its answer: by default, and at most. */
+export const ANSWER_WAIT_MS = 30_000;
+export const ANSWER_WAIT_MS_MAX = 60_000;
 /** How long a request for output or snapshots waits for its task to reach this server's replica. */
 export const NEW_TASK_WAIT_MS = 1_000;
 /** Output that waits for one slow client. */

@@ -7,6 +7,8 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { BODY_BYTES_MAX, SUBMIT_BYTES_MAX } from './limits.ts';
+import { Unanswered } from '../../sdk/client.ts';
+import type { RejectionView } from '../../wire/messages/calls.ts';
 
 /** Error codes specific to HTTP. */
 export const httpKinds = {
@@ -16,6 +18,7 @@ export const httpKinds = {
   PURGED: { status: 410 },
   URL_TOO_LONG: { status: 414 },
   UNSUPPORTED_MEDIA_TYPE: { status: 415 },
+  REJECTED: { status: 422 },
   HEADERS_TOO_LARGE: { status: 431 },
   /** This server's replica has not reached the requested sequence. */
   BEHIND: { status: 503 },
@@ -37,6 +40,7 @@ const titles: Readonly<Record<number, string>> = {
   413: 'Too large',
   414: 'The URL is too long',
   415: 'Only application/json is supported',
+  422: 'The task has rejected the request',
   429: 'Limit exceeded',
   431: 'The headers are too large',
   500: 'Internal error',
@@ -57,6 +61,8 @@ export interface ProblemDocument {
   readonly code: HttpCode;
   readonly errors: readonly FieldProblem[];
   readonly request_id: string;
+  readonly error?: RejectionView;
+  readonly reason?: Unanswered['reason'];
 }
 
 /** An error with an HTTP-specific code. */
@@ -67,6 +73,16 @@ export class HttpError extends Error {
   constructor(code: keyof typeof httpKinds, message: string) {
     super(message);
     this.code = code;
+  }
+}
+
+/** A task has answered a request with an error. */
+export class Rejected extends HttpError {
+  readonly error: RejectionView;
+
+  constructor(error: RejectionView) {
+    super('REJECTED', error.message || error.name);
+    this.error = error;
   }
 }
 
@@ -86,6 +102,8 @@ export function documentOf(error: unknown, requestId: string): ProblemDocument {
     code,
     errors,
     request_id: requestId,
+    ...(error instanceof Rejected && { error: error.error }),
+    ...(error instanceof Unanswered && { reason: error.reason }),
   };
 }
 

@@ -8,7 +8,10 @@ import { MIN_SEQUENCE_WAIT_MS } from '../requests/limits.ts';
 import { ownKey } from '../requests/writes.ts';
 import { mcpHeaders } from '../schemas/header-schemas.ts';
 
-export function addMcpRoute(app: FastifyInstance, { writes, values, reads, output, until }: Backend): void {
+export function addMcpRoute(
+  app: FastifyInstance,
+  { writes, values, reads, output, until, answers, largeBodies }: Backend,
+): void {
   app.route({
     method: ['GET', 'POST', 'DELETE'],
     url: '/mcp',
@@ -25,6 +28,8 @@ export function addMcpRoute(app: FastifyInstance, { writes, values, reads, outpu
           return answer.value;
         },
         readValue: (address, range) => values.readValue(address, range),
+        answer: (ticket, signal) =>
+          answers.until({ ticket }, signal, (bytes) => largeBodies.takeWhenFree(reply, bytes, signal)),
         output: async (id, options) => {
           // Output is read with this server's replica, which must not be behind what the leader has said.
           await until(request, MIN_SEQUENCE_WAIT_MS, () => reads.asOf.sequence >= sequence || undefined);
@@ -39,10 +44,19 @@ export function addMcpRoute(app: FastifyInstance, { writes, values, reads, outpu
   });
 }
 
-/** Write tools require a token with the scope `operate`. A server without tokens is read-only over MCP. */
+/** Write tools require a token with the scope `operate`, or with its own grants. A server without tokens is read-only over MCP. */
 function grantsOf(identity: Identity | null): Grants {
-  if (identity?.scopes.includes('operate') !== true) return readOnly;
-  return { submit: '*', send: '*', hasApproval: false, propose: true, cancel: true, voter: identity.name };
+  if (identity?.scopes.includes('operate') !== true)
+    return { ...readOnly, send: identity?.send ?? [], call: identity?.call ?? [] };
+  return {
+    submit: '*',
+    send: '*',
+    call: '*',
+    hasApproval: false,
+    propose: true,
+    cancel: true,
+    voter: identity.name,
+  };
 }
 
 /** Converts to a Fetch API request without a body, aborted when the client disconnects. */

@@ -13,7 +13,8 @@ import { addStatecharts } from './statecharts.ts';
 import { addStatusRoutes } from './status.ts';
 import { addCancel, addDelete, addExplanation, addRetry, addSubmit, addTask, addTasks } from './tasks.ts';
 import { addLowerVersion } from './versions.ts';
-import { addRequests, addSend, addWorkflow } from './workflows.ts';
+import { addCalls, addRequests, addSend } from './messages.ts';
+import { addActorState, addWorkflow } from './workflows.ts';
 import { addScheduleRun, addSchedules, addSetSchedule, addUnschedule } from './schedules.ts';
 import { addInstanceHistory } from './instance-history.ts';
 import { addTries } from './tries.ts';
@@ -37,10 +38,10 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   retry: [addRetry],
   retryMany: [addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },
-  send: [addSend, addRequests],
-  workflow: [addWorkflow, addTries],
+  send: [addSend],
+  workflow: [addWorkflow, addActorState, addTries],
   outcomeWaits: { omitted: 'clients read the task or follow the event stream' },
-  answerWaits: { omitted: 'only the SDK makes requests that have answers' },
+  answerWaits: [addRequests, addCalls],
   instanceWaits: { omitted: 'a request to an instance uses it' },
   instancePoll: { omitted: 'the stream of snapshots follows the replica of this server' },
   instanceHistory: [addInstanceHistory],

@@ -34,7 +34,7 @@ export const nameParameters = {
   task_type: { ...type, description: 'type of the task', examples: ['order'] },
   name: { ...name, description: 'name of the task', examples: ['order-17'] },
 };
-const consistent = querySchemas.one.properties?.['consistent'] as JsonSchema;
+export const consistent = querySchemas.one.properties?.['consistent'] as JsonSchema;
 const common = {
   tags: ['tasks'],
   description:

@@ -34,6 +34,22 @@ const problemSchema: JsonSchema = {
       }),
     },
     request_id: { type: 'string', description: "request id in the server's log" },
+    error: {
+      type: 'object',
+      description:
+        'with REJECTED: the error of the task; more than its name, code and message needs the scope read',
+      required: ['name', 'message'],
+      properties: {
+        name: { type: 'string', description: 'its name or class' },
+        message: { type: 'string', description: 'its message' },
+        code: { description: 'its own code, if any' },
+      },
+      additionalProperties: true,
+    },
+    reason: {
+      type: 'string',
+      description: 'why a request has no answer: completed, continued, cancelled, failed or skipped',
+    },
   },
   additionalProperties: false,
 };
@@ -103,6 +119,7 @@ const meanings: Readonly<Record<number, string>> = {
   413: 'too large',
   414: 'the URL is too long',
   415: 'not JSON',
+  422: 'the task has rejected the request',
   429: 'limit exceeded; see Retry-After',
   503: 'unavailable: no leader, a timeout, or this server is behind; see Retry-After',
 };
@@ -122,14 +139,14 @@ export function writing(
   scope: Scope,
   {
     echoes,
-    showsState,
+    grant,
     taskToken,
     response,
     ...schema
   }: FastifySchema &
-    Pick<FastifyContextConfig, 'echoes' | 'showsState' | 'taskToken'> & { readonly response: Responses },
+    Pick<FastifyContextConfig, 'echoes' | 'grant' | 'taskToken'> & { readonly response: Responses },
 ) {
-  const config = { scope, ...given({ echoes, showsState, taskToken }) };
+  const config = { scope, ...given({ echoes, grant, taskToken }) };
   const preHandler = schema.body === undefined ? refusingDryRun() : refusingDryRun([]);
   return { config, preHandler, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }

@@ -29,10 +29,17 @@ export class Answers {
     this.#caller = caller;
   }
 
-  /** Resolves with the answer, its value parsed. Throws `NOT_FOUND` if it is no longer kept, or the signal's reason. */
-  async until({ ticket, earlyAnswer }: StoredRequest, signal?: AbortSignal): Promise<AnswerView> {
+  /**
+   * Resolves with the answer, its value parsed. Throws `NOT_FOUND` if it is no longer kept, or the signal's reason. A large answer is
+   * read only when `makeRoom` has resolved.
+   */
+  async until(
+    { ticket, earlyAnswer }: Pick<StoredRequest, 'ticket'> & Partial<StoredRequest>,
+    signal?: AbortSignal,
+    makeRoom?: (bytes: number) => Promise<void>,
+  ): Promise<AnswerView> {
     const answer =
-      (await untilAborted(earlyAnswer.result, signal, () => earlyAnswer.close())) ??
+      (earlyAnswer && (await untilAborted(earlyAnswer.result, signal, () => earlyAnswer.close()))) ??
       (await this.waits.until<AnswerView>({ ticket }, signal));
     if (answer === null)
       throw new ConclaveError(
@@ -40,6 +47,7 @@ export class Answers {
         'the leader has stored the request, and refuses the wait for its answer',
       );
     const { id, status, value, large } = answer;
+    if (large !== undefined) await makeRoom?.(large.bytes);
     const text = large === undefined ? value : await this.#read(ticket, large, signal);
     if (status !== 'failed' && this.#delivered.length < UNCONFIRMED_MAX) this.#delivered.push(ticket);
     return { id, status, value: receivedValue(text) };

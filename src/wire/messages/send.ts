@@ -76,12 +76,17 @@ export const SendOneSchema = Closed({
   ...reminderFields,
   ticket,
   delivered,
+  /** Makes the message a request, and holds the reply for up to this long, until it can include the answer. Format 5. */
+  answerWaitMs: Type.Optional(Type.Integer({ minimum: 0, maximum: 60_000 })),
 });
 
 export const CancelReminderSchema = Closed({ ...address, cancelReminder: Label, key });
 
 /** Marks an object in a machine's data as the address of a task. Its value names the task. */
 export const ADDRESS_KEY = 'conclave$$to';
+
+/** Is true in the stored error of a rejection whose name, code and message are meant for any caller, also one that may not read. */
+export const PUBLIC_KEY = '$public';
 
 export const ReceiptSchema = Closed({
   id: Text('the task that got the message'),

@@ -92,7 +92,7 @@ const AnswerWaitSchema = Closed({
 });
 export type AnswerWait = Static<typeof AnswerWaitSchema>;
 
-const AnswerViewSchema = Closed({
+export const AnswerViewSchema = Closed({
   /** The task that had the request last. */
   id: Id,
   status: Type.Enum([...answerStatuses]),

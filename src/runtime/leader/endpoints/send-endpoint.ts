@@ -6,7 +6,13 @@ import {
   isReminder,
 } from '../../../domain/tasks/decide-send.ts';
 import type { NamedRequest } from '../../../domain/keys/request-keys.ts';
-import { ConclaveError, invalidFields, problemOf, invalid } from '../../../domain/base/errors.ts';
+import {
+  ConclaveError,
+  invalidField,
+  invalidFields,
+  problemOf,
+  invalid,
+} from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
@@ -27,9 +33,11 @@ import { decideDelivered } from '../../../domain/answers/decide-answers.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
+  const waitMs = 'messages' in body ? undefined : body.answerWaitMs;
+  const awaited = waitMs === undefined ? undefined : { waitMs, ticket: random.id() };
   const upload = leader.values.uploadsOf(message);
   const read = (sent: SendMessage & { readonly ticket?: string }, at: string): AddressedMessage => {
-    const { ticket } = sent;
+    const { ticket = awaited?.ticket } = sent;
     const to = addressIn(sent, at);
     const outgoing = readOutgoing({ to, ...sent }, at, { message, settings, upload });
     if (ticket === undefined) return { to, ...outgoing };
@@ -42,6 +50,11 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   let messages: AddressedMessage[];
   let bytes = 0;
   try {
+    // Only an idempotency key remembers the ticket that the leader has chosen.
+    if (awaited !== undefined && ('key' in body || 'ticket' in body))
+      throw invalidField('answerWaitMs', 'cannot be combined with key or ticket; use idempotencyKey');
+    if (awaited !== undefined && 'delayMs' in body)
+      throw invalidField('answerWaitMs', 'cannot be combined with delayMs, since a reminder has no answer');
     messages =
       'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
     for (const outgoing of messages) bytes += bytesOfOutgoing(outgoing, leader.state);
@@ -67,6 +80,14 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
       return verdict;
     },
     view: (receipts) => ('messages' in body ? { receipts } : receiptFor(body, receipts[0] as MessageReceipt)),
+    replyLater:
+      awaited &&
+      (([receipt]) =>
+        leader.waits.longPolls.forAnswer(
+          message,
+          { ticket: awaited.ticket, ...(receipt as MessageReceipt) },
+          awaited.waitMs,
+        )),
     onCommitted: (receipts) => {
       const sent = 'messages' in body ? body.messages : [body];
       receipts.forEach((receipt, i) => {

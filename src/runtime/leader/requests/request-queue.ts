@@ -22,6 +22,8 @@ export interface Request<T> {
   readonly view: (value: T) => unknown;
   /** Called after the commit, before the reply. */
   readonly onCommitted?: (value: T) => void;
+  /** Takes over the reply after the commit, in place of `view`. */
+  readonly replyLater?: ((value: T) => void) | undefined;
   /** Upper bound of its size in an entry. Default: the message length. */
   readonly bytes?: number;
   /** Number of events that it may emit, if that is large. */
@@ -115,7 +117,8 @@ export class RequestQueue {
       }
       this.#wait(bytes, request.isRefusal?.(verdict.value) === true, () => {
         request.onCommitted?.(verdict.value);
-        this.answer(message, request.view(verdict.value));
+        if (request.replyLater !== undefined) request.replyLater(verdict.value);
+        else this.answer(message, request.view(verdict.value));
       });
     });
   }

@@ -34,7 +34,14 @@ export class ClientWaits {
     );
     this.#answers = new AnswerWaits(state);
     this.answerSessions = new WaitSessions(leader, (wait, waiter) => this.#answers.open(wait, waiter));
-    this.longPolls = new LongPolls({ clock, outcomes, instances, requestQueue, awaited });
+    this.longPolls = new LongPolls({
+      clock,
+      outcomes,
+      instances,
+      answers: this.#answers,
+      requestQueue,
+      awaited,
+    });
   }
 
   /** Whether retention must keep the task for a client. */

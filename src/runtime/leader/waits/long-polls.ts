@@ -1,7 +1,7 @@
 /** Waits that last for a single request. The `nats` command, the MCP server and clients before release 0.5.0 wait this way. */
 import { ConclaveError, problemOf } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import type { Clock, Incoming } from '../../../ports.ts';
+import type { Clock, Incoming, Subscription } from '../../../ports.ts';
 import type { InstancePoll } from '../../../wire/messages/instances.ts';
 import type { OutcomeView } from '../../../wire/views/views.ts';
 import { answerFormat } from '../../messaging/respond.ts';
@@ -12,11 +12,13 @@ import type { RequestQueue } from '../requests/request-queue.ts';
 import type { InstanceWaits } from './instance-waits.ts';
 import { tooManyWait, type OutcomeWaits } from './outcome-waits.ts';
 import type { Waiter } from './waiter.ts';
+import type { AnswerWaits } from './answer-waits.ts';
 
 interface LongPollsOptions {
   readonly clock: Clock;
   readonly outcomes: OutcomeWaits;
   readonly instances: InstanceWaits;
+  readonly answers: AnswerWaits;
   readonly requestQueue: Pick<
     RequestQueue,
     'answer' | 'limitFor' | 'read' | 'readCold' | 'refuse' | 'refuseLater'
@@ -96,6 +98,33 @@ export class LongPolls {
     } catch (error) {
       if (!(error instanceof ConclaveError)) throw error;
       settle({ kind: 'refused', problem: problemOf(error) });
+    }
+  }
+
+  /** Replies with the committed receipt of a request and its answer, which is null after `waitMs` or at the end of the term. */
+  forAnswer(message: Incoming, receipt: { readonly ticket: string }, waitMs: number): void {
+    const { clock, answers, requestQueue } = this.#options;
+    const timeout = new Timeout(clock);
+    let wait: Subscription | undefined;
+    const giveUp = (): void => {
+      this.#release(timeout);
+      wait?.close();
+      requestQueue.answer(message, { ...receipt, answer: null });
+    };
+    const settle: Waiter['settle'] = (result) => {
+      this.#release(timeout);
+      if (result.kind === 'refused') requestQueue.refuseLater(message, result.problem);
+      else if (result.kind === 'value')
+        requestQueue.read(message, () => ({ ...receipt, answer: result.value }), false);
+    };
+    this.#held.set(timeout, giveUp);
+    timeout.set(waitMs, giveUp);
+    try {
+      wait = answers.open({ ticket: receipt.ticket }, { format: answerFormat(message), settle });
+    } catch (error) {
+      if (!(error instanceof ConclaveError)) throw error;
+      // The request is stored, so a refusal would invite a second one.
+      giveUp();
     }
   }
 

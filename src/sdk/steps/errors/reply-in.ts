@@ -2,9 +2,14 @@
 import type { AnswerView } from '../../../wire/messages/waits.ts';
 import { restored } from './load-errors.ts';
 import { Unanswered } from './unanswered.ts';
+import { isRecord } from '../../../domain/base/fields.ts';
+import { PUBLIC_KEY } from '../../../wire/messages/send.ts';
 
 /** Returns the reply, or throws the rejection or `Unanswered`. The value must be parsed. */
 export function replyIn({ id, status, value }: AnswerView): unknown {
   if (status === 'replied') return value;
-  throw status === 'rejected' ? restored(value) : new Unanswered(id, status);
+  if (status !== 'rejected') throw new Unanswered(id, status);
+  if (!isRecord(value)) throw restored(value);
+  const { [PUBLIC_KEY]: _, ...stored } = value;
+  throw restored(stored);
 }

@@ -11,6 +11,7 @@ import { copyOfThrown } from '../../../runtime/agent/errors/copy.ts';
 import { CLASSES, MARKS, withMarksApplied, type FieldMark } from '../../../runtime/agent/errors/marks.ts';
 import { Unanswered } from './unanswered.ts';
 import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
+import { PUBLIC_KEY } from '../../../wire/messages/send.ts';
 
 export { unmatchedClassOf } from './classes.ts';
 export { isError } from '../../../runtime/agent/errors/copy.ts';
@@ -38,9 +39,14 @@ export function storedError(thrown: unknown): unknown {
   return copyOfThrown(thrown, false);
 }
 
-/** The answer that makes the caller of this request throw. */
-export function rejection(number: number, thrown: unknown): GivenAnswer<unknown> {
-  return { number, value: storedError(thrown) ?? null, isError: true };
+/** The answer that makes the caller of this request throw. Unless `isPublic`, HTTP shows the error only to callers that may read. */
+export function rejection(number: number, thrown: unknown, isPublic = true): GivenAnswer<unknown> {
+  return { number, value: storedRejection(thrown, isPublic), isError: true };
+}
+
+export function storedRejection(thrown: unknown, isPublic: boolean): unknown {
+  const stored = storedError(thrown) ?? null;
+  return isRecord(stored) ? { ...stored, [PUBLIC_KEY]: isPublic } : stored;
 }
 
 /** An error in a step's result, whose fields have the types that `Stored` gives them. */

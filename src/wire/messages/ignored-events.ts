@@ -2,7 +2,7 @@
  * Which events an instance has ignored. Many requests share one snapshot, so the stored state lists them by number, as runs. A machine
  * that ignores nothing stores nothing.
  */
-import type { ReadableState } from '../wire/messages/instances.ts';
+import type { ReadableState } from './instances.ts';
 
 export type IgnoredRuns = NonNullable<ReadableState['ignored']>;
 

@@ -1,0 +1,175 @@
+/** The tools that send a message or a request to a task, call an actor, and read its state. */
+import { randomUUID } from 'node:crypto';
+import { explainOlderRequest } from '../compat/older-leader.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { Unanswered } from '../sdk/client.ts';
+import { actorDefaults, actorStateFrom, messageOfCall, rejectionView } from '../wire/messages/calls.ts';
+import { TypeName } from '../wire/messages/fields.ts';
+import { ReceiptSchema, SendSchema, type ReceiptView, type SendMessage } from '../wire/messages/send.ts';
+import { Label } from '../wire/messages/workflows.ts';
+import { shapeOf } from '../wire/validation/naming.ts';
+import { Type } from '../wire/validation/schema.ts';
+import { Closed, Count, Nullable, Text, words } from '../wire/views/views.ts';
+import type { Grants } from './grants.ts';
+import { partOf } from './parts.ts';
+import { WAIT_MS } from './reading.ts';
+import { checkRecipient, checkReplyAddresses } from './recipients.ts';
+import { pick, toolOf, type Tool, type ToolContext } from './tool.ts';
+import { isUntrusted } from './untrusted.ts';
+
+const hints = { readOnlyHint: false, destructiveHint: true, idempotentHint: true, openWorldHint: true };
+const Key = Type.String({ minLength: 1, maxLength: 255 });
+const Offset = Type.Optional(Type.Integer({ minimum: 0 }));
+const messageFields = { key: Key, ...pick(SendSchema.properties, 'id', 'type', 'name', 'message') };
+const key = 'idempotency key that you choose; reuse it when you retry';
+const offset = 'for the rest of a long value: repeat the call with its next_offset';
+const ofMessage = {
+  key,
+  id: 'task id; or give type and name',
+  type: 'task type, with name',
+  name: 'name of the task, with type',
+  message: 'any JSON, usually an object with a `type`',
+};
+const ofActor = { type: 'type of the actor', name: 'name of the actor', offset };
+const waits = `Waits at most ${WAIT_MS / 1_000} seconds; if the status is \`waiting\`, call it again with the same key.`;
+
+const valueFields = {
+  value: Type.Unknown(),
+  nextOffset: Type.Optional(
+    Nullable(
+      Count('offset'),
+      'present if `value` is only a part of the text or JSON; null for the last part',
+    ),
+  ),
+};
+const StateSchema = Closed(valueFields);
+const AnswerSchema = Closed({
+  id: Text('the task that has the request'),
+  status: words(['replied', 'rejected', 'waiting'], '`value` is the reply, the error, or null'),
+  ...valueFields,
+});
+const answerShape = shapeOf(AnswerSchema, new Map([[AnswerSchema, { value: isUntrusted }]]));
+
+/** `key` is the model's. */
+type Outgoing = SendMessage & { readonly key: string; readonly ticket?: string };
+
+/** They cannot start a task, since that would bypass the grant to submit and its approval. */
+export function sendTools({ send }: Grants): Tool[] {
+  const check = async ({ ask }: ToolContext, outgoing: Outgoing): Promise<void> => {
+    await checkRecipient(ask, send, outgoing, outgoing.message);
+    await checkReplyAddresses(ask, send, outgoing.message);
+  };
+  return [
+    toolOf({
+      name: 'send_message',
+      description: `Sends a message to an open task, or an event to a statechart. explain_task says which types it waits for.${only(send)}`,
+      hints,
+      takes: Closed(messageFields),
+      says: ofMessage,
+      gives: shapeOf(ReceiptSchema, new Map()),
+      run: async (context, outgoing) => {
+        await check(context, outgoing);
+        return store(context, outgoing);
+      },
+    }),
+    toolOf({
+      name: 'send_request',
+      description: `Like send_message, but returns the answer of the workflow or statechart. ${waits}${only(send)}`,
+      hints,
+      takes: Closed({ ...messageFields, offset: Offset }),
+      says: { ...ofMessage, offset },
+      gives: answerShape,
+      run: async (context, { offset: from, ...outgoing }, signal) => {
+        await check(context, outgoing);
+        return answerTo(context, outgoing, signal, from);
+      },
+    }),
+  ];
+}
+
+export function callTool({ call, send }: Grants): Tool {
+  return toolOf({
+    name: 'call_actor',
+    description: `Calls a method of an actor, and returns its result. The first call to a name creates the actor. ${waits}${only(call)}`,
+    hints,
+    takes: Closed({
+      key: Key,
+      type: TypeName,
+      name: Label,
+      method: Label,
+      argument: Type.Optional(Type.Unknown()),
+      offset: Offset,
+    }),
+    says: { ...ofActor, key, method: 'name of the method', argument: 'its one argument: any JSON' },
+    gives: answerShape,
+    run: async (context, { method, argument, offset: from, ...to }, signal) => {
+      const message = messageOfCall(method, argument);
+      await checkRecipient(context.ask, call, to, message);
+      await checkReplyAddresses(context.ask, send, message);
+      return answerTo(context, { ...to, message, orStart: actorDefaults }, signal, from);
+    },
+  });
+}
+
+export const actorState = toolOf({
+  name: 'read_state',
+  description: 'Returns the stored state of an actor, or null if nobody has called it or it has ended.',
+  hints: { readOnlyHint: true },
+  takes: Closed({ type: TypeName, name: Label, offset: Offset }),
+  says: ofActor,
+  gives: shapeOf(StateSchema, new Map([[StateSchema, { value: isUntrusted }]])),
+  run: async ({ ask }, { offset: from, ...address }) =>
+    wholeOrPart(await actorStateFrom((query) => ask('workflow', query), address), from),
+});
+
+function only(grants: Grants['send']): string {
+  return grants === '*'
+    ? ''
+    : ` Only these task types, or after # only that message type or method: ${grants.join(', ')}.`;
+}
+
+async function store(
+  { ask, keyOf }: ToolContext,
+  { key: chosen, ...outgoing }: Outgoing,
+): Promise<ReceiptView> {
+  try {
+    return (await ask('send', { ...outgoing, idempotencyKey: keyOf(chosen) })) as ReceiptView;
+  } catch (error) {
+    if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw explainOlderRequest(error);
+    throw new ConclaveError(error.code, error.message.replace(/; send with orStart.*/, ''));
+  }
+}
+
+/** A rejection is a result and not an error of the tool, because its text must be labelled as untrusted. */
+async function answerTo(
+  context: ToolContext,
+  outgoing: Outgoing,
+  signal: AbortSignal,
+  from?: number,
+): Promise<object> {
+  const ticket = randomUUID();
+  const stop = new AbortController();
+  const timer = setTimeout(() => stop.abort(), WAIT_MS);
+  signal.addEventListener('abort', () => stop.abort());
+  try {
+    // After a repeated key, the receipt has the ticket of the first request.
+    const receipt = { ticket, ...(await store(context, { ...outgoing, ticket })) };
+    const answer = await context.answer(receipt.ticket, stop.signal).catch((error: unknown) => {
+      if (stop.signal.aborted) return null;
+      throw error;
+    });
+    if (answer === null) return { id: receipt.id, status: 'waiting', value: null };
+    const { id, status, value } = answer;
+    if (status === 'replied') return { id, status, ...wholeOrPart(value, from) };
+    if (status !== 'rejected') throw new Unanswered(id, status);
+    const { stack: _, ...error } = rejectionView(value);
+    return { id, status, ...wholeOrPart(error, from) };
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function wholeOrPart(value: unknown, from = 0): object {
+  const { text, nextOffset } = partOf(value, { field: 'offset', offset: from });
+  return from === 0 && nextOffset === null ? { value } : { value: text, nextOffset };
+}

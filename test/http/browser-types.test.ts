@@ -1,0 +1,40 @@
+/** The types of a page's calls and requests. `make types` checks this file. */
+import { expectTypeOf, test } from 'vitest';
+import { z } from 'zod';
+import { remoteActor, remoteTask } from '../../src/browser/index.ts';
+import { defineActor, defineTask } from '../../src/index.ts';
+
+const options = { url: '/', token: () => '' };
+const account = defineActor('account', {
+  state: () => ({ balance: 0, since: new Date(0) }),
+  methods: { deposit: ({ state }, amount: number) => (state.balance += amount), owner: ({ name }) => name },
+});
+const checkout = defineTask('checkout', {
+  messages: z.object({ type: z.literal('change'), quantity: z.number() }),
+  answers: { change: z.object({ total: z.number() }) },
+});
+
+test("an actor's methods, arguments, results and state are typed", () => {
+  const alice = remoteActor<typeof account>(options);
+  expectTypeOf(() => alice.call('deposit', 5)).returns.resolves.toEqualTypeOf<number>();
+  expectTypeOf(() =>
+    alice.call('owner', undefined, { timeoutMs: 5 }),
+  ).returns.resolves.toEqualTypeOf<string>();
+  expectTypeOf(alice.getSnapshot().context.since).toEqualTypeOf<string | undefined>();
+  // @ts-expect-error The argument is a number.
+  expectTypeOf(() => alice.call('deposit', '5')).toBeFunction();
+  // @ts-expect-error The argument is required.
+  expectTypeOf(() => alice.call('deposit')).toBeFunction();
+  // @ts-expect-error There is no such method.
+  expectTypeOf(() => alice.call('steal')).toBeFunction();
+});
+
+test("a workflow's messages and answers are typed, or unknown without its type", () => {
+  const order = remoteTask<typeof checkout>(options);
+  expectTypeOf(() => order.request({ type: 'change', quantity: 2 })).returns.resolves.toEqualTypeOf<{
+    total: number;
+  }>();
+  expectTypeOf(() => remoteTask(options).request(7)).returns.resolves.toBeUnknown();
+  // @ts-expect-error The quantity is missing.
+  expectTypeOf(() => order.request({ type: 'change' })).toBeFunction();
+});
