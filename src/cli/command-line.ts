@@ -27,7 +27,7 @@ import { addProposal, addProposals } from './commands/proposals.ts';
 import { addPropose } from './commands/propose.ts';
 import { addReplay } from './commands/replay.ts';
 import { addSchema } from './commands/schema.ts';
-import { addSend } from './commands/send.ts';
+import { addCancelReminder, addSend } from './commands/send.ts';
 import { addServe } from './commands/serve.ts';
 import { addSnapshot } from './commands/snapshot.ts';
 import { addStatus } from './commands/status.ts';
@@ -96,7 +96,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   limit: ['Fleet:', addLimit],
   removeLimit: { omitted: '`limit --remove` sends it' },
   limits: ['Fleet:', addLimits],
-  cancelReminder: { omitted: 'only the SDK sets reminders' },
+  cancelReminder: ['Tasks:', addCancelReminder],
   barrier: { omitted: 'only replicas need it' },
   trigger: ['Fleet:', addElect],
   adminCommands: ['Fleet:', addAdminCommands],

@@ -43,10 +43,12 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   state: ['conclave state account alice'],
   request: ['conclave request --type checkout --name order-17 --message \'{"type":"change","quantity":2}\''],
+  'cancel-reminder': ['conclave cancel-reminder --type order --name order-17 --reminder expiry'],
   send: [
     'conclave send 01M8343JPDZWZFWX0000000000 --message \'{"type":"closed"}\'',
     'conclave send --type triage --name host-7 --message @alert.json --or-start \'"host-7"\'',
     'conclave send --type order --name order-17 --message \'{"type":"paid"}\' --wait',
+    'conclave send --type order --name order-17 --message \'{"type":"expire"}\' --delay 2h --reminder expiry',
   ],
   snapshot: ['conclave snapshot --type order --name order-17 --follow'],
   explain: ['conclave explain 01M8343JPDZWZFWX0000000000'],

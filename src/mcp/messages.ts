@@ -6,10 +6,10 @@ import { Unanswered } from '../sdk/client.ts';
 import { actorDefaults, actorStateFrom, messageOfCall, rejectionView } from '../wire/messages/calls.ts';
 import { TypeName } from '../wire/messages/fields.ts';
 import { ReceiptSchema, SendSchema, type ReceiptView, type SendMessage } from '../wire/messages/send.ts';
-import { Label } from '../wire/messages/workflows.ts';
+import { Label, reminderFields } from '../wire/messages/workflows.ts';
 import { shapeOf } from '../wire/validation/naming.ts';
 import { Type } from '../wire/validation/schema.ts';
-import { Closed, Count, Nullable, Text, words } from '../wire/views/views.ts';
+import { Closed, Count, Flag, Nullable, Text, words } from '../wire/views/views.ts';
 import type { Grants } from './grants.ts';
 import { partOf } from './parts.ts';
 import { WAIT_MS } from './reading.ts';
@@ -56,7 +56,9 @@ type Outgoing = SendMessage & { readonly key: string; readonly ticket?: string }
 /** They cannot start a task, since that would bypass the grant to submit and its approval. */
 export function sendTools({ send }: Grants): Tool[] {
   const check = async ({ ask }: ToolContext, outgoing: Outgoing): Promise<void> => {
-    await checkRecipient(ask, send, outgoing, outgoing.message);
+    // A reminder can replace or crowd out one of any message type, so it needs the grant for the whole task type.
+    const isReminder = (outgoing.delayMs ?? outgoing.reminder) !== undefined;
+    await checkRecipient(ask, send, outgoing, isReminder ? undefined : outgoing.message);
     await checkReplyAddresses(ask, send, outgoing.message);
   };
   return [
@@ -64,7 +66,7 @@ export function sendTools({ send }: Grants): Tool[] {
       name: 'send_message',
       description: `Sends a message to an open task, or an event to a statechart. explain_task says which types it waits for.${only(send)}`,
       hints,
-      takes: Closed(messageFields),
+      takes: Closed({ ...messageFields, ...reminderFields }),
       says: ofMessage,
       gives: shapeOf(ReceiptSchema, new Map()),
       run: async (context, outgoing) => {
@@ -85,6 +87,26 @@ export function sendTools({ send }: Grants): Tool[] {
       },
     }),
   ];
+}
+
+export function cancelReminderTool({ send }: Grants): Tool {
+  return toolOf({
+    name: 'cancel_reminder',
+    description:
+      'Cancels a delayed message of a task by its name. Like setting one, this needs the grant for every message to that task type.',
+    hints,
+    takes: Closed({ ...pick(SendSchema.properties, 'id', 'type', 'name'), reminder: Label }),
+    says: { ...pick(ofMessage, 'id', 'type', 'name'), reminder: 'name of the reminder' },
+    gives: shapeOf(Closed({ isCancelled: Flag('false if there is no such reminder') }), new Map()),
+    run: async ({ ask }, { reminder, ...to }) => {
+      await checkRecipient(ask, send, to);
+      return ask('cancelReminder', { ...to, cancelReminder: reminder, key: randomUUID() }).catch(
+        (error: unknown) => {
+          throw explainOlderRequest(error);
+        },
+      );
+    },
+  });
 }
 
 export function callTool({ call, send }: Grants): Tool {

@@ -7,7 +7,7 @@ import type { Tool } from './tool.ts';
 import { cancelTool, proposeTool, submitTool, voteTool } from './writing.ts';
 import { readValue } from './read-value.ts';
 import { readOutput } from './read-output.ts';
-import { actorState, callTool, sendTools } from './messages.ts';
+import { actorState, callTool, cancelReminderTool, sendTools } from './messages.ts';
 
 const forOperators = { omitted: 'only operators may do this' };
 
@@ -41,7 +41,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   instanceWaits: { omitted: 'explain_task shows the state of an instance' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },
-  cancelReminder: { omitted: 'only the SDK sets reminders' },
+  cancelReminder: (grants) => (grants.send.length === 0 ? null : cancelReminderTool(grants)),
   barrier: { omitted: 'only replicas need it' },
   schedule: forOperators,
   unschedule: forOperators,

@@ -134,7 +134,7 @@ describe('over HTTP', () => {
     expect((await fleet.tasks({ name })).total).toBe(0);
     const all = await Promise.all(times(20).map(() => call('deposit', 1)));
     expect(new Set(all.map(({ body }) => body.answer))).toEqual(new Set(times(20).map((i) => i + 1)));
-    const id = all[0].body.task_id;
+    const id = String(all[0].body.task_id);
     expect(await fleet.task(id)).toMatchObject({ maxRetries: 5 });
     expect((await http(`${id}/calls`, { method: 'deposit', argument: 1 })).body.answer).toBe(21);
     expect(await state()).toMatchObject({ balance: 21 });
@@ -227,8 +227,9 @@ describe('over HTTP', () => {
     const { call, http, fleet, name } = await start();
     const as = 'teller';
     const { id } = await fleet.submit(desk, 0, { name });
-    const { task_id: actor, answer } = (await call('deposit', 1, { as })).body;
-    expect(answer).toBe(1);
+    const { body } = await call('deposit', 1, { as });
+    const actor = String(body.task_id);
+    expect(body.answer).toBe(1);
     const refused = [
       [`${actor}/calls`, { method: 'close' }],
       [`${actor}/messages`, { message: add }],
@@ -255,7 +256,8 @@ describe('a page', () => {
   test('calls an actor in order, and follows its granted state, also after it has ended', async () => {
     const { page } = await start();
     const alice = remoteActor(page('account', { context: ['balance'], once: false }));
-    onTestFinished(alice.subscribe(() => undefined).unsubscribe);
+    const subscription = alice.subscribe(() => undefined);
+    onTestFinished(() => subscription.unsubscribe());
     expect(await alice.state()).toBeNull();
     expect(await Promise.all([1, 2, 3].map((each) => alice.call('deposit', each)))).toEqual([1, 3, 6]);
     expect(await alice.state()).toEqual({ balance: 6 });
@@ -394,4 +396,39 @@ test('every caller is told of a wrong method, a bad argument, a cycle and a full
   const { id } = await fleet.submit({ type: 'account', name, delayMs: 86_400_000 });
   await Promise.all(times(UNREAD_MAX).map(() => fleet.send(id, { type: 'echo' })));
   await expectError('echo', 'unread messages', 500);
+});
+
+test('HTTP, the command and MCP set, replace and cancel reminders, and narrow grants do none of that', async () => {
+  const { http, command, assistant, page, here, nats, call, state, name } = await start();
+  const id = String((await call('echo')).body.task_id);
+  const tools = await assistant('send=account,desk#add');
+  const message = { type: 'deposit', argument: 1 };
+  const later = (reminder) => ({ message, delay_ms: 86_400_000, reminder });
+  await http(`${id}/messages`, later('a'));
+  await command('send', id, '--message', JSON.stringify(message), '--delay', '1d', '--reminder', 'b');
+  await tools.call('send_message', { id, key: 'k', ...later('c') });
+
+  const headers = { Authorization: `Bearer ${await page('account').token()}` };
+  for (const [path, json] of [
+    ['messages', later('a')],
+    ['cancel-reminder', { reminder: 'a' }],
+  ] as const)
+    expect((await here.call(`${root}/tasks/${id}/${path}`, { json, headers })).status).toBe(403);
+  const toDesk = { name, ...later('a'), message: add };
+  expect((await http('messages', { task_type: 'desk', ...toDesk }, { as: 'teller' })).status).toBe(403);
+  expect(await tools.call('send_message', { type: 'desk', key: 'd', ...toDesk })).toMatch(/^FORBIDDEN/);
+  expect(await tools.call('cancel_reminder', { type: 'desk', name, reminder: 'a' })).toMatch(/^FORBIDDEN/);
+  expect((await http(`${id}/requests`, later('a'))).status).toBe(400);
+  expect(JSON.stringify(await nats({ message, delayMs: 1 }))).toContain('a reminder has no answer');
+
+  expect(await tools.call('cancel_reminder', { id, reminder: 'a' })).toEqual({ is_cancelled: true });
+  const named = { task_type: 'account', name };
+  expect(
+    (await http('cancel-reminder', { ...named, reminder: 'b' }, { as: 'sender' })).body.is_cancelled,
+  ).toBe(true);
+  for (const exitCode of [0, 1])
+    expect(await command('cancel-reminder', id, '--reminder', 'c')).toMatchObject({ exitCode });
+  for (const delay_ms of [86_400_000, 1]) await http('messages', { ...named, ...later('d'), delay_ms });
+  await expect.poll(state).toMatchObject({ balance: 1 });
+  expect((await http(`${id}/cancel-reminder`, { reminder: 'd' })).body.is_cancelled).toBe(false);
 });

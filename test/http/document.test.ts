@@ -115,12 +115,14 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/tasks',
     'POST /coordination/tasks/calls',
     'POST /coordination/tasks/cancel',
+    'POST /coordination/tasks/cancel-reminder',
     'POST /coordination/tasks/delete',
     'POST /coordination/tasks/lower-version',
     'POST /coordination/tasks/messages',
     'POST /coordination/tasks/requests',
     'POST /coordination/tasks/retry',
     'POST /coordination/tasks/{task_id}/calls',
+    'POST /coordination/tasks/{task_id}/cancel-reminder',
     'POST /coordination/tasks/{task_id}/delete',
     'POST /coordination/tasks/{task_id}/messages',
     'POST /coordination/tasks/{task_id}/requests',
@@ -311,11 +313,11 @@ async function addressFor(here: Site, template: string): Promise<string> {
     await task?.outcome();
     return template.replace('{task_id}', task?.id ?? '');
   }
-  if (/(messages|requests|calls)$/.test(template)) {
+  if (/(messages|requests|calls|reminder)$/.test(template)) {
     const { body } = await here.call(`${root}/tasks`, { json: { task_type: 'nobody_runs_it' } });
     return (
       template.replace('{task_id}', String(body['task_id'])) +
-      (template.endsWith('/messages') ? '' : '?timeout_ms=1')
+      (/(messages|reminder)$/.test(template) ? '' : '?timeout_ms=1')
     );
   }
   const { id } = here.agents[0] ?? { id: '' };

@@ -66,7 +66,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
 
   test('sends messages only to the types that were allowed', async () => {
     const { call, toolNames } = await start(['--allow', 'send=echo']);
-    expect(toolNames).toEqual([...looking, 'send_message', 'send_request']);
+    expect(toolNames).toEqual([...looking, 'send_message', 'send_request', 'cancel_reminder']);
     const echo = await fleet.submit({ type: 'echo', delayMs: 3_600_000 });
     const watch = await fleet.submit({ type: 'watch', delayMs: 3_600_000 });
     const letter = { key: revision, message: 1 };

@@ -1,13 +1,14 @@
-/** `conclave send`: a message to a task, addressed by its id or by its type and name. */
+/** `conclave send` and `cancel-reminder`: a message to a task, addressed by its id or by its type and name. */
 import { Option, type Command } from 'commander';
-import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { NAME_LENGTH_MAX, WAIT_MS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
-import { text } from '../input/values.ts';
+import { milliseconds, text } from '../input/values.ts';
 import { printAnswer } from '../output/terminal.ts';
 import { addressOf, snapshotLine, withAddress, withInstances, type AddressOptions } from './snapshot.ts';
 import type { NamedSendOptions } from '../../index.ts';
+import { exitCodes } from '../exit-codes.ts';
 
 export interface MessageOptions extends AddressOptions {
   readonly message: JsonOption;
@@ -18,7 +19,11 @@ export interface MessageOptions extends AddressOptions {
 
 interface Options extends MessageOptions {
   readonly wait?: true;
+  readonly delay?: number;
+  readonly reminder?: string;
 }
+
+const label = { min: 1, max: NAME_LENGTH_MAX };
 
 const help = `
 The task reads the message with \`receive\`; an instance of a statechart takes it as an event. It is kept until it is
@@ -27,8 +32,26 @@ read. \`conclave task\` shows the unread messages, and which types the task wait
 export function addSend(program: Command): void {
   withMessage(program.command('send').description('send a message to a task; returns once it is stored'))
     .option('--wait', 'for a statechart: wait for the first snapshot that includes the event, and print it')
+    .option(
+      '--delay <duration>',
+      'make it a reminder, which the task gets after this long',
+      milliseconds('delay', { min: 0, max: WAIT_MS_MAX }),
+    )
+    .option(
+      '--reminder <name>',
+      'with --delay: a name by which it is replaced or cancelled',
+      text('reminder', label),
+    )
     .addHelpText('after', help)
     .action(send);
+}
+
+export function addCancelReminder(program: Command): void {
+  withAddress(
+    program.command('cancel-reminder').description('cancel a reminder; exit code 1 if there is none'),
+  )
+    .requiredOption('--reminder <name>', 'name of the reminder', text('reminder', label))
+    .action(cancelReminder);
 }
 
 /** Adds the address of a task, and the options of a message to it. */
@@ -48,7 +71,7 @@ export function keyOption(): Option {
   return new Option(
     '--key <key>',
     'idempotency key: a repeat stores nothing, until an hour after the task has ended',
-  ).argParser(text('key', { min: 1, max: NAME_LENGTH_MAX }));
+  ).argParser(text('key', label));
 }
 
 /** Throws `INVALID`. */
@@ -63,8 +86,11 @@ export function sendOptionsOf(
 }
 
 async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
-  const { message, key: idempotencyKey } = options;
-  const sending = sendOptionsOf(id, options);
+  const { message, key: idempotencyKey, delay: delayMs, reminder } = options;
+  if (reminder !== undefined && delayMs === undefined) throw invalidField('reminder', 'needs --delay');
+  if (options.wait === true && delayMs !== undefined)
+    throw invalidField('wait', 'cannot be combined with --delay');
+  const sending = { ...sendOptionsOf(id, options), delayMs, reminder };
   const to = await addressOf(command, id, options);
   if (options.wait === true) {
     await withInstances(command, async (client, isJson) => {
@@ -75,10 +101,29 @@ async function send(id: string | undefined, options: Options, command: Command):
   }
   await withFleet(command, async ({ fleet, print }) => {
     const receipt = await ('id' in to
-      ? fleet.send(to.id, message.value, { idempotencyKey })
+      ? fleet.send(to.id, message.value, { idempotencyKey, delayMs, reminder })
       : fleet.named(to.type, to.name).send(message.value, sending).catch(withFlagName));
     const started = receipt.isStarted ? ', which it started' : '';
-    print(receipt, () => `message ${receipt.number} is stored for task ${receipt.id}${started}`);
+    const what = delayMs === undefined ? `message ${receipt.number}` : 'the reminder';
+    print(receipt, () => `${what} is stored for task ${receipt.id}${started}`);
+  });
+}
+
+async function cancelReminder(
+  id: string | undefined,
+  options: AddressOptions & { readonly reminder: string },
+  command: Command,
+): Promise<void> {
+  const { reminder } = options;
+  const to = await addressOf(command, id, options);
+  await withFleet(command, async ({ fleet, print }) => {
+    const isCancelled = await ('id' in to
+      ? fleet.cancelReminder(to.id, reminder)
+      : fleet.named(to.type, to.name).cancelReminder(reminder));
+    print({ isCancelled }, () =>
+      isCancelled ? `reminder ${reminder} is cancelled` : `there is no reminder ${reminder}`,
+    );
+    if (!isCancelled) process.exitCode = exitCodes.failed;
   });
 }
 

@@ -19,7 +19,7 @@ declare module 'fastify' {
 const idsAndStatuses: ReadonlySet<string> = new Set([
   ...['task_id', 'task_ids', 'proposal_id', 'agent_id', 'status'],
   // Of a message, a bulk change and an election.
-  ...['number', 'is_started', 'count', 'before', 'has_leader', 'leader_id', 'term'],
+  ...['number', 'is_started', 'is_cancelled', 'count', 'before', 'has_leader', 'leader_id', 'term'],
   // Whoever may send a request gets its answer.
   'answer',
 ]);

@@ -2,7 +2,7 @@
 import type { FastifyReply } from 'fastify';
 import { explainOlderPoll, explainOlderRequest } from '../../compat/older-leader.ts';
 import { errorText } from '../../domain/base/error-text.ts';
-import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import { ConclaveError, invalidField, problemOf } from '../../domain/base/errors.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
 import { Unanswered, untilTaken } from '../../sdk/client.ts';
 import { invalidRequestIn } from '../../wire/messages/calls.ts';
@@ -76,6 +76,8 @@ async function store(
   exchange: Exchange,
   outgoing: MessageRequest & { readonly ticket?: string },
 ): Promise<Receipt> {
+  if (outgoing.reminder !== undefined && outgoing.delayMs === undefined)
+    throw invalidField('reminder', 'requires delay_ms');
   const body = { ...outgoing, ...keysOf(exchange.request, freshKey, writes) };
   try {
     return (await writes.write(exchange, 'send', body, (field) =>

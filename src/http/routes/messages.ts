@@ -34,7 +34,12 @@ interface RoutePair {
   readonly respond: (exchange: Exchange, outgoing: MessageRequest) => Promise<object>;
 }
 
-const { message: _message, ...namedFields } = shapes.namedMessage.schema.properties as Fields;
+const {
+  message: _message,
+  delay_ms,
+  reminder,
+  ...namedFields
+} = shapes.namedMessage.schema.properties as Fields & Record<'delay_ms' | 'reminder', JsonSchema>;
 const messageContent = {
   content: { message: { description: 'any JSON; a statechart takes an object with a `type` as its event' } },
   example: {
@@ -77,6 +82,7 @@ function awaiting(description: string, gives: JsonSchema): RoutePair['schema'] {
 export function addSend(app: FastifyInstance, backend: Backend): void {
   addPair(app, backend, {
     ...messageContent,
+    content: { ...messageContent.content, delay_ms, reminder },
     segment: 'messages',
     operationId: 'sendMessage',
     summary: 'Send a message to a task',

@@ -19,6 +19,7 @@ import { addScheduleRun, addSchedules, addSetSchedule, addUnschedule } from './s
 import { addInstanceHistory } from './instance-history.ts';
 import { addTries } from './tries.ts';
 import { addStorage, addType } from './summaries.ts';
+import { addCancelReminder } from './reminders.ts';
 
 type AddRoutes = (app: FastifyInstance, backend: Backend) => void;
 
@@ -61,7 +62,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   unschedule: [addUnschedule],
   runSchedule: [addScheduleRun],
   statecharts: [addStatecharts],
-  cancelReminder: { omitted: 'only the SDK sets reminders' },
+  cancelReminder: [addCancelReminder],
   barrier: { omitted: 'the server sends it itself before a consistent read' },
   trigger: [addTrigger],
   lowerVersion: [addLowerVersion],

@@ -56,6 +56,7 @@ export const SendManySchema = Closed({
 
 export const SendSchema = Closed({
   ...messageFields,
+  ...reminderFields,
   key,
   idempotencyKey: Type.Optional(
     Type.String({
@@ -73,7 +74,6 @@ export type SendMessage = Static<typeof SendSchema>;
 export const SendOneSchema = Closed({
   ...SendSchema.properties,
   ...uploadFields,
-  ...reminderFields,
   ticket,
   delivered,
   /** Makes the message a request, and holds the reply for up to this long, until it can include the answer. Format 5. */
