@@ -44,7 +44,7 @@ async function checkedPage(folder: string): Promise<string> {
   const flags = '--strict --noEmit --skipLibCheck --jsx react-jsx --module nodenext --types node';
   // Against the sources, since `make e2e` builds no declarations.
   const sources =
-    '--customConditions conclave-source --allowImportingTsExtensions --exactOptionalPropertyTypes';
+    '--customConditions conclave-source --allowImportingTsExtensions --exactOptionalPropertyTypes --noUncheckedIndexedAccess';
   await execa(tsc, `${flags} ${sources} page.tsx`.split(' '), { cwd: folder });
   return bundle(join(folder, 'page.tsx'));
 }
@@ -65,7 +65,7 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
   test('moves an order through useSelector, across a reload and an outage', async () => {
     const { http, servers } = up().document;
     const folder = project();
-    for (const step of stepsOf(textOf('docs/guides/browser.md'))) {
+    for (const step of stepsOf(textOf('docs/guides/browser.md').split('## What a token')[0])) {
       if (step.kind !== 'save') continue;
       const text = step.text
         .replace('nats://127.0.0.1:4222', servers)

@@ -219,7 +219,7 @@ test("the guide's configuration starts the server", async () => {
 
 test('invalid options are refused at startup', async () => {
   const bad = [
-    [['--allow', 'everything'], /allow must be one of submit, send, propose, vote, cancel/],
+    [['--allow', 'everything'], /allow must be one of submit, send, call, propose, vote, cancel/],
     [['--allow', 'cancel=scan'], /allow must be one of/],
     [['--allow', 'vote'], /voter and --allow vote must be given together/],
     [['--voter', 'grace'], /voter and --allow vote must be given together/],
