@@ -66,7 +66,7 @@ test('a pool goes on when some of its items lose a step', async () => {
 
 describe('the log warns of a catch block', () => {
   class Declined extends Error {}
-  const logOf = async (error, handle) =>
+  const logOf = async (error: () => Error, handle) =>
     (
       await outcomeOf(({ step, act }) =>
         step('card', () => Promise.reject(error())).catch((thrown: unknown) => handle(thrown, act)),

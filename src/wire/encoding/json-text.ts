@@ -14,7 +14,8 @@ import {
   type StoredValue,
   type Stub,
 } from '../../domain/base/stored-value.ts';
-import { hasLoneSurrogate, plain, VALUE_DEPTH_MAX } from './plain.ts';
+import { hasLoneSurrogate } from '../../lib/cut-text.ts';
+import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter, LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';

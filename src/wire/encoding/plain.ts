@@ -10,8 +10,6 @@ import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
 import { EncodedValue } from './encoded-value.ts';
 
-export { hasLoneSurrogate };
-
 /** Maximum nesting of a user's value. */
 export const VALUE_DEPTH_MAX = 32;
 

@@ -53,7 +53,7 @@ import { cancelReminder, send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { unlessUnreadable } from '../values/places.ts';
 import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
-import { needsDetails } from '../../reads/indexes/run-details.ts';
+import { needsDetails } from '../../../domain/tasks/filters.ts';
 import { foundSummary } from '../../../wire/views/type-summary.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;

@@ -10,7 +10,7 @@ import { unusableEdit, type ValueEdit, type ValueEdits } from '../../../domain/r
 import { edited, type TextEdit } from '../../../lib/text-edit.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { storedFrom } from '../../../wire/encoding/json-text.ts';
-import { hasLoneSurrogate } from '../../../wire/encoding/plain.ts';
+import { hasLoneSurrogate } from '../../../lib/cut-text.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 
 export interface EditedChanges {

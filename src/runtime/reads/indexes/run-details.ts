@@ -12,8 +12,6 @@ import { BlockMap } from '../../../lib/block-map.ts';
 import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
 
-export { needsDetails } from '../../../domain/tasks/filters.ts';
-
 /** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
 export const EXAMINED_AT_ONCE = 500;
 
