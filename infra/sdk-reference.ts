@@ -113,7 +113,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of defineActor', '', 'ActorDefinition'],
   [
     'Context of a method',
-    'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `cancelReminder`, `signal`, `write`, `log`, `progress` and `tag`. And:',
+    'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `outcome`, `cancel`, `cancelReminder`, `signal`, `write`, `log`, `progress` and `tag`. And:',
     'MethodContext',
   ],
   ['Options of reminders.set', '', 'ActorReminderOptions'],

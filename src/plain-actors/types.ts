@@ -18,6 +18,8 @@ export const stepFunctions = [
   'start',
   'send',
   'request',
+  'outcome',
+  'cancel',
   'cancelReminder',
 ] as const;
 

@@ -78,6 +78,8 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     request: needed('request'),
     start: needed('start'),
     send: needed('send'),
+    outcome: needed('outcome'),
+    cancel: needed('cancel'),
     cancelReminder: needed('cancelReminder'),
   };
   const continueAsNew = (payload?: unknown): Continuation => new Continuation(payload);

@@ -162,6 +162,20 @@ describe('the reminders of a method', () => {
     expect(await outcomesOf([set(1_000)])).toEqual(['TOO_LARGE']);
   });
 
+  test('are each set once while the fleet is full', async () => {
+    const make = async ({ reminders, step }, i) => {
+      if (i % 9 === 0) await step('work', () => i);
+      reminders.set(`r${i}`, { method: 'add', delayMs: SECOND });
+      return textOf(7_000, i);
+    };
+    const { one, pass, entries } = await actorFleet({ make }, { settings: { keptBytesMax: 200_000 } });
+    await Promise.all(times(70).map((i) => one.call('make', i)));
+    // There is room only when the first answers have expired.
+    expect(entries.at(-1).at - entries[0].at).toBeGreaterThan(MINUTE);
+    await pass(10 * SECOND);
+    expect(await one.state()).toEqual({ count: 70 });
+  });
+
   test('are kept and fired by the fake', async () => {
     const one = fakeActor(counterWith(methods));
     await outcomesOf([one.call('arm', { argument: 1 }), one.call('arm', { argument: 5, throws: true })]);

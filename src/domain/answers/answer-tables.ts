@@ -16,13 +16,15 @@ import {
   type AnswerTable,
   type OpenRequest,
   type StoredAnswer,
+  OUTCOME,
+  slotOf,
 } from './answers-model.ts';
 
-/** The task's open requests by their numbers, or undefined if it has none. */
+/** The task's open requests by `slotOf`, or undefined if it has none. */
 export function requestsTo(
   { openRequests: { byTask } }: AnswersState,
   id: TaskId,
-): ReadonlyMap<number, OpenRequest> | undefined {
+): ReadonlyMap<number | string, OpenRequest> | undefined {
   return byTask.size === 0 ? undefined : byTask.get(id);
 }
 
@@ -47,7 +49,7 @@ export function removeRequest({ openRequests, bytes }: FleetState, request: Open
   const { byTicket, byTask } = openRequests;
   const ofTask = byTask.get(request.id);
   byTicket.delete(request.ticket);
-  if (ofTask?.delete(request.number) === true && ofTask.size === 0) byTask.delete(request.id);
+  if (ofTask?.delete(slotOf(request)) === true && ofTask.size === 0) byTask.delete(request.id);
   bytes.kept -= recordBytes(request);
 }
 
@@ -59,6 +61,15 @@ export function moveRequest(state: FleetState, from: Place, to: Place): void {
   if (request === undefined) return;
   removeRequest(state, request);
   addRequest(state, { ...request, ...to });
+}
+
+/** Those who wait for the outcome of a task wait for that of its successor. */
+export function moveOutcomeRequests(state: FleetState, from: TaskId, to: TaskId): void {
+  for (const request of requestsTo(state, from)?.values() ?? []) {
+    if (request.number !== OUTCOME) continue;
+    removeRequest(state, request);
+    addRequest(state, { ...request, id: to });
+  }
 }
 
 /** Keeps the answer for the caller of a request that has just been removed. */

@@ -40,6 +40,9 @@ export interface RequestFields {
   readonly caller?: { readonly id: TaskId; readonly key: string };
 }
 
+/** The `number` of a request for a task's outcome. It has no message, and the end of the task answers it. */
+export const OUTCOME = 0;
+
 /** A request that is unread, or that its task has accepted and not answered yet. */
 export interface OpenRequest extends RequestFields {
   readonly id: TaskId;
@@ -56,8 +59,8 @@ export interface StoredAnswer extends Omit<OpenRequest, 'caller'> {
 
 export interface RequestTable {
   readonly byTicket: Map<string, OpenRequest>;
-  /** The same records, by task and number. */
-  readonly byTask: Map<TaskId, Map<number, OpenRequest>>;
+  /** The same records, by task and `slotOf`. */
+  readonly byTask: Map<TaskId, Map<number | string, OpenRequest>>;
 }
 
 export interface AnswerTable {
@@ -101,9 +104,14 @@ export function largeBytesOf({ value }: StoredAnswer): number {
   return largeValueNeededBy(value)?.bytes ?? 0;
 }
 
+/** What tells a request from the others to its task. */
+export function slotOf({ number, ticket }: OpenRequest): number | string {
+  return number === OUTCOME ? ticket : number;
+}
+
 export function insertRequest({ byTicket, byTask }: RequestTable, request: OpenRequest): void {
   byTicket.set(request.ticket, request);
-  getOrMake(byTask, request.id, () => new Map<number, OpenRequest>()).set(request.number, request);
+  getOrMake(byTask, request.id, () => new Map<number | string, OpenRequest>()).set(slotOf(request), request);
 }
 
 export function insertAnswer(table: AnswerTable, answer: StoredAnswer): void {

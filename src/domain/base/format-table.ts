@@ -113,6 +113,7 @@ export const formatTable = [
       actorCalls: 'the call that a plain actor is in, whose records go when it ends',
       failedActors: 'a failed actor, which no retention drops',
       reminders: 'messages that wait for a time',
+      otherTasks: 'a task that awaits or cancels one which is not its child',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
       roomForParts: "room for the SDK's own records beside a task's saved values",
     },

@@ -7,7 +7,7 @@ import { passKeysOn } from '../keys/key-lifetimes.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { passRunOn } from '../schedules/apply-schedule.ts';
-import { moveRequest } from '../answers/answer-tables.ts';
+import { moveRequest, moveOutcomeRequests } from '../answers/answer-tables.ts';
 
 /** Call when the successor has been added to the state. */
 export function takeOver(state: FleetState, task: Task, predecessor: TaskId): void {
@@ -18,6 +18,7 @@ export function takeOver(state: FleetState, task: Task, predecessor: TaskId): vo
   state.chains.set(chain, { first: state.chains.get(chain)?.first ?? predecessor, latest: id });
   if (options?.expiresMs !== undefined) task.retriedAt = previous.retriedAt ?? previous.submittedAt;
   takeMailbox(state, task, previous);
+  moveOutcomeRequests(state, predecessor, id);
   takePlaceInParent(state, task, predecessor);
   const record = nameRecordOf(state, task.spec);
   if (record !== undefined) state.names.set(record.key, { ...record, latest: id });

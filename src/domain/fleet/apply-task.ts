@@ -95,7 +95,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   noteEnd(state, task);
   if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);
   if (event.type === 'task.retried') settleSkipped(state, event);
-  else if (task.durable !== undefined) settleUnanswered(state, task);
+  else settleUnanswered(state, task);
   if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
 }
 

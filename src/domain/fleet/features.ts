@@ -21,7 +21,7 @@ import { coldFeature } from '../cold/cold-feature.ts';
 import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
 import { answersFeature } from '../answers/answers-feature.ts';
-import { settleAnswered } from '../workflows/apply-requests.ts';
+import { requestOutcome, settleAnswered } from '../workflows/apply-requests.ts';
 import { failedActorsFeature } from '../retention/failed-actors.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
@@ -30,6 +30,7 @@ const workflowsFeature: Feature<'durable'> = {
     'task.saved': (state, event) => {
       settleAnswered(state, event);
       applySaved(state, event);
+      requestOutcome(state, event);
     },
     'task.messaged': applyMessaged,
     'task.suspended': (state, event, charts) => applyTask(state, event, charts.task),

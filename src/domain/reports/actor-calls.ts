@@ -5,7 +5,7 @@ import { invalid } from '../base/errors.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { taskAt, type AddressedMessage } from '../tasks/decide-send.ts';
-import { CYCLE_TEXT, cycleThrough } from '../workflows/call-cycles.ts';
+import { CYCLE_TEXT, cycleThrough, isInCall } from '../workflows/call-cycles.ts';
 import { recordKinds } from '../workflows/step-kinds.ts';
 
 export function refusalOfCycles(
@@ -15,7 +15,7 @@ export function refusalOfCycles(
 ): Refusal | null {
   for (const outgoing of sends) {
     const callee = outgoing.request && taskAt(state, outgoing);
-    const cycle = callee === undefined ? null : cycleThrough(state, caller, callee);
+    const cycle = callee === undefined || !isInCall(callee) ? null : cycleThrough(state, caller, callee);
     if (cycle !== null)
       return refused('CONFLICT', `${CYCLE_TEXT}: ${cycle}; use send, or let a workflow call both`);
   }

@@ -52,6 +52,7 @@ import { isInCall } from '../workflows/call-cycles.ts';
 import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall, refusalOfCycles } from './actor-calls.ts';
 import { refusalOfReminders } from '../tasks/reminders.ts';
+import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks.ts';
 
 export interface ChildRequest {
   readonly key: string;
@@ -85,6 +86,9 @@ export interface TaskChanges {
   readonly starts?: readonly ChildRequest[];
   readonly sends: readonly ReportedMessage[];
   readonly cancelReminders?: readonly { readonly to: Address; readonly reminder: string }[];
+  /** Both only if the attempt continues. */
+  readonly awaits?: AwaitedTask;
+  readonly cancelTask?: Address;
   readonly answers?: readonly GivenAnswer<RequestValue>[];
   readonly accepted?: readonly number[];
   readonly call?: number;
@@ -151,6 +155,8 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     refusalOfChildren(context, task, changes, removals) ??
     refusalOfStarts(context, task, changes, true) ??
     refusalOfSends(context, task, changes, true) ??
+    (changes.awaits && refusalOfAwait(context.state, task, changes.awaits)) ??
+    (changes.cancelTask && refusalOfCancel(context.state, task, changes.cancelTask)) ??
     refusalOfGrowth(context, task, changes, removals) ??
     requireFormatOf(context, changes)
   );
@@ -189,6 +195,8 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if ((changes.awaits ?? changes.cancelTask) !== undefined)
+    return requireFormat(context, formatFor.otherTasks, 'awaiting or cancelling another task');
   if (sends.some(isReminder)) return requireFormat(context, formatFor.reminders, 'a reminder');
   if (changes.isActor === true) return requireFormat(context, formatFor.failedActors, 'an actor');
   if ((changes.call ?? changes.endsCall) !== undefined)
@@ -302,7 +310,8 @@ function refusalOfChildren(
   removals: Removals,
 ): Refusal | null {
   const { children, votes } = changes;
-  const requests = changes.sends.flatMap(({ request }) => request?.caller ?? []);
+  const requests: { readonly key: string }[] = changes.sends.flatMap(({ request }) => request?.caller ?? []);
+  if (changes.awaits !== undefined) requests.push(changes.awaits);
   if (children.length + votes.length + requests.length === 0) return null;
   const durable = task.durable ?? empty;
   if (children.length > 0 && (task.spec.parent?.level ?? 0) >= LEVELS_MAX)

@@ -36,6 +36,7 @@ import { decideTags } from '../tags/tags-feature.ts';
 import { awaitedAnswers } from '../answers/decide-answers.ts';
 import { requestsTo } from '../answers/answer-tables.ts';
 import { cancelReminder } from '../tasks/reminders.ts';
+import { cancelOther, loggedAwait } from './other-tasks.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -75,6 +76,7 @@ export function emitChanges(
     accepted:
       changes.accepted &&
       unlessEmpty(changes.accepted.filter((number) => requestsTo(context.state, id)?.has(number))),
+    awaits: changes.awaits && loggedAwait(context.state, changes.awaits),
     call: changes.call,
     endsCall: changes.endsCall,
     isActor: changes.isActor,
@@ -110,6 +112,7 @@ export function emitChanges(
     if (routes) sendFromInstance(context, task, outgoing);
     else store(context, outgoing, { from: id });
   }
+  if (changes.cancelTask !== undefined) cancelOther(context, task, changes.cancelTask);
   if (changes.stop !== undefined) emitChanges(context, task, { ...noChanges, cancel: changes.stop });
 }
 

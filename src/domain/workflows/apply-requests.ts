@@ -2,15 +2,15 @@
  * How the events of a task settle the requests that it was sent. These are effects of `apply`, so no decision can forget a caller, and
  * an agent that knows nothing of requests still answers those that it reads.
  */
-import { present } from '../../lib/assert.ts';
-import { addAnswer, removeRequest, requestsTo } from '../answers/answer-tables.ts';
-import type { AnswerStatus, OpenRequest } from '../answers/answers-model.ts';
+import { present, assert } from '../../lib/assert.ts';
+import { addAnswer, removeRequest, requestsTo, addRequest } from '../answers/answer-tables.ts';
+import { type AnswerStatus, type OpenRequest, OUTCOME, requestFrom } from '../answers/answers-model.ts';
 import type { EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
-import type { FleetState, Task } from '../base/state.ts';
-import type { LedgerValue } from '../base/stored-value.ts';
+import { type FleetState, type Task, isEnded, type EndStatus } from '../base/state.ts';
+import { type LedgerValue, isStub } from '../base/stored-value.ts';
 import { nameRecordOf } from './names.ts';
-import { tellOwner } from './apply-workflow.ts';
+import { tellOwner, listRequest } from './apply-workflow.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { IN_MEMORY_BYTES_MAX } from '../base/workflow-bounds.ts';
 
@@ -39,12 +39,33 @@ export function settleUnanswered(state: FleetState, task: Task): void {
   const { spec, status, durable } = task;
   const open = requestsTo(state, spec.id);
   if (open === undefined) return;
+  for (const request of open.values())
+    if (request.number === OUTCOME && durable?.successor === undefined) settleOutcome(state, request, task);
   if (status === 'failed')
     for (const request of open.values()) if (request.caller !== undefined) settle(state, request, status);
   if (status !== 'completed' && status !== 'cancelled') return;
   for (const request of open.values())
-    if (!isPassedOn(state, task, request))
+    if (request.number !== OUTCOME && !isPassedOn(state, task, request))
       settle(state, request, durable?.successor === undefined ? status : 'continued');
+}
+
+/** Call after the rest of the event, which may free the key. A task that has ended answers at once. */
+export function requestOutcome(state: FleetState, { id: caller, awaits }: EventOf<'task.saved'>): void {
+  if (awaits === undefined) return;
+  const { key, id, cancellable, result } = awaits;
+  const task = present(state.tasks.get(id), 'task ', id);
+  const request = { id, number: OUTCOME, ...requestFrom(caller, key) };
+  addRequest(state, request);
+  listRequest(state, request, task, cancellable);
+  if (isEnded(task)) settleOutcome(state, request, task, result);
+}
+
+/** The answer has the status of the task, and its result or error. */
+function settleOutcome(state: FleetState, request: OpenRequest, task: Task, result = task.result): void {
+  assert(!isStub(result), 'an awaited result is in a segment');
+  const { message, name, code, causes } = task.error ?? {};
+  const value = task.error === null ? result : JSON.stringify({ message, name, code, causes });
+  settle(state, request, task.status as EndStatus, value ?? 'null');
 }
 
 /** Whether the same entry goes on to start a task that takes the request: a successor, or the next task of the name. */

@@ -36,6 +36,7 @@ import { recordKinds } from './step-kinds.ts';
 import { freeSlot } from './slotless.ts';
 import { addRequest, removeRequest } from '../answers/answer-tables.ts';
 import { given } from '../base/fields.ts';
+import type { RequestFields } from '../answers/answers-model.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -177,16 +178,26 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
     deliver(state, id, durable, start === undefined ? message : { ...message, start });
   });
-  if (request?.caller === undefined) return;
-  const { ticket, caller } = request;
+  if (request !== undefined) listRequest(state, request, task, event.cancellable);
+}
+
+/** A task lists its open requests among its children. Does nothing for the request of a client. */
+export function listRequest(
+  state: FleetState,
+  { ticket, caller }: RequestFields,
+  callee: Task,
+  cancellable?: false,
+): void {
+  if (caller === undefined) return;
+  const { id, type } = callee.spec;
   changeWorkflow(state, present(state.tasks.get(caller.id), 'task ', caller.id), (durable) =>
     addChild(durable, {
       key: caller.key,
       kind: 'request',
       id,
-      type: task.spec.type,
+      type,
       ticket,
-      ...given({ cancellable: event.cancellable }),
+      ...given({ cancellable }),
     }),
   );
 }

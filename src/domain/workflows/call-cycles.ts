@@ -1,10 +1,12 @@
 /**
  * Finds the request that would leave plain actors waiting for each other for ever. An actor that is in a call takes no other, so whoever
  * has made a request to it waits for all that this call waits for. A workflow or machine can answer while it waits, so a request to one
- * continues no cycle. Only a new request can close a cycle, because a call waits for nothing when it begins, and nor does a new child.
+ * continues no cycle, unless it is for the outcome.
+ * Only a new request can close a cycle, because a call waits for nothing when it begins, and nor does a new child.
  */
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
+import { OUTCOME } from '../answers/answers-model.ts';
 
 /** How many tasks the text of a cycle names. */
 const NAMED_MAX = 10;
@@ -16,9 +18,8 @@ export function isInCall(task: Task | null | undefined): boolean {
 /** How the refusal of such a request begins. A caller that may not read is told only this much. */
 export const CYCLE_TEXT = 'the request would close a cycle of actors that wait for each other';
 
-/** The cycle that a request from `caller` to `callee` would close, as `account a → account b → account a`, or null. */
+/** The cycle that `caller` would close by waiting for all that `callee` waits for, as `account a → account b → account a`, or null. */
 export function cycleThrough(state: FleetState, caller: Task, callee: Task): string | null {
-  if (!isInCall(callee)) return null;
   // Each task that the callee waits for, with the one through which it does. The iteration visits the additions.
   const waiters = new Map<Task, Task | undefined>([[callee, undefined]]);
   for (const task of waiters.keys()) {
@@ -31,8 +32,9 @@ export function cycleThrough(state: FleetState, caller: Task, callee: Task): str
 function* awaitedBy({ tasks, openRequests }: FleetState, { durable }: Task): Iterable<Task> {
   for (const { kind, id, status, ticket = '' } of durable?.children.values() ?? []) {
     if (status !== 'open' || kind === 'vote') continue;
-    const task = tasks.get(openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
-    if (task !== undefined && (kind === 'child' || isInCall(task))) yield task;
+    const request = openRequests.byTicket.get(ticket);
+    const task = tasks.get(request?.id ?? (id as TaskId));
+    if (task !== undefined && (kind === 'child' || request?.number === OUTCOME || isInCall(task))) yield task;
   }
 }
 

@@ -56,6 +56,8 @@ export const stepKinds = {
     atReturn: 'finishedIfUnawaited',
     summary: ({ isOpen, line }) => (isOpen ? '' : line),
   },
+  outcome: { waitsFor: 'answer', atReturn: 'withdrawn', summary: ({ isOpen, line }) => (isOpen ? '' : line) },
+  cancel: { waitsFor: null, atReturn: 'finished', summary: nothing },
   cancelReminder: { waitsFor: null, atReturn: 'finished', summary: nothing },
   reply: { waitsFor: null, atReturn: 'finished', summary: nothing },
 } as const satisfies Record<string, StepKindRow>;

@@ -11,7 +11,7 @@ import { NOTE_LENGTH_MAX } from '../base/workflow-bounds.ts';
 const WAITS_MAX = 5;
 
 const FIRST_WORDS = String.raw`waits|sleeps|is cancelled|then continues|and \d`;
-const AWAITED = String.raw`a message|an answer|a child|\d+ children`;
+const AWAITED = String.raw`a message|an answer|an outcome|a child|\d+ children`;
 
 const separator = new RegExp(`; (?=${FIRST_WORDS})`);
 const ambiguous = new RegExp(`(;(?= +(?:${FIRST_WORDS}))|for(?= +(?:${AWAITED}))) `, 'g');
@@ -36,6 +36,7 @@ export const waitNotes = {
   message: (name: string, types: 'any' | readonly string[]) =>
     `waits at ${escaped(name)} for a message${types === 'any' ? '' : ` of type ${escaped(types.join(' or '))}`}`,
   answer: (name: string) => `waits at ${escaped(name)} for an answer`,
+  outcome: (name: string) => `waits at ${escaped(name)} for an outcome`,
   children: (name: string, tasks: readonly { readonly type: string }[]) => {
     const types = [...new Set(tasks.map(({ type }) => type))].join(', ');
     return `waits at ${escaped(name)} for ${tasks.length === 1 ? 'a child' : `${tasks.length} children`} of type ${types}`;

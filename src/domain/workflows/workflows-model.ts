@@ -159,6 +159,13 @@ export interface WorkflowEvents {
     readonly endsCall?: true;
     /** Comes with the first state of an actor. Format 5. */
     readonly isActor?: true;
+    /** It requests the outcome of task `id`. The event has the `result` if that is in a segment, which `apply` cannot read. Format 5. */
+    readonly awaits?: {
+      readonly key: string;
+      readonly id: TaskId;
+      readonly cancellable?: false;
+      readonly result?: LedgerValue;
+    };
   };
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;

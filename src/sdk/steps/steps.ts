@@ -84,6 +84,17 @@ export interface RequestFunctions<Message = unknown, Answers = unknown> {
     message: Sent,
     options?: AnswerWaitOptions,
   ) => Promise<AnswerFor<Replies, MessageType<Sent>, 'output'>>;
+  /**
+   * `outcome(name, task, options)` suspends until any task, given by its id or as `{ type, name }`, has ended. Returns `{ id, status }` with
+   * its `result` or `error`. Throws `NOT_FOUND`, `TIMEOUT` after `timeoutMs`, and `CONFLICT` if that task waits for this one.
+   */
+  readonly outcome: <Result = unknown>(
+    name: string,
+    task: TaskReference<Result>,
+    options?: AnswerWaitOptions,
+  ) => Promise<ChildOutcome<Result>>;
+  /** `cancel(name, task)` cancels another task once, and does not wait for its cleanup. Throws `NOT_FOUND` or `ALREADY_ENDED`. */
+  readonly cancel: (name: string, task: TaskReference, options?: CancellableOptions) => Promise<void>;
   /** `cancelReminder(name, to, reminder)` removes a task's reminder, once. It does nothing if there is no such task or reminder. */
   readonly cancelReminder: (
     name: string,

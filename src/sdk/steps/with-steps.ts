@@ -9,12 +9,12 @@ import type {
 import type { TaskContext, AnyHandler } from '../tasks/handler.ts';
 import { call } from './kinds/call.ts';
 import { definitionKey, journalKey, type Definition, type TakesDefinition } from './definition.ts';
-import { cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
+import { cancel, cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
 import { Journal } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
 import { accept } from './kinds/accept.ts';
-import { request } from './kinds/request.ts';
+import { awaitOutcome, request } from './kinds/request.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -47,6 +47,8 @@ function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContex
     request: (name, to, message, options) => request(journal(), name, to, message, options),
     start: (name, task, options) => start(journal(), name, task, options),
     send: (name, to, message, options) => send(journal(), name, to, message, options),
+    outcome: (name, task, options) => awaitOutcome(journal(), name, task, options),
+    cancel: (name, task, options) => cancel(journal(), name, task, options),
     cancelReminder: (name, to, reminder, options) => cancelReminder(journal(), name, to, reminder, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     [definitionKey]: (given) => void (definition = given),

@@ -189,6 +189,10 @@ export const ChangesSchema = Closed({
   ),
   /** Before `sends` are stored. A task or reminder that does not exist is ignored. Only if the fleet can reach format 5. */
   cancelReminders: Type.Optional(Type.Array(Closed({ to: AddressSchema, reminder: Label }))),
+  /** Like a request, whose answer has the status of that task when it has ended, and its result or error. Only in a commit. Format 5. */
+  awaits: Type.Optional(Closed({ key: Label, to: AddressSchema, cancellable })),
+  /** Cancels another open task. Only in a commit. Format 5. */
+  cancelTask: Type.Optional(AddressSchema),
   /** Answers to requests, by the numbers of their messages. With `isError`, the value is what the caller throws. Only in format 5. */
   answers: Type.Optional(
     Type.Array(

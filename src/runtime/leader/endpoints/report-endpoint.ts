@@ -186,6 +186,8 @@ function withChanges(
   try {
     if (sent.successor !== undefined && each.kind !== 'completed')
       throw invalidField('changes.successor', 'goes only with a report of the kind completed');
+    if ((sent.awaits ?? sent.cancelTask) !== undefined && each.kind !== 'saved')
+      throw invalidField('changes', 'may have awaits or cancelTask only in a report of the kind saved');
     const { message, agent } = from;
     const upload = (id: string): UploadedValue => uploadOf(leader, agent, id);
     const format = formatOf(message.data, message.headers);
@@ -193,7 +195,9 @@ function withChanges(
     const edited = readEdits(sent, task, { format, entryBytesMax: entryBytesMaxOf(settings, bus), bases });
     if (edited !== null && each.kind !== 'suspended')
       throw invalidField('changes.values', 'may have edits only in a report of the kind suspended');
-    const changes = readChanges(edited?.changes ?? sent, each.id, { message, settings, upload });
+    const changes = leader.values.results.addTo(
+      readChanges(edited?.changes ?? sent, each.id, { message, settings, upload }),
+    );
     const whole = sized(edited === null ? changes : { ...changes, edits: edited.edits });
     if (whole.bytes <= bytesMax) return whole;
     // Nothing is refused for a chart, which a later report brings again.

@@ -129,6 +129,8 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       chart: changes.chart,
       shown: changes.shown,
       stop: changes.stop,
+      awaits: changes.awaits as TaskChanges['awaits'],
+      cancelTask: changes.cancelTask as TaskChanges['cancelTask'],
       cancelReminders: changes.cancelReminders as TaskChanges['cancelReminders'],
       answers: changes.answers?.map(({ number, value, valueUpload: upload, isError }) => ({
         number,
@@ -218,6 +220,12 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);
   for (const { reminder } of changes.cancelReminders ?? [])
     bytes += bytesInEntry.event + valueBytes(reminder);
+  if (changes.cancelTask !== undefined) bytes += 2 * bytesInEntry.event;
+  if (changes.awaits !== undefined) {
+    const { key, read: result } = changes.awaits;
+    bytes +=
+      bytesInEntry.item + valueBytes(key) + (result && 'value' in result ? bytesOfValue(result.value) : 0);
+  }
   for (const key of cancel) bytes += bytesInEntry.event + valueBytes(key);
   for (const { key } of [...children, ...votes])
     bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);

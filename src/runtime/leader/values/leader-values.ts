@@ -41,6 +41,7 @@ import { LossRequests } from './loss-requests.ts';
 import { Mover } from './mover.ts';
 import { Recaller } from './recaller.ts';
 import { LogTrimmer } from './log-trimmer.ts';
+import { ColdResults } from './cold-results.ts';
 
 /** Records that are being read at once. */
 const READS_MAX = 64;
@@ -58,6 +59,7 @@ export class LeaderValues {
   readonly uploads: Uploads;
   readonly losses: LossRequests;
   readonly bases: AttemptBases;
+  readonly results: ColdResults;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
   readonly #drops: EarlyDrops;
@@ -80,6 +82,7 @@ export class LeaderValues {
     this.#leader = leader;
     this.keeper = new StreamKeeper(leader);
     this.bases = new AttemptBases(leader, this.keeper.segments.bases);
+    this.results = new ColdResults(leader);
     this.losses = new LossRequests(leader, this.keeper);
     this.uploads = new Uploads(leader, this.keeper);
     this.#drops = new EarlyDrops(leader, this.keeper, () => this.uploads.takeWanted());

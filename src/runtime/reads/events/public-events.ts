@@ -171,6 +171,7 @@ function withoutValues(event: TaskEvent): object {
     call: _call,
     endsCall: _endsCall,
     isActor: _isActor,
+    awaits: _awaits,
     freesSlot: _freesSlot,
     ...fields
   } = event;

@@ -88,6 +88,20 @@ export function send(
   });
 }
 
+export function cancel(
+  journal: Journal,
+  name: string,
+  task: TaskReference,
+  options: CancellableOptions = {},
+): Promise<unknown> {
+  return journal.begin(name, 'cancel', () =>
+    effect(journal, { ...cancelFields(options), needsOrder: 'cancel' }, async () => {
+      await journal.requireFormat(formatFor.otherTasks, `cancel ${name}`);
+      return { cancelTask: addressOf(task) };
+    }),
+  );
+}
+
 export function cancelReminder(
   journal: Journal,
   name: string,

@@ -1,8 +1,11 @@
-/** `request` sends a message once, as `send` does, and then waits for the answer, which comes like the end of a child. */
+/**
+ * `request` sends a message once, as `send` does, and then waits for the answer, which comes like the end of a child. `outcome` is a
+ * request without a message, which the end of its task answers.
+ */
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
+import { formatFor, type NamedFormat } from '../../../domain/base/format-table.ts';
 import type { AnswerView } from '../../../wire/messages/waits.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
@@ -12,18 +15,33 @@ import { storedError } from '../errors/stored-error.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import type { End, Operation } from '../journal/operation.ts';
-import type { AnswerWaitOptions, Recipient } from '../steps.ts';
-import { outgoingOf, stored } from './effects.ts';
+import type { AnswerWaitOptions, Recipient, TaskReference } from '../steps.ts';
+import { outgoingOf, stored, addressOf } from './effects.ts';
 import { checkedOptions, waitChecks, waitMs } from './options.ts';
 import { bytesOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
+import { isTaskType } from '../../tasks/task-type.ts';
 
 /** The record of a request that has no answer yet. */
 interface Waiting {
   readonly until?: number;
 }
 
-type Outgoing = NonNullable<Changes['sends']>[number];
+/** What differs between the two kinds. */
+interface Question {
+  readonly kind: 'request' | 'outcome';
+  readonly format: NamedFormat;
+  readonly note: (name: string) => string;
+  readonly timeoutText: string;
+  /** The status of the answers whose value a schema may refuse. */
+  readonly validated: AnswerView['status'];
+  readonly changesOf: (fields: {
+    readonly key: string;
+    readonly cancellable?: false;
+  }) => Changes | Promise<Changes>;
+  /** Returns or throws what the handler gets. */
+  readonly resultOf: (answer: AnswerView) => Promise<unknown>;
+}
 
 export function request(
   journal: Journal,
@@ -34,9 +52,49 @@ export function request(
 ): Promise<unknown> {
   const type: unknown = (to as { readonly type?: unknown } | null)?.type;
   const schema = answerSchemaFor(isRecord(type) ? type['answers'] : undefined, message);
-  const replyOf = async (answer: AnswerView): Promise<unknown> =>
-    await received(schema, replyIn(answer), 'answer');
-  return journal.begin(name, 'request', () => {
+  return awaitAnswer(journal, name, options, {
+    kind: 'request',
+    format: formatFor.answers,
+    note: waitNotes.answer,
+    timeoutText: 'was not answered in time; it is not withdrawn, and may be taken later',
+    validated: 'replied',
+    changesOf: async (fields) => ({ sends: [{ ...(await outgoingOf(to, message)), request: fields }] }),
+    resultOf: async (answer) => await received(schema, replyIn(answer), 'answer'),
+  });
+}
+
+export function awaitOutcome(
+  journal: Journal,
+  name: string,
+  task: TaskReference,
+  options: AnswerWaitOptions = {},
+): Promise<unknown> {
+  const type: unknown = (task as { readonly type?: unknown } | null)?.type;
+  const schema = isTaskType(type) ? type.result : null;
+  return awaitAnswer(journal, name, options, {
+    kind: 'outcome',
+    format: formatFor.otherTasks,
+    note: waitNotes.outcome,
+    timeoutText: 'did not come in time; its task goes on',
+    validated: 'completed',
+    changesOf: (fields) => ({ awaits: { to: addressOf(task), ...fields } }),
+    resultOf: async (answer) => {
+      const { id, status, value } = answer;
+      if (status === 'completed') return { id, status, result: await received(schema, value, 'result') };
+      if (status === 'failed') return { id, status, error: value };
+      return status === 'cancelled' ? { id, status } : replyIn(answer);
+    },
+  });
+}
+
+function awaitAnswer(
+  journal: Journal,
+  name: string,
+  options: AnswerWaitOptions,
+  question: Question,
+): Promise<unknown> {
+  const { kind, validated, resultOf } = question;
+  return journal.begin(name, kind, () => {
     const { signal, cancellable, timeoutMs } = checkedOptions(
       options,
       { ...waitChecks, timeoutMs: true },
@@ -46,24 +104,22 @@ export function request(
     return {
       signal,
       cancellable,
-      needsOrder: 'request',
+      needsOrder: kind,
       replay: (saved, operation) => {
-        if (saved.journal?.mark === 'timedOut') return { error: timeoutOf(name) };
+        if (saved.journal?.mark === 'timedOut') return { error: timeoutOf(name, question) };
         const answer = saved.value as AnswerView;
-        return answer.status === 'replied'
-          ? replayedInput(journal, operation, saved, replyOf(answer))
-          : outcomeOf(replyOf(answer));
+        return answer.status === validated
+          ? replayedInput(journal, operation, saved, resultOf(answer))
+          : outcomeOf(resultOf(answer));
       },
       run: async (operation) => {
         const waiting = (operation.saved?.value ??
           (ms === undefined ? {} : { until: operation.startedAt + ms })) as Waiting;
         const refused =
-          operation.saved === undefined
-            ? await sent(journal, operation, await outgoingOf(to, message), waiting)
-            : null;
+          operation.saved === undefined ? await sent(journal, operation, question, waiting) : null;
         if (refused !== null) return refused;
-        const arrived = await arrival(journal, operation, waiting);
-        return arrived === undefined ? timedOut(name) : answered(arrived, replyOf);
+        const arrived = await arrival(journal, operation, question, waiting);
+        return arrived === undefined ? timedOut(name, question) : answered(arrived, question);
       },
     };
   });
@@ -73,19 +129,20 @@ export function request(
 async function sent(
   journal: Journal,
   operation: Operation,
-  outgoing: Outgoing,
+  { kind, format, changesOf }: Question,
   waiting: Waiting,
 ): Promise<End | null> {
   const { name: key, behaviour } = operation;
   const { open } = journal.mailbox;
-  await journal.requireFormat(formatFor.answers, `request ${key}`);
   const fields = {
     key,
     ...given({ cancellable: behaviour.cancellable === false ? (false as const) : undefined }),
   };
+  const changes = await changesOf(fields);
+  await journal.requireFormat(format, `${kind} ${key}`);
   // A fetch for another wait may bring the answer before the commit is acknowledged.
   open.add(key);
-  const refused = await stored(journal, operation, { sends: [{ ...outgoing, request: fields }] }, waiting);
+  const refused = await stored(journal, operation, changes, waiting);
   if (refused !== null) open.delete(key);
   return refused;
 }
@@ -94,6 +151,7 @@ async function sent(
 async function arrival(
   journal: Journal,
   operation: Operation,
+  { note }: Question,
   { until }: Waiting,
 ): Promise<MessageOf<'child'> | undefined> {
   const { name } = operation;
@@ -111,7 +169,7 @@ async function arrival(
       operation,
     );
   await journal.park(operation, {
-    note: waitNotes.answer(name),
+    note: note(name),
     until,
     keys: () => [name],
     arrivedAt: () => inTime()?.at ?? null,
@@ -121,15 +179,15 @@ async function arrival(
 
 async function answered(
   { id, number, answer: status = 'replied', result, error }: MessageOf<'child'>,
-  replyOf: (answer: AnswerView) => Promise<unknown>,
+  { validated, resultOf }: Question,
 ): Promise<End> {
   const value: AnswerView =
     error === undefined
       ? { status, value: result, id }
       : { status: 'rejected', value: storedError(new ConclaveError('TOO_LARGE', error.message)), id };
   // The handler may change the reply before the record is stored.
-  const outcome = await outcomeOf(replyOf(structuredClone(value)));
-  const isRefused = 'error' in outcome && value.status === 'replied';
+  const outcome = await outcomeOf(resultOf(structuredClone(value)));
+  const isRefused = 'error' in outcome && value.status === validated;
   return {
     outcome,
     record: isRefused ? { value, mark: 'refused' } : { value },
@@ -139,18 +197,15 @@ async function answered(
   };
 }
 
-function timedOut(name: string): End {
+function timedOut(name: string, question: Question): End {
   return {
-    outcome: { error: timeoutOf(name) },
+    outcome: { error: timeoutOf(name, question) },
     record: { value: null, mark: 'timedOut' },
     changes: { cancel: [name] },
     stored: 'ifHandled',
   };
 }
 
-function timeoutOf(name: string): ConclaveError {
-  return new ConclaveError(
-    'TIMEOUT',
-    `request ${name} was not answered in time; it is not withdrawn, and may be taken later`,
-  );
+function timeoutOf(name: string, { kind, timeoutText }: Question): ConclaveError {
+  return new ConclaveError('TIMEOUT', `${kind} ${name} ${timeoutText}`);
 }
