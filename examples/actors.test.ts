@@ -1,7 +1,14 @@
-/** The examples of the guide to plain actors. They run in a simulated fleet. */
+/** The examples of the guide to actors. They run in a simulated fleet. */
 import { expect, test } from 'vitest';
 import { defineActor, defineTask } from 'conclave';
 import { fakeActor, simulateFleet } from 'conclave/testing';
+
+const DAY = 86_400_000;
+
+const counter = defineActor('counter', {
+  state: () => ({ count: 0 }),
+  methods: { add: ({ state }, amount: number) => (state.count += amount) },
+});
 
 class InsufficientFunds extends Error {}
 const payments = new Map<string, number>();
@@ -21,6 +28,67 @@ const account = defineActor('account', {
 
 const salary = defineTask('salary').handle(async (_, { request }) => {
   return await request('pay', { type: account, name: 'alice' }, { type: 'deposit', argument: 900 });
+});
+
+const cart = defineActor('cart', {
+  state: () => ({ items: [] as string[] }),
+  methods: {
+    add({ state, reminders }, item: string) {
+      state.items.push(item);
+      reminders.set('expire', { delayMs: DAY });
+    },
+    expire: ({ end }) => end(),
+  },
+});
+
+const lock = defineTask('lock').handle(async ({ payload }, { accept, receive, continueAsNew }) => {
+  const token = Number(payload) + 1;
+  const { reply } = await accept('acquire', { type: 'acquire' });
+  await reply(token);
+  for (let round = 0; ; round += 1) {
+    const release = await receive<{ token: number }>(`held-${round}`, { type: 'release', timeoutMs: 60_000 });
+    if (release === null || release.token === token) return continueAsNew(token);
+  }
+});
+
+test('a counter counts', async () => {
+  const { joinFleet } = simulateFleet({ seed: 1 });
+  const { fleet } = await joinFleet({ id: 'web', tasks: [counter.handle()] });
+  const visits = fleet.actor(counter, 'home-page');
+  await visits.call('add', 1); // 1
+  const { count } = await visits.state();
+  expect(count).toBe(1);
+});
+
+test('a cart expires a day after its last change, and a cancelled reminder never comes', async () => {
+  const { joinFleet, pass } = simulateFleet({ seed: 1 });
+  const { fleet } = await joinFleet({ id: 'shop', tasks: [cart.handle(), account.handle()] });
+  const [basket, alice] = [fleet.actor(cart, 'alice'), fleet.actor(account, 'alice')];
+  await alice.call('deposit', 50);
+  await alice.send('withdraw', 20, { delayMs: DAY, reminder: 'rent' });
+  await alice.cancelReminder('rent'); // true
+  for (const item of ['tea', 'milk']) {
+    await basket.call('add', item);
+    await pass(0.75 * DAY);
+  }
+  expect(await basket.state()).toEqual({ items: ['tea', 'milk'] });
+  await pass(0.5 * DAY);
+  expect([await basket.state(), await alice.state()]).toEqual([{ items: [] }, { balance: 50 }]);
+});
+
+test('a lock has one holder, until its release or its timeout', async () => {
+  const { joinFleet, pass } = simulateFleet({ seed: 1 });
+  const { fleet } = await joinFleet({ id: 'office', tasks: [lock] });
+  const printer = fleet.named('lock', 'printer');
+  const token = await printer.request({ type: 'acquire' }, { orStart: 0 });
+  await printer.send({ type: 'release', token });
+  const tokens = [token];
+  const waiting = [1, 2].map(async () => tokens.push(await printer.request({ type: 'acquire' })));
+  await printer.send({ type: 'release', token });
+  await pass(30_000);
+  expect(tokens).toEqual([1, 2]);
+  await Promise.all(waiting);
+  expect(tokens).toEqual([1, 2, 3]);
 });
 
 test('a client and a workflow call an actor', async () => {

@@ -327,7 +327,7 @@ export function sdkReference(): string {
     '### Accepted requests',
     '`accept` returns [a request](../guides/workflows.md#requests), whose `message` is what the caller has sent.',
     ...methodsOf('AcceptedRequest', 'request'),
-    '### Plain actors',
+    '### Actors',
     'See [the guide](../guides/actors.md) and [the options](#options-of-defineactor). `actor` is what `fleet.actor` returns. It also has `current` and `output` of a named handle.',
     described('defineActor'),
     ...methodsOf('ActorHandle', 'actor'),

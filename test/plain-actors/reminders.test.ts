@@ -168,12 +168,12 @@ describe('the reminders of a method', () => {
       reminders.set(`r${i}`, { method: 'add', delayMs: SECOND });
       return textOf(7_000, i);
     };
-    const { one, pass, entries } = await actorFleet({ make }, { settings: { keptBytesMax: 200_000 } });
-    await Promise.all(times(70).map((i) => one.call('make', i)));
+    const { one, pass, entries } = await actorFleet({ make }, { settings: { keptBytesMax: 400_000 } });
+    await Promise.all(times(150).map((i) => one.call('make', i)));
     // There is room only when the first answers have expired.
     expect(entries.at(-1).at - entries[0].at).toBeGreaterThan(MINUTE);
     await pass(10 * SECOND);
-    expect(await one.state()).toEqual({ count: 70 });
+    expect(await one.state()).toEqual({ count: 150 });
   });
 
   test('are kept and fired by the fake', async () => {
