@@ -2,7 +2,13 @@
 import { connect } from 'nats';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createMachine } from 'xstate';
-import { connectFleet, joinFleet, startHttpServer, type ConclaveError } from '../../src/index.ts';
+import {
+  connectFleet,
+  joinFleet,
+  startHttpServer,
+  type ConclaveError,
+  defineActor,
+} from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { startPermittedServer } from '../support/permitted-server.ts';
@@ -143,4 +149,42 @@ test('the permission to send is enough for an answer, also a large one', async (
   const message = { type: 'echo', text: 'x'.repeat(1_500_000) };
   expect(await shop.named(desk, 'one').request(message, { orStart: 0 })).toEqual(message);
   await expect(shop.named(desk, 'one').workflow()).rejects.toMatchObject({ code: 'FORBIDDEN' });
+});
+
+test('a client may set and cancel reminders, and an agent may await and cancel tasks', async () => {
+  const server = await startPermittedServer(fleet, {
+    'electable-agent': ['ada'],
+    client: ['shop'],
+    agent: ['bob'],
+  });
+  onTestFinished(() => server.stop());
+  const loginOf = (name: string) => ({ ...server.login(name), fleet, log: silentLog });
+  const guard = defineActor('guard', {
+    state: () => ({ seen: null }),
+    methods: {
+      arm: ({ reminders }, id) => reminders.set('stop', { delayMs: 10, argument: id }),
+      async stop({ state, cancel, outcome }, id) {
+        await cancel('stop it', id);
+        state.seen = await outcome('its end', id);
+      },
+    },
+  });
+  for (const more of [{ id: 'ada' }, { id: 'bob', electable: false, tasks: [guard.handle()] }]) {
+    const agent = await joinFleet({
+      ...loginOf(more.id),
+      handleSignals: false,
+      settings: patientSettings,
+      ...more,
+    });
+    onTestFinished(() => agent.leave());
+  }
+  const shop = await connectFleet({ ...loginOf('shop'), inboxPrefix: `_INBOX_client.${fleet}.shop` });
+  onTestFinished(() => shop.close());
+  const [one, { id }] = [shop.actor(guard, 'one'), await shop.submit({ type: 'idle' })];
+  await one.send('arm', id, { delayMs: 3_600_000, reminder: 'later' });
+  expect(await one.cancelReminder('later')).toBe(true);
+  await one.send('arm', id, { delayMs: 10 });
+  await expect
+    .poll(() => one.state(), { timeout: PATIENCE_MS })
+    .toEqual({ seen: { id, status: 'cancelled' } });
 });
