@@ -111,3 +111,27 @@ test('a new step runs only in the tasks that the new version starts', async () =
   }
   expect(checked).toEqual([recent.id]);
 });
+
+test('a workflow reminds, cancels and awaits a task that is not its child', async () => {
+  const seen: unknown[] = [];
+  const trial = defineTask('trial');
+  const user = trial.handle(async (_, { receive, step }) => {
+    const message = await receive('first');
+    await step('note', () => seen.push(message));
+    await receive('second');
+  });
+  const closer = defineTask('close').handle(async (_, { send, sleep, cancel, outcome }) => {
+    const other = { type: trial, name: 'trial-17' };
+    await send('warn', other, { type: 'ending' }, { delayMs: 6 * DAY, reminder: 'warning' });
+    await sleep('week', 7 * DAY);
+    await cancel('stop', other);
+    const { status } = await outcome('stopped', other);
+    return status;
+  });
+  const { fleet, pass } = await fleetOf(user, closer);
+  await fleet.submit(trial, null, { name: 'trial-17' });
+  const task = await fleet.submit({ type: 'close' });
+  await pass(5 * DAY);
+  expect(seen).toEqual([]);
+  expect([await task.result(), seen]).toEqual(['cancelled', [{ type: 'ending' }]]);
+});
