@@ -302,13 +302,6 @@ class Serialization {
 
   #error(error: Error): unknown {
     const stored = storedError(error);
-    // Users of axios tell a network failure by whether the error has a request, which is a socket.
-    if (
-      isRecord(stored) &&
-      !('request' in stored) &&
-      isRecord(Object.getOwnPropertyDescriptor(error, 'request')?.value)
-    )
-      Object.assign(stored, { request: {} });
     const lost = isFoundByInstanceof(error) ? null : lostClassOf(stored, this.#errors);
     if (lost !== null) this.#serializer.losesClass(lost, this.#where());
     let json: unknown;

@@ -79,6 +79,14 @@ export const steps: readonly Mutant[] = [
   },
   {
     rule: 'workflows, failures',
+    breaks: 'a changed number of tries reverses what followed a failure',
+    file: 'src/sdk/steps/journal/replay.ts',
+    find: 'if (!this.#isInner) this.paths.beganAdded(operation, this.#lastEntry);',
+    replace: '',
+    tests: of('workflows/late-decisions'),
+  },
+  {
+    rule: 'workflows, failures',
     breaks: 'a replay goes on from a stored failure in another way',
     file: 'src/sdk/steps/journal/failures.ts',
     find: 'if (saved.kind !== recordKinds.failure || replay === null) return;',

@@ -228,3 +228,35 @@ test.each([
     !isTested,
   ]);
 });
+
+test.each([
+  ['all', 'throws'],
+  ['race', 'throws'],
+  ['race', 'returns'],
+])('each branch of Promise.%s cleans up, although the handler %s before that', async (combinator, end) => {
+  const effects = [];
+  const simulation = await stage([
+    defineTask('rent', { cleanupMs: HOUR }).handle(async (_, { step, sleep }) => {
+      const marked = { cancellable: false };
+      const rent = async (name, ms) => {
+        await step(`create-${name}`, () => simulation.sleep(ms));
+        try {
+          await sleep(`use-${name}`, HOUR);
+        } finally {
+          await sleep(`drain-${name}`, 5_000 + ms, marked);
+          await step(`destroy-${name}`, () => effects.push(name), marked);
+        }
+      };
+      const queued = sleep('turn', HOUR)
+        .catch(() => simulation.sleep(100))
+        .then(() => step('queued', () => effects.push('queued')));
+      const all = Promise[combinator]([sleep('limit', HOUR), rent('a', 0), rent('b', 3_000), queued]);
+      await (end === 'returns' ? all.catch(() => null) : all);
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'rent' });
+  await simulation.pass(1_000);
+  await task.cancel();
+  await simulation.pass(60_000);
+  expect([await task.status(), effects]).toEqual(['cancelled', ['a', 'b']]);
+});

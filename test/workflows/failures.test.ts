@@ -448,12 +448,12 @@ test('a catch that decides by a field which is not stored is refused before its 
   const { outcome } = await stage({
     work: async (_, { step, sleep }) => {
       const name = await step('post', () =>
-        Promise.reject(Object.assign(new Error('timeout'), { request: Promise.resolve() })),
-      ).catch((error: unknown) => (error.request ? 'reconcile' : 'repeat'));
+        Promise.reject(Object.assign(new Error('timeout'), { socket: Promise.resolve() })),
+      ).catch((error: unknown) => (error.socket ? 'reconcile' : 'repeat'));
       await step(name, () => ran.push(name));
       await sleep('later', HOUR);
     },
   });
-  expect((await outcome('work')).error?.message).toContain('lacks the field request');
+  expect((await outcome('work')).error?.message).toContain('lacks the field socket');
   expect(ran).toEqual(['reconcile']);
 });

@@ -1,4 +1,5 @@
 /** Decisions whose result the handler uses only later. A replay keeps them, is refused, or warns where the records cannot tell. */
+import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '../simulation/support/workflow-stage.ts';
@@ -132,4 +133,64 @@ describe('an inner step that moves out of a completed step', () => {
     });
     expect([status, log]).toEqual(['completed', expect.stringContaining('where it runs again')]);
   });
+});
+
+describe('a changed number of tries in a loop', () => {
+  test.each([
+    ['does not ship a refunded order', [1, 3], ['refund']],
+    ['does not refund a shipped order', [3, 1], ['ship']],
+  ])('%s', async (_name, counts, expected) => {
+    const shipments = [];
+    let calls = 0;
+    const ship = () => ((calls += 1) === 1 ? Promise.reject(new Error('503')) : shipments.push('ship'));
+    const { error, effects } = await outcomeOf(async ({ step, act, io, isNew }) => {
+      for (let i = 0; i < counts[Number(isNew)]; i += 1) {
+        if (i > 0) await io(20);
+        if (await step('ship', ship).catch(() => false)) return;
+      }
+      await act('refund');
+    });
+    expect([error?.code, [...effects, ...shipments]]).toEqual(['CONFLICT', expected]);
+  });
+});
+
+test('a renamed receive does not reject what its message had approved', async () => {
+  const { error, effects } = await outcomeOf(
+    async ({ receive, act, isNew }) => {
+      await act('ask');
+      await act(
+        (await receive(isNew ? 'renamed' : 'approval', { type: 'approve', timeoutMs: MINUTE }))
+          ? 'pay'
+          : 'reject',
+      );
+    },
+    { messages: ['approve'] },
+  );
+  expect([error?.code, effects]).toEqual(['CONFLICT', ['ask', 'pay']]);
+});
+
+test('the log names a step that runs in place of a saved one', async () => {
+  const { log } = await outcomeOf(({ act, isNew }) => act(isNew ? 'reject' : 'pay'));
+  expect(log).toContain('ran the new step reject, and left out pay');
+});
+
+test('the log names an inner step that only a failed try has run', async () => {
+  const { log } = await outcomeOf(({ step, act }) => {
+    const book = async ({ attempt }) => {
+      await act('reserve');
+      if (attempt === 1) throw new Error(await act('release'));
+    };
+    return step('book', book, { retries: 1 });
+  });
+  expect(log).toContain('book has succeeded without release');
+});
+
+test('a stored error still shows that its request was sent', async () => {
+  const { effects } = await outcomeOf(async ({ step, sleep, act }) => {
+    const timeout = Object.assign(new Error('timeout'), { request: new EventEmitter() });
+    const error = await step('pay', () => Promise.reject(timeout)).catch((thrown: unknown) => thrown);
+    await sleep('later', MINUTE);
+    await act(error.request ? 'reconcile' : 'repeat');
+  });
+  expect(effects).toEqual(['reconcile']);
 });

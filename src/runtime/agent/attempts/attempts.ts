@@ -298,7 +298,7 @@ export class Attempts {
         report = this.#completed(running, supervisor === null ? result : await supervisor.returned(result));
       }
     } catch (thrown) {
-      running.durable?.supervisor?.threw(thrown);
+      if (running.durable?.supervisor?.threw(thrown) === 'postponed') return;
       if (running.durable?.isEnding !== true) report = this.#threw(running, thrown);
     }
     if (running.durable === null) this.#end(report);

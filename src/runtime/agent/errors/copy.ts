@@ -133,8 +133,13 @@ class Copy {
       this.#mark('Set', [...path, '_zod', 'traits']);
       this.#mark('hidden', [...path, '_zod']);
     }
+    const fields = this.#fields(error, keys, path);
+    // Users of axios tell a network failure by whether the error has a request, which is a socket.
+    const hasLostRequest =
+      !('request' in fields) && isRecord(Object.getOwnPropertyDescriptor(error, 'request')?.value);
     return {
-      ...this.#fields(error, keys, path),
+      ...fields,
+      ...(hasLostRequest && { request: {} }),
       ...(typeof stack === 'string' && { stack: this.#text(stack, STACK_LENGTH_MAX) }),
       ...this.#hidden(error, [...keys, 'stack'], path),
       ...(traits !== null && { _zod: { traits } }),

@@ -27,8 +27,8 @@ export interface SavedValue {
 export interface Supervisor {
   /** Resolves with the task's result once the work that the handler left is done. Never settles if the attempt ends otherwise. */
   returned(result: unknown): Promise<unknown>;
-  /** Must fail the attempt, unless it has ended. */
-  threw(thrown: unknown): void;
+  /** Must fail the attempt, unless it has ended. Returns `postponed` if other branches of a cancelled handler clean up before that. */
+  threw(thrown: unknown): 'postponed' | undefined;
   /** A failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
   unfinished(): Promise<void> | null;
   /** See `WorkflowAttempt.interruption`. */

@@ -2,7 +2,7 @@
  * The graceful cancellation of a task with `cleanupMs`. Each branch of the handler gets `Cancelled` once, and what it begins after that is
  * its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the end that led to it.
  */
-import { waitOf } from '../../../domain/workflows/step-kinds.ts';
+import { isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
@@ -19,8 +19,8 @@ export class GracefulCancellation {
   cleanupMs = 0;
   readonly #open: ReadonlySet<Operation>;
   readonly #attempt: WorkflowAttempt;
-  /** Null until the first `Cancelled` is thrown. Then it has the operations that threw one, and those of cleanups. */
-  #informed: WeakSet<Operation> | null = null;
+  /** Null until the first `Cancelled` is thrown. Then it has the operations that threw one, and those of cleanups, each with the first of its branch. */
+  #informed: WeakMap<Operation, Operation> | null = null;
   /** The thrown errors that some code may be acting on. One that nothing awaits or handles ends only its own branch. */
   #awaited: unknown[] = [];
   /** For the work that was open at the first throw, how often it had been awaited by then. */
@@ -31,6 +31,8 @@ export class GracefulCancellation {
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
   #isDirect = false;
   #isSignalled = false;
+  /** Set when the handler has returned or thrown after a `Cancelled`, with the branch that made it do so. */
+  #handlerEnd: { readonly branch: Operation | undefined } | undefined;
 
   constructor(attempt: WorkflowAttempt, open: ReadonlySet<Operation>) {
     this.#open = open;
@@ -73,6 +75,7 @@ export class GracefulCancellation {
     if (this.#informed.has(cause)) return true;
     // The cause ran through the cancellation. Either its own branch goes on, or a cleanup that has waited for it.
     if (cause.awaits > (this.#awaitsBefore?.get(cause) ?? Infinity)) return true;
+    if (this.#handlerEnd !== undefined) return false;
     return this.#awaited.length > 0 && !this.#hasBegunCleanup && !this.#isDirect;
   }
 
@@ -95,6 +98,10 @@ export class GracefulCancellation {
         for (const trait of traitsOf(operation)) (this.#parallelWork ??= new Set<string>()).add(trait);
       return;
     }
+    if (this.#handlerEnd !== undefined) {
+      this.#informed?.set(operation, operation);
+      return;
+    }
     // The next job of a limiter resembles the earlier ones. So may a cleanup, which must not be withheld for that.
     if (
       behaviour.cancellable !== false &&
@@ -103,17 +110,43 @@ export class GracefulCancellation {
       this.#attempt.warn(
         `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted()`,
       );
-    this.#informed?.add(operation);
+    this.#informed?.set(operation, this.#branchOf(cause) ?? operation);
     this.#hasBegunCleanup = true;
   }
 
   /** Call when the handler gets a `Cancelled`. `cause` is the operation whose end it is reacting to. */
   thrown(error: unknown, cause: Operation | null): void {
-    this.#informed ??= new WeakSet<Operation>();
+    this.#informed ??= new WeakMap<Operation, Operation>();
     this.#awaitsBefore ??= new Map(Array.from(this.#open, (each) => [each, each.awaits]));
-    if (cause !== null) this.#informed.add(cause);
+    if (cause !== null) this.#informed.set(cause, this.#branchOf(cause) ?? cause);
     if (cause === null || cause.awaits > 0) this.#awaited.push(error);
     this.signal();
+  }
+
+  /**
+   * Call when the handler returns or throws. Under `Promise.all` or `race`, the first branch that lets its `Cancelled` pass ends the
+   * handler, although the others have yet to get theirs and to clean up. Returns whether the attempt must go on for such branches.
+   */
+  handlerEnded(cause: Operation | null): boolean {
+    if (this.#informed === null) return false;
+    this.#handlerEnd ??= { branch: this.#branchOf(cause) };
+    return this.hasOtherBranches;
+  }
+
+  /** What is still open in the branch that has ended the handler has lost a race, and so does not count. */
+  get hasOtherBranches(): boolean {
+    return [...this.#open].some((each) => {
+      const { scope, kind, behaviour } = each;
+      const branch = this.#branchOf(each);
+      if (scope !== null || behaviour.isBackground === true) return false;
+      if (branch === undefined) return behaviour.cancellable !== false || !isWait(kind);
+      return branch !== this.#handlerEnd?.branch && (behaviour.cancellable === false || !isWait(kind));
+    });
+  }
+
+  /** Whether this follows a `Cancelled` without being marked as a cleanup. It may be the next job of a limiter, or a retry. */
+  isUnmarked(operation: Operation): boolean {
+    return this.#informed?.has(operation) === true && operation.behaviour.cancellable !== false;
   }
 
   unhandled(error: unknown): void {
@@ -139,6 +172,10 @@ export class GracefulCancellation {
     if (this.#isSignalled) return;
     this.#isSignalled = true;
     this.#attempt.renewSignal(this.error());
+  }
+
+  #branchOf(operation: Operation | null): Operation | undefined {
+    return operation === null ? undefined : this.#informed?.get(operation);
   }
 }
 

@@ -7,7 +7,7 @@
  */
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { AddedWork } from './added-work.ts';
-import type { Divergence } from './divergence.ts';
+import { isClaimed, stepOf, type Divergence } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
 
 export class ChangedWinners {
@@ -30,7 +30,7 @@ export class ChangedWinners {
     if (cause.state !== 'done') this.#early.set(entry, prompt);
     // The winner's branch has become longer: it is in an added wait, and the handler goes on without it.
     else if (this.#added.hasWaitAfter(cause.order) && this.#areRivals(cause, prompt, entry))
-      this.#divergence.doubtWinner(cause, prompt, () => false);
+      this.#doubt(cause, prompt, () => false);
   }
 
   /** Call before delivering a recorded end. If its followers have begun without it, a losing branch may have become shorter. */
@@ -39,10 +39,14 @@ export class ChangedWinners {
     for (const follower of end.followers) {
       const prompt = this.#early.get(follower);
       if (prompt === undefined) continue;
-      const isWhole = (): boolean => prompt.followers.every(({ state }) => state !== 'unclaimed');
-      if (!isWhole() && this.#areRivals(end, prompt, follower))
-        this.#divergence.doubtWinner(end, prompt, isWhole);
+      const isWhole = (): boolean => prompt.followers.every(isClaimed);
+      if (!isWhole() && this.#areRivals(end, prompt, follower)) this.#doubt(end, prompt, isWhole);
     }
+  }
+
+  #doubt(winner: RecordedWork, loser: RecordedWork, isResolved: () => boolean): void {
+    const what = `the run went on when ${stepOf(winner)} ended, and the replay goes on when ${stepOf(loser)} ends`;
+    this.#divergence.doubt(what, winner, isResolved);
   }
 
   /** Whether two ends are in different branches, and `next` is not the next item of a pool. */

@@ -112,10 +112,9 @@ export class Divergence {
     });
   }
 
-  /** Call when the work that had followed `winner` follows `loser` instead. */
-  doubtWinner(winner: RecordedWork, loser: RecordedWork, isResolved: () => boolean): void {
-    const what = `the run went on when ${stepOf(winner)} ended, and the replay goes on when ${stepOf(loser)} ends`;
-    this.#doubts.push({ isResolved, error: () => refusal(what, winner) });
+  /** `what` says how the replay differs from the run, in the code around `place`. */
+  doubt(what: string, place: RecordedWork, isResolved: () => boolean): void {
+    this.#doubts.push({ isResolved, error: () => refusal(what, place) });
   }
 
   raise(doubt: Doubt): void {
@@ -126,15 +125,15 @@ export class Divergence {
     const what = rival.isUnprompted
       ? `plain I/O or a timer led to ${stepOf(rival)} before ${by} ended, and the replay did not reach it in time`
       : `${stepOf(rival)} ended before ${by}, and the replay does not reach it in that order`;
-    this.#doubts.push({ isResolved, error: () => refusal(what, rival) });
+    this.doubt(what, rival, isResolved);
   }
 }
 
-function isClaimed({ state }: RecordedWork): boolean {
+export function isClaimed({ state }: RecordedWork): boolean {
   return state !== 'unclaimed';
 }
 
-function stepOf({ name, saved }: RecordedWork): string {
+export function stepOf({ name, saved }: RecordedWork): string {
   return saved.kind === 'failure' ? (saved.journal?.of ?? name) : name;
 }
 

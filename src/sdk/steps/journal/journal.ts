@@ -207,7 +207,7 @@ export class Journal implements JournalParts {
         : journal.order !== undefined;
     if (journal?.mark === 'dropped') sequencer.drop(operation);
     else if (saved !== undefined && hasEnded) sequencer.replayEnd(operation, recordName, saved);
-    else {
+    else if (!this.lifecycle.dropIfUnmarked(operation)) {
       operation.saved = saved;
       return this.#run(operation, sequencer);
     }

@@ -43,6 +43,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #saves: Saves | undefined;
   /** The sent message that the handler took last, until something has come of it. */
   #lastMessage: number | undefined;
+  /** Set while the handler's return or throw waits for the cleanup of other branches. */
+  #postponedEnd: (() => void) | null = null;
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
@@ -147,18 +149,56 @@ export class Lifecycle implements Supervisor, ScopeListener {
     }
     if (this.#hasForgottenReturn(result)) return attempt.fail(misuse(NOT_RETURNED));
     late.stop();
-    this.#phase = 'returned';
     this.#result = result;
-    this.#handler.schedule();
+    this.#afterOtherBranches(() => {
+      this.#phase = 'returned';
+      this.#handler.schedule();
+    });
     return new Promise((resolve) => (this.#resolve = resolve));
   }
 
-  threw(thrown: unknown): void {
-    const { attempt, failures, outbox, late } = this.#parts;
-    if (attempt.isEnding) {
-      late.arrived('throw');
+  threw(thrown: unknown): 'postponed' | undefined {
+    if (this.#parts.attempt.isEnding) this.#parts.late.arrived('throw');
+    else this.#afterOtherBranches(() => this.#fail(thrown));
+    return this.#postponedEnd === null ? undefined : 'postponed';
+  }
+
+  /** Once the handler has ended, only marked cleanups begin. Returns whether this operation was given up for that reason. */
+  dropIfUnmarked(operation: Operation): boolean {
+    const { attempt, cancellation } = this.#parts;
+    if (this.#postponedEnd === null || !cancellation.isUnmarked(operation)) return false;
+    attempt.warn(
+      `${operation.kind} ${operation.name} does not run, because the cancelled handler has ended; if it is a cleanup, give it { cancellable: false }`,
+    );
+    this.scopes.drop(operation, lost);
+    return true;
+  }
+
+  #afterOtherBranches(end: () => void): void {
+    const { attempt, cancellation, work } = this.#parts;
+    if (
+      attempt.interruption !== null ||
+      this.#phase !== 'running' ||
+      !cancellation.handlerEnded(this.#cause)
+    ) {
+      end();
       return;
     }
+    this.#postponedEnd = end;
+    // A limiter begins its next job while the error is on its way out of the handler.
+    for (const each of work.operations)
+      if (
+        each.deliveries === this.#handler.deliveries &&
+        each.running === null &&
+        each.awaits > 0 &&
+        !each.hasRecordedEnd
+      )
+        this.dropIfUnmarked(each);
+    this.#handler.schedule();
+  }
+
+  #fail(thrown: unknown): void {
+    const { attempt, failures, outbox } = this.#parts;
     attempt.settleWithheld(true);
     const refusal = this.#refusalToEnd();
     if (refusal !== null) {
@@ -196,7 +236,16 @@ export class Lifecycle implements Supervisor, ScopeListener {
   }
 
   beforeTurn(): boolean {
-    const { attempt, work, outbox, failures } = this.#parts;
+    const { attempt, work, outbox, failures, cancellation } = this.#parts;
+    const end = this.#postponedEnd;
+    if (
+      end !== null &&
+      !attempt.isEnding &&
+      (attempt.interruption !== null || (work.commits === 0 && !cancellation.hasOtherBranches))
+    ) {
+      this.#postponedEnd = null;
+      end();
+    }
     if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
     if (attempt.isEnding) return false;
     this.releaseSaves();
@@ -306,7 +355,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
     attempt.settleWithheld(true);
     attempt.isReplaying = false;
     const refusal = this.#refusalToEnd() ?? this.#refusalToContinue();
-    if (refusal !== null) void attempt.fail(refusal);
+    if (refusal === null) this.#handler.warnOfReplacement();
+    else void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
     this.#handler.replay?.release();
     for (const each of work.operations)

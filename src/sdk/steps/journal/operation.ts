@@ -76,6 +76,8 @@ export interface Behaviour {
   readonly run: (operation: Operation) => Promise<End>;
   /** The function of a step. Its text helps to recognise likely mistakes, and never decides that something runs. */
   readonly fn?: (...args: never[]) => unknown;
+  /** Whether a `receive` would take a message of this type. */
+  readonly takes?: (type: string | null) => boolean;
   readonly cancellable?: boolean | undefined;
   /** What about it needs ledger format 4, as in `the signal of sleep`. */
   readonly needsOrder?: string | undefined;
@@ -125,6 +127,8 @@ export class Operation implements PromiseUse {
   after = 0;
   /** Ledger time. */
   startedAt = 0;
+  /** How much earlier it would have begun, or ended if it has, had an agent been free all the time. See `catch-up.ts`. */
+  lagMs = 0;
   /** Plain I/O or a timer led to it while other work was open. */
   isUnprompted = false;
   /** If it `isUnprompted`: the oldest step that was running then. */

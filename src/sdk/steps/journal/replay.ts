@@ -7,6 +7,7 @@
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { AddedWork, holdUntil, type Addition } from './added-work.ts';
+import { ChangedPaths } from './changed-paths.ts';
 import { ChangedWinners } from './changed-winners.ts';
 import { Divergence } from './divergence.ts';
 import { History, markSkipped, type RecordedWork } from './history.ts';
@@ -41,6 +42,7 @@ export const UNPROMPTED_GRACE_MS = 30_000;
 export class Replay {
   readonly history: History;
   readonly divergence = new Divergence();
+  readonly paths: ChangedPaths;
   /** The highest order that has been delivered, apart from those of added work. */
   position = 0;
   readonly #isInner: boolean;
@@ -69,6 +71,7 @@ export class Replay {
     this.history = new History(records, names);
     this.#added = new AddedWork(this.history);
     this.#winners = new ChangedWinners(this.history, this.#added, this.divergence);
+    this.paths = new ChangedPaths(this.history, this.#added, this.divergence);
     this.#records = records;
     this.#isInner = isInner;
     this.#missed = new Set(records.get(MISSED_NAME)?.value as readonly (number | string)[] | undefined);
@@ -153,6 +156,7 @@ export class Replay {
     if (this.#hasMetCutOff && operation.kind === 'step') this.#repeated.add(operation);
     else {
       operation.isAdded = true;
+      if (!this.#isInner) this.paths.beganAdded(operation, this.#lastEntry);
       // It did not run beside the recorded work, and so must never wait for it.
       operation.after = Math.max(operation.after, this.history.pendingOrder ?? 0);
     }
@@ -225,7 +229,8 @@ export class Replay {
     this.#wasReplayed = operation.state === 'replaying';
     if (!operation.isAdded) this.#lastOrder = order;
     this.#added.delivered(operation);
-    if (!operation.isAdded) this.position = Math.max(this.position, order);
+    if (operation.isAdded) this.paths.deliveredAdded(operation, this.position);
+    else this.position = Math.max(this.position, order);
   }
 
   closed(operation: Operation): void {

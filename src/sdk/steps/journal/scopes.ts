@@ -46,7 +46,9 @@ export class Scopes {
   /** Call when a try's function has returned. Returns the error that ends the attempt if its replay has diverged. */
   returned(scope: StepTry): Error | null {
     if (scope.inner.length === 0) return null;
-    const { replay } = this.sequencerOf(scope);
+    const sequencer = this.sequencerOf(scope);
+    const { replay } = sequencer;
+    sequencer.warnOfReplacement();
     // The record of a handled failure shows a later outer step that the name has been used.
     if (this.#parts.recorder.isOrdered && this.#parts.names.hasSpareRoom)
       this.#parts.failures.storeHandled(scope);

@@ -6,6 +6,7 @@
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { notBegun, type GracefulCancellation } from './cancellation.ts';
+import { heldUntil, lagOf } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
 import { interruptedEnd, replayedOutcome } from './ends.ts';
 import type { Failures } from './failures.ts';
@@ -90,7 +91,7 @@ export class ScopeSequencer {
   #isScheduled = false;
   #isStopped = false;
   #grace: Deadline | undefined;
-  #addedWorkLimit: Deadline | undefined;
+  #alarm: Deadline | undefined;
 
   /** `delivered`: the order after which the scope begins. */
   constructor(parts: JournalParts, scope: StepTry | null, listener: ScopeListener, delivered = 0) {
@@ -120,6 +121,7 @@ export class ScopeSequencer {
     operation.isUnprompted = this.#unprompted?.isBesideWork === true;
     operation.startedAt = this.#unprompted?.at ?? now;
     operation.after = this.delivered;
+    operation.lagMs = this.cause === 'start' ? 0 : (this.cause?.lagMs ?? 0);
     operation.deliveries = this.deliveries;
     this.#openCount += 1;
     if (operation.behaviour.isBackground === true) this.#backgroundCount += 1;
@@ -247,10 +249,16 @@ export class ScopeSequencer {
     });
   }
 
+  /** Call when the scope's code has got as far as it will in this attempt. */
+  warnOfReplacement(): void {
+    const warning = this.replay?.paths.replacement(this.#scope?.operation.name) ?? null;
+    if (warning !== null) this.#parts.attempt.warn(warning, { isAboutReplay: true });
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#grace?.reset();
-    this.#addedWorkLimit?.reset();
+    this.#alarm?.reset();
     this.waits?.stop();
   }
 
@@ -280,7 +288,7 @@ export class ScopeSequencer {
   /** Delivers the earliest new end that the replay allows, or else decides what to wait for. */
   #advance(): void {
     const { replay, waits } = this;
-    const due = waits?.due(this.#isBusy) ?? [];
+    const due = this.#notHeld(waits?.due(this.#isBusy) ?? []);
     const blocked =
       replay === null || (!replay.hasClaims && replay.history.unclaimed === 0)
         ? []
@@ -301,6 +309,21 @@ export class ScopeSequencer {
     else if (waits !== null && waits.size > 0) this.#rest(waits);
   }
 
+  /** No wait ends while the earliest must let late work catch up. */
+  #notHeld(due: DueWait[]): DueWait[] {
+    const { attempt, work } = this.#parts;
+    const [first] = due;
+    if (first === undefined || attempt.cancellation !== null) return due;
+    const until = heldUntil(first, work.operations, attempt.at);
+    if (until <= attempt.now()) return due;
+    this.#turnAt(until);
+    return [];
+  }
+
+  #turnAt(time: number): void {
+    (this.#alarm ??= new Deadline(this.#parts.attempt, 'ledger', () => this.schedule())).fireBy(time);
+  }
+
   /** Whether anything keeps the attempt from suspending. */
   get #isBusy(): boolean {
     const { operations, commits, isExpected } = this.#parts.work;
@@ -319,7 +342,7 @@ export class ScopeSequencer {
       this.schedule();
     } else if (stall.awaits === 'handler') this.#watch();
     else if (this.#isBusy) {
-      (this.#addedWorkLimit ??= new Deadline(attempt, 'ledger', () => this.schedule())).fireBy(stall.until);
+      this.#turnAt(stall.until);
       this.#watch();
     } else {
       const added = this.openWaits().conditions(blocked);
@@ -366,6 +389,7 @@ export class ScopeSequencer {
   #resume(due: DueWait): void {
     const { operation, isCancelled } = due;
     if (isEnd(due)) this.#resuming = due;
+    operation.lagMs = lagOf(due, this.#parts.attempt.now());
     operation.state = 'running';
     if (isCancelled)
       this.#finish(operation, interruptedEnd(operation, this.#parts.cancellation.error()), due.at);

@@ -25,6 +25,7 @@ export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: rea
   };
   for (const { name, behaviour } of operations)
     if (behaviour.signal !== undefined) watchTimeouts(behaviour.signal, () => late.timedOut(name));
+  handler.warnOfReplacement();
   late.suspending();
   void attempt.suspend(changes, wakeOf(waits, mailbox.open));
 }

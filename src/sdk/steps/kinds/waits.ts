@@ -204,6 +204,7 @@ export function receive(
       cancellable,
       needsOrder: acceptance === undefined ? needsOrder : 'accept',
       isBackground: inBackground in options,
+      takes: (given) => type === undefined || [type].flat().some((each) => each === given),
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         const found = messageIn(journal, saved);

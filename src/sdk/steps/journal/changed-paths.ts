@@ -1,0 +1,71 @@
+/**
+ * Notices that one branch of a replay decides again what the run has decided: whether a step has failed for good, and whether a message
+ * has come. New work before recorded work is usually just an added step, so each check looks for a record that the new work contradicts.
+ */
+import { failureName, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import type { AddedWork } from './added-work.ts';
+import { isClaimed, type Divergence } from './divergence.ts';
+import type { History, RecordedWork } from './history.ts';
+import type { Operation } from './operation.ts';
+
+export class ChangedPaths {
+  readonly #history: History;
+  readonly #added: AddedWork;
+  readonly #divergence: Divergence;
+  /** The first added step that has run in this attempt. */
+  #addedStep: string | undefined;
+
+  constructor(history: History, added: AddedWork, divergence: Divergence) {
+    this.#history = history;
+    this.#added = added;
+    this.#divergence = divergence;
+  }
+
+  /** Call when the handler begins work that the run did not have. `latest` is the record of the last delivered end. */
+  beganAdded({ name, use, isUnprompted }: Operation, latest: RecordedWork | undefined): void {
+    const lastTry = use === 1 ? undefined : this.#history.get(failureName(name, use - 1));
+    if (lastTry !== undefined && lastTry.followers.length > 0)
+      this.#divergence.doubt(
+        `the run went on without step ${name}, and the replay tries it again`,
+        lastTry,
+        () => hasGoneOn(lastTry),
+      );
+    if (latest?.saved.kind !== recordKinds.failure || isUnprompted) return;
+    const success = this.#history.get(latest.saved.journal?.of ?? '');
+    if (success?.saved.kind === 'step')
+      this.#divergence.doubt(
+        `the run tried step ${success.name} again until it succeeded, and the replay goes on with ${name} after its failure`,
+        success,
+        () => isClaimed(success) || hasGoneOn(latest),
+      );
+  }
+
+  /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
+  deliveredAdded({ name, behaviour: { takes }, running }: Operation, position: number): void {
+    if (running !== null) this.#addedStep ??= name;
+    if (takes === undefined) return;
+    const replaced = this.#history.entries.find((each) => !isClaimed(each) && each.after >= position);
+    const message = replaced?.saved.journal?.message;
+    if (replaced !== undefined && message !== undefined && takes(message.type))
+      this.#divergence.overtook({ by: name, rivals: [replaced] });
+  }
+
+  /**
+   * A warning if the replay has left out a saved step, and done something else instead. That may be what a deployment intends, or what a
+   * further try of the step `outer` should do, so it is not refused.
+   */
+  replacement(outer: string | undefined): string | null {
+    if (this.#history.unclaimed === 0 || (outer ?? this.#addedStep) === undefined || this.#added.hasWait)
+      return null;
+    const omitted = this.#history.entries.find((each) => !isClaimed(each) && each.saved.kind === 'step');
+    if (omitted === undefined) return null;
+    return outer === undefined
+      ? `this replay ran the new step ${this.#addedStep}, and left out ${omitted.name}, which has run before; if that repeats or reverses an effect, guard the change with startVersion, and decide only by the results of steps and waits`
+      : `step ${outer} has succeeded without ${omitted.name}, which ran in an earlier try; if that undid other inner steps, they were not repeated: add the try's number to their names`;
+  }
+}
+
+/** Whether the handler has gone on from this end as the run did. */
+function hasGoneOn({ followers }: RecordedWork): boolean {
+  return followers.some((each) => isClaimed(each) || each.isSkipped);
+}
