@@ -1,6 +1,7 @@
 /**
  * Plain actors under all faults, against a plain object with a queue. Every accepted call returns its position, which gives the only serial
- * order that could explain the answers. The oracle runs the calls in that order.
+ * order that could explain the answers. The oracle runs the calls in that order. `FURTHER_SEEDS=n` runs n other seeds, a third
+ * of them for each kind of actor.
  */
 import { describe, expect, test } from 'vitest';
 import { defineActor } from '../../src/index.ts';
@@ -54,11 +55,14 @@ async function troubled(seed: number, settings: object, lane) {
 }
 
 describe.each([
-  ['resident', {}, SECOND],
-  ['warm', { cacheBytesMax: 1 }, SECOND],
-  ['cold', { coldAfterMs: SECOND, warmBytes: 1, cacheBytesMax: 1 }, 8 * SECOND],
-])('%s actors', (_, settings, pauseMs) => {
-  const seeds = seedsOf({ large: 25, small: 2 });
+  ['resident', {}, SECOND, 0],
+  ['warm', { cacheBytesMax: 1 }, SECOND, 1],
+  ['cold', { coldAfterMs: SECOND, warmBytes: 1, cacheBytesMax: 1 }, 8 * SECOND, 2],
+])('%s actors', (_, settings, pauseMs, row) => {
+  const further = times(Number(process.env['FURTHER_SEEDS'] ?? 0)).flatMap((i) =>
+    i % 3 === row ? 100 + i : [],
+  );
+  const seeds = further.length > 0 ? further : seedsOf({ large: 25, small: 2 });
 
   test.each(seeds)('answer as in one serial order that respects real time (seed %i)', async (seed) => {
     const calls = [];
