@@ -50,7 +50,7 @@ async function run(): Promise<number> {
         // Without agents nobody leads; a WebSocket answers no plain request; and a stream or a request to a waiting task stays open.
         ...[
           '--exclude-operation-id-regex',
-          '^(removeAgent|follow.*|getTaskOutput.*|getSnapshots.*|requestSnapshot.*)$',
+          '^(removeAgent|follow.*|getTaskOutput.*|getSnapshots.*|requestSnapshot.*|callActor.*)$',
         ],
       ],
       // Schemathesis writes its findings into the working directory.

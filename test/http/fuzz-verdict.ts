@@ -137,10 +137,13 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   if (['setLimit', 'setSchedule', 'mintTaskToken'].includes(operation.id)) return 'open';
   if (breaksDescription(value)) return 'refused';
   if (operation.id === 'createTask' && relatedOptions.test(body.toString('utf8'))) return 'open';
-  if (operation.id === 'sendMessageByName' && /"(run_at|backoff|once)"\s*:/.test(body.toString('utf8')))
+  if (
+    operation.id.startsWith('sendMessage') &&
+    /"(run_at|backoff|once|reminder)"\s*:/.test(body.toString('utf8'))
+  )
     return 'open';
-  // An agent may drop the event.
-  if (operation.id.startsWith('requestSnapshot')) return 'open';
+  // An agent may drop the event, or refuse the call.
+  if (/^(requestSnapshot|callActor)/.test(operation.id)) return 'open';
   if (operation.id === 'retryTask' && /"from"\s*:/.test(body.toString('utf8'))) return 'open';
   return body.length <= SMALL_BODY_BYTES && isSendable(value, DEPTH_SOUND) ? 'valid' : 'open';
 }
