@@ -15,7 +15,7 @@ import { ANSWER_WAIT_MS, ANSWER_WAIT_MS_MAX } from '../requests/limits.ts';
 import { sendMessage, sendRequest } from '../requests/sending.ts';
 import type { Exchange } from '../requests/writes.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
-import { answers, problems, writing } from '../schemas/openapi.ts';
+import { answers, problems, ref, writing } from '../schemas/openapi.ts';
 import { byId } from '../schemas/pages.ts';
 import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
 
@@ -49,8 +49,8 @@ const messageContent = {
 };
 const receipt = exactly({ ...shapes.receipt.schema.properties, as_of: asOf });
 const answered = exactly({
-  task_id: { type: 'string', description: 'the task that has answered' },
-  answer: { description: 'any JSON; null if the task took the request without a reply' },
+  task_id: { type: 'string', description: 'the task of the actor' },
+  answer: { description: 'the result of the method: any JSON' },
   as_of: asOf,
 });
 const repeats = `With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing`;
@@ -96,11 +96,6 @@ export function addSend(app: FastifyInstance, backend: Backend): void {
 }
 
 export function addRequests(app: FastifyInstance, backend: Backend): void {
-  const gives = someOf({
-    ...shapes.instance.schema.properties,
-    is_ignored: { type: 'boolean', description: 'the event has caused no transition' },
-    ...answered.properties,
-  });
   addPair(app, backend, {
     ...messageContent,
     segment: 'requests',
@@ -108,7 +103,7 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
     summary: 'Send a request to a workflow or machine',
     schema: awaiting(
       'Responds with the answer. For a machine, a token with the scope `read` also gets the first stored snapshot that includes the event.',
-      { ...gives, required: ['task_id', 'as_of'] },
+      ref('Instance'),
     ),
     respond: (exchange, outgoing) => {
       const seesSnapshots = exchange.request.taskToken !== null || mayRead(exchange.request);

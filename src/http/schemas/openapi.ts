@@ -74,7 +74,17 @@ const components = {
   Agent: dated(shapes.agent.schema),
   Statechart: dated(shapes.statechart.schema),
   Workflow: dated(shapes.workflow.schema),
-  Instance: dated(shapes.instance.schema),
+  Instance: dated({
+    ...shapes.instance.schema,
+    description:
+      "a machine's stored snapshot, and the answer to a request; for a workflow, or without the scope read, only task_id and answer",
+    required: ['task_id'],
+    properties: {
+      ...shapes.instance.schema.properties,
+      answer: { description: 'any JSON; null if the task took the request without a reply' },
+      is_ignored: { type: 'boolean', description: 'the event of the request has caused no transition' },
+    },
+  }),
   InstanceHistory: dated(shapes.instanceHistory.schema),
   Schedule: dated(shapes.schedule.schema),
   Status: dated(shapes.status.schema),
