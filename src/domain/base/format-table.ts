@@ -110,7 +110,7 @@ export const formatTable = [
       submitOnce: 'a submit that returns the ended task of its name',
       wideGroups: 'any text in the name of a group',
       answers: 'messages that are requests, and their answers',
-      actorCalls: 'the call that a plain actor is in, whose records go when it ends',
+      actorCalls: 'the call that an actor is in, whose records go when it ends',
       failedActors: 'a failed actor, which no retention drops',
       reminders: 'messages that wait for a time',
       otherTasks: 'a task that awaits or cancels one which is not its child',
