@@ -12,6 +12,16 @@ export interface CallScope extends Pick<
   readonly beforeStep: () => boolean;
 }
 
+const attemptKey = Symbol('attempt');
+
+/** Reading a signal creates it, so this is a getter. All contexts share it, because V8 makes an object with a new getter a slow dictionary. */
+const signalProperty = {
+  enumerable: true,
+  get(this: { readonly [attemptKey]: TaskContext }): AbortSignal {
+    return this[attemptKey].signal;
+  },
+};
+
 export function methodContextOf(
   context: TaskContext,
   { state, name, startVersion, end, reminders, beforeStep }: CallScope,
@@ -27,9 +37,7 @@ export function methodContextOf(
     log,
     progress,
     tag,
-    get signal() {
-      return context.signal;
-    },
+    [attemptKey]: context,
   };
   for (const kind of stepFunctions)
     members[kind] = (step: string, ...rest: unknown[]): unknown => {
@@ -42,5 +50,5 @@ export function methodContextOf(
       );
       return new Promise(() => undefined);
     };
-  return members as unknown as MethodContext;
+  return Object.defineProperty(members, 'signal', signalProperty) as unknown as MethodContext;
 }

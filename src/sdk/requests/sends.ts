@@ -130,7 +130,7 @@ export class Sends {
     const key = random.id();
     const body = messages.length === 1 ? (messages[0] as Outbound) : { messages };
     const delivered = messages.some(({ ticket }) => ticket !== undefined) ? answers.takeDelivered() : null;
-    const answered = caller.ask('send', { ...body, ...delivered, key }, options);
+    const answered = caller.ask('send', { key, ...body, ...delivered }, options);
     const earlyWaits = this.#earlyWaits(messages, key);
     try {
       const { value, sequence } = await answered;

@@ -78,9 +78,9 @@ function limited<Text extends string | Uint8Array>(stored: Text, field: string, 
 export function storedChanges(given: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
   if (given.answers !== undefined) {
     const { answers, ...rest } = given;
-    return Object.assign(storedChanges(rest, bytesMax), {
-      answers: answers.map((each) => storedAnswer(each, bytesMax)),
-    });
+    // On Node 20, adding a field to a spread copy would give each report a hidden class of its own.
+    const stored = storedChanges(rest, bytesMax);
+    return { answers: answers.map((each) => storedAnswer(each, bytesMax)), ...stored };
   }
   if (isOnlyTransitions(given))
     return { ...given, values: given.values.map((each) => storedItem(each, bytesMax)) };
