@@ -27,7 +27,7 @@ describe.skipIf(hasNoBrowser)('finding runs', () => {
     await attention.getByRole('link', { name: 'payout-eu failed' }).waitFor();
     await attention.getByText('amount must be positive').waitFor();
     const orders = page
-      .getByRole('region', { name: 'Workflows and machines' })
+      .getByRole('region', { name: 'Workflows, actors and machines' })
       .getByRole('row', { name: /^order/ });
     await orders.getByRole('link', { name: '299', exact: true }).waitFor();
     const tops = await Promise.all(

@@ -75,7 +75,7 @@ describe.skipIf(hasNoBrowser).each([
   const openType = async (how?) => {
     const page = await open('', how);
     await page
-      .getByRole('region', { name: 'Workflows and machines' })
+      .getByRole('region', { name: 'Workflows, actors and machines' })
       .getByRole('link', { name: 'order', exact: true })
       .click();
     await page.getByRole('region', { name: 'Steps' }).waitFor();

@@ -74,6 +74,18 @@ test('a run is stuck after an hour without a timer, unless many of its type rest
   ]);
 });
 
+test('an actor that waits for its next call is not stuck, and its type is marked', () => {
+  const { fleet, queries, instance, attention } = stageOf();
+  fleet.emit({ type: 'format.raised', format: 5 });
+  const id = fleet.running('a', { type: 'account', options: { name: 'alice' } });
+  fleet.emit({ type: 'task.saved', id, attempt: 1, isActor: true });
+  fleet.emit({ type: 'task.suspended', id, attempt: 1, wake: {} });
+  fleet.wait(2 * HOUR_MS);
+  instance('order-17', 'paying');
+  expect(attention()).toEqual([]);
+  expect(queries.overview().runs.map(({ isActor }) => isActor)).toEqual([true, undefined]);
+});
+
 test('shows the votes that expire first, and warns in the last quarter of their time', () => {
   const { fleet, queries, attention } = stageOf();
   const first = fleet.propose({ description: 'pay the supplier', timeoutMs: DAY_MS });

@@ -6,8 +6,8 @@ const SHOWN = 20_000;
 
 interface Props {
   readonly value: unknown;
-  /** The API path of the full value, linked if the display is truncated. */
-  readonly from: string;
+  /** The API path of the full value, linked if the display is truncated. Absent if it cannot be read again. */
+  readonly from?: string;
   /** Shown instead of a value that was not fetched. */
   readonly preview?: { readonly text: string; readonly bytes: number } | undefined;
   /** Line width in characters. */
@@ -22,13 +22,11 @@ export function Json({ value, from, preview, width = 46 }: Props) {
   return (
     <pre tabIndex={0}>
       {pieces.map(({ text, isName }, index) => (isName ? <b key={index}>{text}</b> : text))}
-      {isCut && (
-        <>
-          {' … '}
-          <a class="accent" href={addressOf(from)} target="_blank" rel="noreferrer">
-            show the full value{preview !== undefined && ` (${preview.bytes.toLocaleString('en')} bytes)`}
-          </a>
-        </>
+      {isCut && ' … '}
+      {isCut && from !== undefined && (
+        <a class="accent" href={addressOf(from)} target="_blank" rel="noreferrer">
+          show the full value{preview !== undefined && ` (${preview.bytes.toLocaleString('en')} bytes)`}
+        </a>
       )}
     </pre>
   );

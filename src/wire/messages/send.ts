@@ -186,6 +186,14 @@ const ChildViewSchema = Closed({
 });
 export type ChildView = Shown<typeof ChildViewSchema>;
 
+const ReminderViewSchema = Closed({
+  name: Nullable(Type.String(), 'name of the reminder'),
+  dueAt: Time('when the task gets its message'),
+  type: Nullable(Type.String(), 'the field `type` of the message'),
+  value: Type.Unknown(described('the message; null if there is a preview')),
+  preview: Type.Optional(PreviewSchema),
+});
+
 export const WorkflowViewSchema = Described(
   'what a task has saved, been sent and started; a page continues the three lists in turn',
   {
@@ -209,6 +217,12 @@ export const WorkflowViewSchema = Described(
       described(
         'the latest 100 children and votes that it is done with, then those that are open or whose end is unread',
       ),
+    ),
+    reminders: Type.Optional(
+      Described('its pending reminders; only with `details`, and if it has any', {
+        total: Count('how many there are'),
+        first: Type.Array(ReminderViewSchema, described('the 20 that are due first')),
+      }),
     ),
     next: Nullable(Type.String(), 'pass as `cursor` for the next page; null on the last page'),
   },

@@ -76,6 +76,7 @@ const ConcernSchema = Closed({
 const RunsSchema = Closed({
   type: Text('a task type'),
   isMachine: Flag('whether it has a statechart'),
+  isActor: Type.Optional(Flag('present if its tasks are actors')),
   open: Count('runs that have not ended'),
   failed: Count('retained runs that failed'),
   completed: Count('retained runs that completed'),

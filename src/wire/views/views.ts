@@ -177,6 +177,11 @@ const taskFields = {
       unread: Count('messages that it was sent and has not read'),
       openChildren: Count('its children and votes that have not ended'),
       states: Texts('active leaf states of its statechart, as dotted paths'),
+      actor: Type.Optional(
+        Described('only of an actor that has run', {
+          call: Nullable(Type.Integer(), 'number of the unread message whose method has begun a step'),
+        }),
+      ),
     }),
   ),
   enteredAt: Type.Optional(

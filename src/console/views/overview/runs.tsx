@@ -1,4 +1,4 @@
-/** The workflows and machines: how many runs of each are open, in which states, and for how long. */
+/** The workflows, actors and machines: how many runs of each are open, in which states, and for how long. */
 import { useState } from 'preact/hooks';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Overview } from '../../api/shapes.ts';
@@ -19,7 +19,7 @@ export function RunTable({ fleet: { runs } }: { readonly fleet: Overview }) {
   return (
     <section class="types runs" aria-labelledby="runs">
       <header>
-        <h2 id="runs">Workflows and machines</h2>
+        <h2 id="runs">Workflows, actors and machines</h2>
       </header>
       <table class="table">
         <thead>
@@ -86,6 +86,7 @@ function Row({ row }: { readonly row: Runs }) {
         <a class="accent" href={hrefOf({ view: 'types', id: type })} title={type}>
           {type}
         </a>
+        {row.is_actor === true && <small class="kind-of-run">actor</small>}
         {row.is_machine && (
           <a
             class="dim"

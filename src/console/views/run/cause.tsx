@@ -25,7 +25,8 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
   const named =
     repaired === origin ? {} : { retryText: `Retry ${shortTitleOf(repaired.task)} from ${step ?? ''}` };
   const row = rows.findLast(
-    (each) => each.run === repaired && each.label === step && each.state === 'failed',
+    (each) =>
+      each.run.task.task_id === repaired.task.task_id && each.label === step && each.state === 'failed',
   );
   return (
     <Failure error={task.error} task={task} hasAdvice={repaired === origin}>
@@ -159,7 +160,7 @@ function conditionsOf(
 ): (readonly [Glyph, string])[] {
   const open = children === 'none' || isNamed ? 0 : (waiting?.open_children ?? 0);
   const conditions: (readonly [Glyph, string])[] = [];
-  if (open === 1) conditions.push(['pending', 'The end of its open child or vote']);
+  if (open === 1) conditions.push(['pending', 'The end of its open child, vote or request']);
   if (open > 1)
     conditions.push([
       'pending',

@@ -5,6 +5,7 @@ import { useActing } from '../../parts/acting.ts';
 import { plural } from '../../parts/wording.ts';
 import { whyNot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
+import { currentCallOf, isActor } from '../actor/calls.ts';
 import { retryTask, type Retry } from './retrying.tsx';
 
 function Repair({ task, ...retry }: Retry & { readonly task: Task }) {
@@ -25,6 +26,21 @@ export function isRepairable({ status, retry_advice: advice }: Task): boolean {
 /** The alternatives to a plain Retry. */
 export function Repairs({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
   if (task.status !== 'failed' || !isRepairable(task)) return null;
+  // A retry from the start would discard an actor's state.
+  if (isActor(task)) {
+    const call = currentCallOf({ task, workflow });
+    return (
+      call !== undefined && (
+        <Repair
+          task={task}
+          request={{ skip: true }}
+          name={`Skip the call of ${call.type ?? ''}`}
+          yes="Skip it"
+          detail="The actor keeps the state from before this call, and takes the next. The effects of its steps stay, and its open children are cancelled."
+        />
+      )
+    );
+  }
   const skip = skipOf(task, workflow);
   return (
     <>

@@ -19,13 +19,15 @@ export interface Retry {
   readonly request: { readonly from?: string; readonly fresh?: true; readonly skip?: true };
   /** Such as `Retry from ship`. */
   readonly name: string;
+  /** The button that confirms it. Default `Retry`. */
+  readonly yes?: string;
   /** What it discards. If that is given, it always asks. */
   readonly detail?: string | undefined;
 }
 
 type Point = NonNullable<Question['points']>[number];
 
-export async function retryTask(task: Task, { request, name, detail }: Retry): Promise<void> {
+export async function retryTask(task: Task, { request, name, detail, yes = 'Retry' }: Retry): Promise<void> {
   const id = task.task_id;
   const act = () => change('POST', `tasks/${id}/retry`, request);
   const points = await consequencesOf(task, request);
@@ -40,7 +42,7 @@ export async function retryTask(task: Task, { request, name, detail }: Retry): P
     title: `${name}?`,
     detail,
     points,
-    yes: 'Retry',
+    yes,
     no: 'Leave it',
     command: `conclave retry ${id}${flags.join('')}`,
     act,

@@ -1,4 +1,4 @@
-/** The page of a run: where it stands and why, its waterfall, and its values. */
+/** The page of a run: where it stands and why, its waterfall, and its values. An actor's has its state and calls, and the waterfall of the current one. */
 import { useCallback, useMemo, useState } from 'preact/hooks';
 import type { Query } from '../../api/request.ts';
 import type { Explanation, Workflow } from '../../api/shapes.ts';
@@ -9,6 +9,9 @@ import { useFetched } from '../../state/fetched.ts';
 import { useKeys } from '../../state/keys.ts';
 import { go, route } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
+import { CallForm } from '../actor/call-form.tsx';
+import { CallHistory, CurrentCall, Reminders, WaitingCalls } from '../actor/call-lists.tsx';
+import { currentCallOf, isActor, runOfCall } from '../actor/calls.ts';
 import { useLast } from '../machines/last.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { Chances } from '../tasks/chances.tsx';
@@ -26,6 +29,15 @@ import { Waterfall } from './waterfall.tsx';
 
 const select = (row: string): void => go({ filter: { ...route.value.filter, row } }, false);
 
+function shownRowsOf(run: RunTree, view: Parameters<typeof rowsOf>[1]): RunRow[] {
+  if (!isActor(run.task)) return rowsOf(run, view);
+  const call = currentCallOf(run);
+  if (call === undefined) return [];
+  return rowsOf(runOfCall(run, call), view).map((row) =>
+    row.subject.kind === 'run' ? { ...row, label: call.type ?? '', kind: 'call' } : row,
+  );
+}
+
 /** Give each run its own `key`. */
 export function RunPage({ id }: { readonly id: string }) {
   const loader = useMemo(() => new RunLoader(), []);
@@ -37,7 +49,10 @@ export function RunPage({ id }: { readonly id: string }) {
   const last = useLast(data);
   const run = data === null && problem !== null ? null : last;
   const now = shownAt.value;
-  const recorded = useMemo(() => (run === null ? [] : rowsOf(run, { now, choices })), [run, now, choices]);
+  const recorded = useMemo(
+    () => (run === null ? [] : shownRowsOf(run, { now, choices })),
+    [run, now, choices],
+  );
   const rows = useTryStarts(recorded);
   const onFold = useCallback(
     ({ key, foldKey = key, isUnfolded }: RunRow) =>
@@ -55,6 +70,7 @@ export function RunPage({ id }: { readonly id: string }) {
       </div>
     );
   const { task, workflow } = run;
+  const call = currentCallOf(run);
   // The log of what has failed belongs beside its error.
   const loud = task.status === 'failed' ? originOf(run).task : null;
   return (
@@ -62,8 +78,9 @@ export function RunPage({ id }: { readonly id: string }) {
       <article>
         <Heading run={run} why={why} problem={problem} />
         <div class="beside">
+          {call !== undefined && <CurrentCall run={run} call={call} />}
           {task.status === 'failed' && <Failed run={run} rows={rows} />}
-          {task.status === 'suspended' && <Waiting run={run} why={why} />}
+          {task.status === 'suspended' && rows.length > 0 && <Waiting run={run} why={why} />}
           <Holds limits={why?.limits} />
           {why !== null && (
             <Chances
@@ -75,13 +92,30 @@ export function RunPage({ id }: { readonly id: string }) {
           <BlockerChances of={why?.blockers} />
           {loud !== null && <Output key={loud.task_id} task={loud} />}
         </div>
-        <Waterfall rows={rows} open={open?.key ?? null} onOpen={({ key }) => select(key)} onFold={onFold} />
-        <div class="beside">
-          {loud !== task && <Output task={task} />}
-          {workflow.states.length > 0 && <Context id={task.task_id} />}
-          <Values task={task} />
-          <SendMessage task={task} wake={workflow.wake} />
-        </div>
+        {rows.length > 0 && (
+          <Waterfall rows={rows} open={open?.key ?? null} onOpen={({ key }) => select(key)} onFold={onFold} />
+        )}
+        {isActor(task) ? (
+          <div class="beside actor">
+            <div>
+              <Context id={task.task_id} title="State" />
+              <CallForm task={task} />
+              {loud !== task && <Output task={task} />}
+            </div>
+            <div>
+              <WaitingCalls run={run} />
+              <Reminders run={run} />
+              <CallHistory id={task.task_id} />
+            </div>
+          </div>
+        ) : (
+          <div class="beside">
+            {loud !== task && <Output task={task} />}
+            {workflow.states.length > 0 && <Context id={task.task_id} title="Context" />}
+            <Values task={task} />
+            <SendMessage task={task} wake={workflow.wake} />
+          </div>
+        )}
       </article>
       {open !== undefined && <RowPanel key={open.key} row={open} onClose={() => select('')} />}
     </div>
@@ -117,6 +151,7 @@ function Heading(props: {
                 <span class="dim">{task.task_type}</span> {name}
               </>
             )}
+            {isActor(task) && <small class="kind-of-run">actor</small>}
           </h1>
           <p>
             <Standing task={task} why={why} /> {problem !== null && <span class="bad">{problem}</span>}
@@ -148,14 +183,14 @@ function Heading(props: {
 /** A larger state is only linked, since it is read again whenever the fleet changes. */
 const STATE_LENGTH = 65_536;
 
-function Context({ id }: { readonly id: string }) {
+function Context({ id, title }: { readonly id: string; readonly title: string }) {
   const path = `tasks/${id}/workflow`;
   const saved = useFetched<Workflow>(path, { value: 'machine', preview: STATE_LENGTH }).data?.saved[0];
   if (saved === undefined) return null;
   const { snapshot } = (saved.value ?? {}) as { readonly snapshot?: { readonly context?: unknown } | null };
   return (
-    <section class="region">
-      <h2>Context</h2>
+    <section class="region" aria-label={title}>
+      <h2>{title}</h2>
       <Json
         value={snapshot?.context ?? null}
         preview={saved.preview && { ...saved.preview, text: '' }}

@@ -7,6 +7,7 @@ import type { Column } from '../../parts/long-list.tsx';
 import { clock, duration } from '../../parts/wording.ts';
 import { go, route } from '../../state/route.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
+import { isActor } from '../actor/calls.ts';
 import { orderOf } from './filter.ts';
 import { isStuck, markOf, reasonOf } from './standing.ts';
 import { versionCell } from '../../../domain/versions/version-text.ts';
@@ -61,7 +62,7 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
   const { hasRuns, hasStates, hasSteps, hasVersions, hasGroups, hasPriorities, isWide } = shape;
   const all: readonly (Column<Task> | false)[] = [
     { area: 'status', head: 'Status', width: 152, cell: (task) => <Standing task={task} /> },
-    { area: 'type', head: 'Type', width: 120, cell: ({ task_type: type }) => <Titled text={type} /> },
+    { area: 'type', head: 'Type', width: 120, cell: (task) => <TypeName task={task} /> },
     {
       area: 'name',
       head: hasRuns ? <SortHead name="Name" sort="name" /> : 'Target',
@@ -110,6 +111,15 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
 
 function Titled({ text }: { readonly text: string | null | undefined }) {
   return <span title={text ?? undefined}>{text}</span>;
+}
+
+function TypeName({ task }: Props) {
+  return (
+    <>
+      <Titled text={task.task_type} />
+      {isActor(task) && <small class="kind-of-run">actor</small>}
+    </>
+  );
 }
 
 function StateOrStep({ task: { status, waiting, at_steps: steps } }: Props) {
@@ -177,7 +187,9 @@ function SortHead({ name, sort }: { readonly name: string; readonly sort: string
   const isOldest = orderOf(filter) === 'oldest';
   const order = !isChosen ? '' : isOldest ? 'newest' : 'oldest';
   const scope =
-    sort === undefined ? '' : `; lists only ${sort === 'name' ? 'named tasks' : 'workflows and instances'}`;
+    sort === undefined
+      ? ''
+      : `; lists only ${sort === 'name' ? 'named tasks' : 'workflows, actors and instances'}`;
   return (
     <button
       class="sort"

@@ -28,6 +28,7 @@ import { isStuck, lifetimeText, markOf, retriesText, sentenceOf } from './standi
 import { isRun, taskHref, titleOf } from './task-link.ts';
 import { optionFacts } from '../../../domain/tasks/option-fields.ts';
 import { snakeCase } from '../../../lib/snake-case.ts';
+import { isActor } from '../actor/calls.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
 import { Tags, tagsIn } from './tags.tsx';
@@ -191,6 +192,9 @@ export function Actions({ task }: { readonly task: Task }) {
     ask({
       ...questionOf('cancel', { impact, selected: 1, command }),
       title: `Cancel ${titleOf(task)}?`,
+      ...(isActor(task) && {
+        detail: 'This ends the actor. The next call to its name starts from the initial state.',
+      }),
       yes: 'Cancel the task',
       act: () => change('DELETE', path),
     });
@@ -225,7 +229,7 @@ export function Actions({ task }: { readonly task: Task }) {
   const remove = (): void =>
     ask({
       title: `Delete ${task.task_type} ${task.name ?? task.target ?? ''}?`,
-      detail: 'Its payload, result, steps, output and history are removed. This cannot be undone.',
+      detail: `Its ${isActor(task) ? 'state, calls' : 'payload, result, steps'}, output and history are removed. This cannot be undone.`,
       yes: 'Delete the task',
       no: 'Keep it',
       command: `conclave delete ${task.task_id}`,

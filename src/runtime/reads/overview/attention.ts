@@ -1,5 +1,5 @@
 /**
- * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows and machines. A problem that
+ * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows, actors and machines. A problem that
  * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, never over tasks.
  */
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
@@ -111,7 +111,9 @@ function stuckIn(
     if (since > before) break;
     examined += 1;
     if (examined > Math.min(usual, EXAMINED_MAX)) return null;
-    const { spec, dueAt, durable } = catalog.taskAt(ordinal);
+    const { spec, status, dueAt, durable } = catalog.taskAt(ordinal);
+    // An actor may rest between two calls for any time.
+    if (status === 'suspended' && durable?.isActor === true && durable.call === undefined) continue;
     // A task that waits for a child is stuck only because that child is.
     if (dueAt === null && (durable?.open ?? 0) === 0) stuck.push({ spec, since });
   }
@@ -161,6 +163,7 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
       ...row,
       ...(hasSteps && busiestSteps(catalog, row.type)),
       isMachine: state.statecharts.has(row.type),
+      ...(hasActors(catalog, row.type) && { isActor: true }),
       oldestAt: lanes.reduce<number | null>(
         (at, lane) => Math.min(at ?? Infinity, oldestIn(lane).since),
         null,
@@ -171,6 +174,12 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
         runs: runs.size,
       })),
     }));
+}
+
+function hasActors(catalog: Catalog, type: string): boolean {
+  return [...catalog.runs.lanesOf(type)].some(
+    (lane) => lane.states.length === 0 && catalog.taskAt(oldestIn(lane).ordinal).durable?.isActor === true,
+  );
 }
 
 function busiestSteps({ details }: Catalog, type: string): Pick<RunRow, 'steps'> {

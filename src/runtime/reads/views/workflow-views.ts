@@ -29,6 +29,7 @@ import type {
   WorkflowView,
 } from '../../../wire/messages/send.ts';
 import type { Cut } from '../paging/cursor.ts';
+import { remindersKeyOf } from '../../../domain/tasks/reminders.ts';
 import { previewInPlaceOf, previewOf } from './previews.ts';
 import { keptOrLatest } from '../../../domain/workflows/chains.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
@@ -38,6 +39,7 @@ import { encodedFor } from '../../../wire/encoding/json-text.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
+const REMINDERS_MAX = 20;
 
 type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
 
@@ -60,6 +62,7 @@ export function waitingView({ status, dueAt, durable }: Task): NonNullable<TaskV
     unread: durable?.sent ?? 0,
     openChildren: durable?.open ?? 0,
     states: durable?.states ?? [],
+    ...(durable?.isActor === true && { actor: { call: durable.call ?? null } }),
   };
 }
 
@@ -110,8 +113,21 @@ export function workflowView(
     saved: page.flatMap((each) => ('saved' in each ? each.saved : [])),
     messages: page.flatMap((each) => ('message' in each ? each.message : [])),
     children: page.flatMap((each) => ('child' in each ? each.child : [])),
+    ...(query.details === true && remindersView(state, task)),
     next: from + page.length < items.length ? String(from + page.length) : null,
   };
+}
+
+function remindersView(state: FleetState, { spec }: Task): Pick<WorkflowView, 'reminders'> {
+  const all = state.backlogs.get(remindersKeyOf(state, spec.id))?.messages;
+  if (all === undefined) return {};
+  const first = all.slice(0, REMINDERS_MAX).map(({ reminder, at, dueAt = at, messageType, data }) => ({
+    name: reminder ?? null,
+    dueAt,
+    type: messageType,
+    ...shownValue(data, DETAIL_LENGTH_MAX),
+  }));
+  return { reminders: { total: all.length, first } };
 }
 
 /** Throws `INVALID` or `NOT_FOUND`. */
