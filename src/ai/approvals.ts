@@ -7,9 +7,13 @@ import { anyMessage } from './conditions.ts';
 import type { Generation } from './generation.ts';
 import type { ToolCall } from './live-output.ts';
 import type { ApprovalRequest } from './options.ts';
-import { isOfRelease4, shortName } from './saved-rounds.ts';
+import { calledToolsOf, shortName } from './history/saved-answer.ts';
+import { isOfRelease4 } from './saved-rounds.ts';
 import { valueAt, type ExecuteOptions } from './sdk.ts';
 import { loaded, storedLeniently } from './stored.ts';
+
+const MAY_HAVE_RUN =
+  'The call was interrupted before it needed an approval, and may have had its effect. Running it again was not approved.';
 
 export class Approvals {
   readonly #generation: Generation;
@@ -49,7 +53,7 @@ export class Approvals {
 
   /** Returns the call with the input that was approved. Throws if it is denied. */
   async approved(given: ToolCall): Promise<ToolCall> {
-    const { options, recorder, aborted, output, context } = this.#generation;
+    const { options, recorder, aborted, output, context, work, round } = this.#generation;
     const { approve } = options;
     const call = { ...given, input: this.#firstInput(given) };
     const { toolName, toolCallId, input } = call;
@@ -70,9 +74,13 @@ export class Approvals {
           }
         }));
     if (valueAt(approval, ['approved']) === true) return call;
-    if (output.shows(call)) await context.step(`${request.name} denied`, () => output.denied(call));
+    // The rule is newer than this call, which a crash may have cut off after its effect.
+    const doubt = calledToolsOf(work, round).ungated?.includes(toolName) === true ? MAY_HAVE_RUN : undefined;
+    if (output.shows(call)) await context.step(`${request.name} denied`, () => output.denied(call, doubt));
     const reason = valueAt(approval, ['reason']);
-    const error = new Error(`The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`);
+    const error = new Error(
+      doubt ?? `The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`,
+    );
     this.#generation.chat?.toolEnded(toolCallId, { error });
     throw error;
   }

@@ -29,9 +29,12 @@ export class ChatHistory {
     return this.#turns.flat();
   }
 
-  /** What the model is to get. */
+  /** What the model is to get. A replay reads it in every turn, so it avoids `flat` and `flatMap`, which are much slower than loops. */
   get messages(): ModelMessage[] {
-    return this.#turns.flat().flatMap(({ page, ...message }) => (page?.isFailed === true ? [] : message));
+    const messages: ModelMessage[] = [];
+    for (const turn of this.#turns)
+      for (const { page, ...message } of turn) if (page?.isFailed !== true) messages.push(message);
+    return messages;
   }
 
   /** Gives a question that replaces an earlier one what it takes over from that, or refuses it. */

@@ -20,8 +20,45 @@ interface Call {
   state: 'waiting' | 'begun' | (ToolOutcome & { readonly tool: ToolDefinition });
 }
 
+/** What a round of the SDK's loop leaves. */
+export interface Round {
+  readonly content: readonly Part[];
+  readonly finishReason: string;
+  readonly usage: unknown;
+  readonly response: { readonly messages: readonly ModelMessage[] };
+}
+
+export const UNSHOWN = 'The tool has run, but its result cannot be shown.';
 const NOT_RUN = 'The tool was not run.';
 const INTERRUPTED = 'The answer ended before this call had a result.';
+
+/** The messages of a call that has had these rounds. */
+export function messagesIn(rounds: readonly Round[]): ModelMessage[] {
+  const last = rounds.at(-1);
+  if (last === undefined) return [];
+  // Version 6 lists the messages of all rounds so far, and version 7 those of one.
+  const messages = ('runtimeContext' in last ? rounds : [last]).flatMap(({ response }) => response.messages);
+  return last.finishReason === 'tool-calls' || last.finishReason === 'stop'
+    ? messages
+    : withAllResults(messages);
+}
+
+/** The SDK runs no tool of an answer that was cut off, as by `length`, and then refuses every prompt that has such a call without a result. */
+function withAllResults(messages: ModelMessage[]): ModelMessage[] {
+  const open = new Map<string, string>();
+  for (const { content } of messages)
+    for (const part of typeof content === 'string' ? [] : content) {
+      if (part.type === 'tool-call' && part.providerExecuted !== true)
+        open.set(part.toolCallId, part.toolName);
+      if (part.type === 'tool-result') open.delete(part.toolCallId);
+    }
+  const output = { type: 'error-text', value: NOT_RUN } as const;
+  const content = Array.from(
+    open,
+    ([toolCallId, toolName]) => ({ type: 'tool-result', toolCallId, toolName, output }) as const,
+  );
+  return content.length === 0 ? messages : [...messages, { role: 'tool', content }];
+}
 
 export class OpenRound {
   /** The calls of the latest answer. The SDK runs none that is invalid, or that a rule denies. */
@@ -97,7 +134,7 @@ async function resultOf({ part: { toolCallId, toolName, input }, state }: Call):
     const converted = await tool.toModelOutput?.(isVersion5 ? output : { toolCallId, input, output });
     return { ...call, output: converted ?? { type: 'json', value: output as JSONValue } };
   } catch {
-    return { ...call, output: { type: 'text', value: 'The tool has run, but its result cannot be shown.' } };
+    return { ...call, output: { type: 'text', value: UNSHOWN } };
   }
 }
 

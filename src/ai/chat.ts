@@ -6,15 +6,20 @@ import type { ModelMessage, UserModelMessage } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
-import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
+import { journalKey } from '../sdk/steps/definition.ts';
+import type { Journal } from '../sdk/steps/journal/journal.ts';
 import { misuse } from '../sdk/steps/journal/names.ts';
 import { checkedOptions } from '../sdk/steps/kinds/options.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
+import { FormerAnswer } from './chat-former-answer.ts';
 import { ChatHistory } from './chat-history.ts';
 import { runInPage, type PageToolCall } from './chat-page-tool.ts';
-import { OpenRound, type ToolOutcome } from './chat-round.ts';
+import { settleWithAnswerSoFar } from './chat-result.ts';
+import { messagesIn, OpenRound, type Round, type ToolOutcome } from './chat-round.ts';
 import { STOP, StopListener } from './chat-stop.ts';
 import { anyMessage, isCondition } from './conditions.ts';
+import type { CallRole } from './history/call-names.ts';
+import { turnCallsOf } from './history/turn-calls.ts';
 import {
   forModel,
   forPage,
@@ -25,7 +30,7 @@ import {
   type ChatQuestion,
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
-import type { Part } from './sdk.ts';
+import { valueAt } from './sdk.ts';
 import { loaded, storedLeniently } from './stored.ts';
 import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
 
@@ -54,8 +59,11 @@ export interface ChatSession {
 
 /** What `chatSession` returns. */
 export interface Conversation extends ChatSession {
-  /** Also takes a text, which is then the whole answer, without a model. */
-  answer(result: object | string): Promise<ModelMessage[]>;
+  /**
+   * Also takes a text, which is then the whole answer, without a model. Or it takes a function that returns a result or a text: whatever
+   * that throws fails only this turn.
+   */
+  answer(result: object | string | (() => object | string)): Promise<ModelMessage[]>;
   /** What to give the model: the turns that no edit has replaced, ending with the open question. */
   readonly messages: ModelMessage[];
   /** What to give the next task's session. Unlike `messages`, it has the ids of the questions, and those that failed. */
@@ -66,6 +74,13 @@ export interface Conversation extends ChatSession {
   readonly signal: AbortSignal;
 }
 
+/** What a turn needs of a `Generation`. */
+interface AnswerCall {
+  readonly name: string;
+  readonly stopped: AbortSignal;
+  endWith(reason: unknown): Promise<void>;
+}
+
 /** A question, and its answer so far. */
 interface Turn {
   readonly name: string;
@@ -74,10 +89,12 @@ interface Turn {
   readonly round: OpenRound;
   readonly pageTools: Set<unknown>;
   isOpen: boolean;
-  /** Aborted by a condition of Conclave. Null until a generation begins. */
-  interrupted: AbortSignal | null;
-  messages: ModelMessage[];
-  finishReason?: string;
+  /** Null until a generation begins. */
+  latestCall: AnswerCall | null;
+  /** The names of the calls that this attempt has made with the chat. The last one is the answer. */
+  readonly calls: string[];
+  /** The ended rounds of that call. */
+  rounds: Round[];
 }
 
 type Failure = { readonly error: unknown } | null;
@@ -86,6 +103,8 @@ type Failure = { readonly error: unknown } | null;
 interface EarlyEnd {
   /** It has failed, and its own messages may be the cause. */
   readonly isFailed: boolean;
+  /** Its call was left unfinished, and no replay may take it up again. */
+  readonly isCutOff?: boolean;
   readonly messages: ModelMessage[];
 }
 
@@ -95,13 +114,6 @@ const NOT_EDITABLE = 'This conversation cannot be changed, because its chatSessi
 /** What versions 6 and 7 return from `streamText` and `generateText`. */
 interface Result {
   readonly fullStream?: AsyncIterable<Chunk & { readonly error?: unknown; readonly reason?: string }>;
-}
-
-/** What a round of the SDK's loop leaves. */
-export interface Round {
-  readonly content: readonly Part[];
-  readonly finishReason: string;
-  readonly response: { readonly messages: readonly ModelMessage[] };
 }
 
 /** `chatSession(context, options)` connects a handler to the pages that use `remoteChat`. Call it once in a handler. Throws `INVALID`. */
@@ -179,82 +191,71 @@ export class Chat implements Conversation {
         round: new OpenRound(),
         pageTools: new Set(),
         isOpen: true,
-        interrupted: null,
-        messages: [],
+        latestCall: null,
+        calls: [],
+        rounds: [],
       };
+      turnCallsOf(this.#journal).turn = this.#received;
       return forModel(question);
     }
   }
 
   async answer(given: object | string): Promise<ModelMessage[]> {
-    if (given instanceof Response || given instanceof ReadableStream)
-      throw misuse(
-        'chat.answer takes the result of the call itself, and not a response or stream that is made from it',
-      );
+    const turn = this.#latest;
     this.#isInAnswer = true;
     try {
+      const { result, failure } = await followed(given);
+      if (result instanceof Response || result instanceof ReadableStream)
+        throw misuse(
+          'chat.answer takes the result of the call itself, and not a response or stream that is made from it',
+        );
+      if (failure !== null && isCondition(failure.error, this.#context)) throw failure.error;
       // A text after a generation is that call's own, which the pages already have.
-      const isFixed = typeof given === 'string' && this.#turn.isOpen && this.#turn.interrupted === null;
-      return await (isFixed ? this.#say(given) : this.#follow(given));
+      const text = typeof result === 'string' && turn?.calls.length === 0 ? result : undefined;
+      if (turn?.isOpen !== true || (turn.calls.length === 0 && text === undefined && failure === null))
+        throw misuse('the result for chat.answer must come from durable(context, streamText, { chat })');
+      // A function may throw while its call is under way, whose tools and output must not reach into the next turn.
+      if (failure !== null && result === undefined) await turn.latestCall?.endWith(failure.error);
+      turn.latestCall?.stopped.throwIfAborted();
+      const messages = await this.#finish(failure, text);
+      // A handler for release 0.4.0, which had no `history`, may learn of the failure from a rejection.
+      if (failure !== null && isRecord(result) && this.#options.history !== undefined)
+        settleWithAnswerSoFar(result, turn.rounds, messages, turn.stop.signal.aborted ? 'other' : 'error');
+      return messages;
     } finally {
       this.#isInAnswer = false;
+      turn?.stop.close();
     }
   }
 
-  async #say(given: string): Promise<ModelMessage[]> {
-    const turn = this.#turn;
-    const part = await this.#context.step(`${turn.name}/text`, () => {
-      const said = asJson({ type: 'text', text: given } as const);
-      // A deployment may reach this in a turn that has ended, and its chunks would land in the open one.
-      for (const type of this.wasAnswered ? [] : ['text-start', 'text-delta', 'text-end'])
-        for (const chunk of chunksOf({ ...said, type, id: 'text' }, String)) this.#context.write(chunk);
-      return said;
-    });
-    turn.messages = part.text === '' ? [] : [{ role: 'assistant', content: [part] }];
-    turn.finishReason = 'stop';
-    return this.#finish(null);
-  }
-
-  async #follow(given: unknown): Promise<ModelMessage[]> {
-    let failure: Failure = null;
-    try {
-      const { fullStream = [] } = (await Promise.resolve(given)) as Result;
-      for await (const { type, error, reason = 'The call was aborted.' } of fullStream) {
-        if (type === 'error') failure ??= { error };
-        if (type === 'abort') failure ??= { error: new DOMException(reason, 'AbortError') };
-      }
-    } catch (error) {
-      failure = { error };
-    }
-    const turn = this.#latest;
-    if (turn?.isOpen !== true || turn.interrupted === null)
-      throw misuse('the result for chat.answer must come from durable(context, streamText, { chat })');
-    turn.stop.close();
-    turn.interrupted.throwIfAborted();
-    if (failure !== null && isCondition(failure.error, this.#context)) throw failure.error;
-    return this.#finish(failure);
-  }
-
-  /** Whether an earlier attempt has ended the open turn. */
+  /** Whether an earlier attempt has ended the open turn, or has saved a fixed answer for it. */
   get wasAnswered(): boolean {
-    return workflowOf(this.#context).saved.get(`${this.#turn.name}/answered`)?.kind === 'step';
+    return this.#saved('answered') !== undefined || this.#savedText !== undefined;
   }
 
-  /** Call when a generation begins. `interrupted` is aborted by a condition of Conclave. */
-  began(interrupted: AbortSignal): void {
+  /** The role of a call that begins now with this chat. Throws `INVALID`. */
+  roleOfCall(): CallRole {
+    if (!this.#turn.isOpen) throw noQuestion();
+    const isCutOff = valueAt(this.#saved('answered'), ['value', 'value', 'isCutOff']) === true;
+    return isCutOff || this.#savedText !== undefined ? 'lateAnswer' : 'answer';
+  }
+
+  /** What stands in for the model if a replay adds the first call to an ended turn. Null in an open turn, and for a further call. */
+  get standInText(): string | null {
+    return this.wasAnswered && this.#turn.calls.length === 1 ? (this.#savedText ?? '') : null;
+  }
+
+  /** Call when a generation begins. */
+  began(call: AnswerCall): void {
     const turn = this.#turn;
-    if (!turn.isOpen) throw noQuestion();
-    turn.interrupted = interrupted;
-    turn.messages = [];
+    turn.latestCall = call;
+    turn.calls.push(call.name);
+    turn.rounds = [];
   }
 
   roundEnded(round: Round): void {
-    const turn = this.#turn;
-    // Version 6 lists the messages of all rounds so far, and version 7 those of this one.
-    const earlier = 'runtimeContext' in round ? turn.messages : [];
-    turn.messages = [...earlier, ...round.response.messages];
-    turn.finishReason = round.finishReason;
-    turn.round.reported(round.content);
+    this.#turn.rounds.push(round);
+    this.#turn.round.reported(round.content);
   }
 
   /** Call with the answer of each model call, also on replay. */
@@ -278,8 +279,8 @@ export class Chat implements Conversation {
   }
 
   /** Call inside the step that follows a round. */
-  closeRound(): void {
-    for (const chunk of this.#turn.round.closingChunks((error) => this.errorText(error))) this.write(chunk);
+  closeRound(round: OpenRound = this.#turn.round): void {
+    for (const chunk of round.closingChunks((error) => this.errorText(error))) this.write(chunk);
   }
 
   /** Call inside a step. */
@@ -307,6 +308,20 @@ export class Chat implements Conversation {
     return this.#latest;
   }
 
+  get #journal(): Journal {
+    return (Reflect.get(this.#context, journalKey) as () => Journal)();
+  }
+
+  get #savedText(): string | undefined {
+    return valueAt(this.#saved('text'), ['value', 'text']) as string | undefined;
+  }
+
+  /** The record that an earlier attempt has saved for this step of the latest turn. */
+  #saved(step: 'text' | 'answered'): object | undefined {
+    const saved = this.#journal.records.get(`${this.#turn.name}/${step}`);
+    return saved?.kind === 'step' ? saved : undefined;
+  }
+
   #completed(question: ChatQuestion): ChatQuestion {
     if (question.problem !== undefined || question.request.trigger === 'question') return question;
     return this.#options.history === undefined
@@ -330,16 +345,35 @@ export class Chat implements Conversation {
     return problem !== undefined;
   }
 
-  async #finish(failure: Failure): Promise<ModelMessage[]> {
+  /** Ends the turn. What an earlier attempt has answered stays, whichever way the handler has come here now. */
+  async #finish(given: Failure, text?: string): Promise<ModelMessage[]> {
     const turn = this.#turn;
+    const { wasAnswered } = this;
     turn.stop.close();
+    const former =
+      wasAnswered || turn.calls.length === 0 ? FormerAnswer.find(this.#journal, turn.calls) : null;
+    const fixed = wasAnswered ? this.#savedText : text;
+    const isReplaced = former !== null || fixed !== undefined;
+    const failure = wasAnswered && isReplaced ? null : given;
+    const said = isReplaced ? [] : messagesIn(turn.rounds);
+    if (former !== null) said.push(...(await former.messages()));
+    if (fixed !== undefined) said.push(...(await this.#say(fixed)));
     const saved = await this.#context.step(`${turn.name}/answered`, async (): Promise<unknown> => {
-      const end = await this.#end(turn, failure);
-      return end && storedLeniently(end, 'answer');
+      const isStopped = turn.stop.signal.aborted;
+      this.closeRound(former?.round);
+      this.#showEnd(failure, fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop');
+      if (!isStopped && failure === null && former === null) return null;
+      const end: EarlyEnd = {
+        isFailed: !isStopped && failure !== null && !isOutage(failure.error),
+        isCutOff: former !== null,
+        messages: [...said, ...(await turn.round.messages(isStopped))],
+      };
+      return storedLeniently(end, 'answer');
     });
+    former?.release();
     const { messages, isFailed } = isRecord(saved)
       ? (loaded(saved, 'answer') as EarlyEnd)
-      : { messages: turn.messages, isFailed: failure !== null };
+      : { messages: said, isFailed: failure !== null };
     turn.isOpen = false;
     this.#history.answered(
       messages.map((each) => (each.role === 'tool' || isFailed ? asJson(each) : each)),
@@ -348,20 +382,40 @@ export class Chat implements Conversation {
     return messages;
   }
 
-  async #end({ stop, round, messages, finishReason }: Turn, failure: Failure): Promise<EarlyEnd | null> {
-    const isStopped = stop.signal.aborted;
-    this.closeRound();
-    if (isStopped) {
+  async #say(text: string): Promise<ModelMessage[]> {
+    const part = await this.#context.step(`${this.#turn.name}/text`, () => {
+      const said = asJson({ type: 'text', text } as const);
+      for (const type of ['text-start', 'text-delta', 'text-end'])
+        for (const chunk of chunksOf({ ...said, type, id: 'text' }, String)) this.#context.write(chunk);
+      return said;
+    });
+    return part.text === '' ? [] : [{ role: 'assistant', content: [part] }];
+  }
+
+  #showEnd(failure: Failure, finishReason: string | undefined): void {
+    if (this.signal.aborted) {
       this.write({ type: 'abort' });
       this.write({ type: 'finish', finishReason: 'other' });
     } else if (failure === null) this.write({ type: 'finish', finishReason });
     else this.write({ type: 'error', errorText: this.errorText(failure.error) });
-    if (!isStopped && failure === null) return null;
-    return {
-      isFailed: !isStopped && !isOutage(failure?.error),
-      messages: [...messages, ...(await round.messages(isStopped))],
-    };
   }
+}
+
+/** Waits for the end of what `chat.answer` was given. */
+async function followed(given: unknown): Promise<{ readonly result: unknown; readonly failure: Failure }> {
+  let result: unknown;
+  let failure: Failure = null;
+  try {
+    result = await (typeof given === 'function' ? (given as () => unknown)() : given);
+    const { fullStream = [] } = Object(result) as Result;
+    for await (const { type, error, reason = 'The call was aborted.' } of fullStream) {
+      if (type === 'error') failure ??= { error };
+      if (type === 'abort') failure ??= { error: new DOMException(reason, 'AbortError') };
+    }
+  } catch (error) {
+    failure = { error };
+  }
+  return { result, failure };
 }
 
 /** Whether the provider was unreachable, overloaded or too slow, which says nothing against the prompt. */

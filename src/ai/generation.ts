@@ -50,6 +50,8 @@ export class Generation {
   failure: { readonly error: unknown } | null = null;
   /** Settles the promises of a stream's result, which `onFinish` may await. */
   beforeFinish: (() => Promise<void>) | undefined;
+  /** Reads the call to its end, whether or not the handler does. It never rejects. */
+  readToEnd: (() => Promise<unknown>) | undefined;
   /** The number of the latest model call. */
   rounds = 0;
   readonly #stop = new AbortController();
@@ -72,8 +74,8 @@ export class Generation {
     this.messages = Array.isArray(messages) ? messages.slice() : [];
     this.work = work;
     this.chat = parent?.output.pages === chat ? undefined : chat;
-    this.chat?.began(this.stopped);
-    this.name = nameCall(work, options.name ?? 'ai');
+    this.name = nameCall(work, options.name ?? 'ai', this.chat?.roleOfCall() ?? 'other');
+    this.chat?.began(this);
     this.output = new LiveOutput(this, parent?.output);
     this.signal = AbortSignal.any([this.stopped, this.aborted]);
 
@@ -198,6 +200,13 @@ export class Generation {
   /** After an abort, the SDK may end before its tools have. Their effects belong to the call's record. */
   async settled(): Promise<void> {
     while (this.#running.size > 0) await Promise.allSettled(this.#running);
+  }
+
+  /** Aborts the call unless it has ended, and resolves when nothing of it runs any more. */
+  async endWith(reason: unknown): Promise<void> {
+    this.abort(reason);
+    await this.settled();
+    await this.readToEnd?.();
   }
 
   /** Ends the attempt, because a deployment has given this call the name of another. */

@@ -119,8 +119,11 @@ export class LiveOutput {
     this.pages?.write({ type: 'tool-approval-request', approvalId, toolCallId: this.#idOf(call) });
   }
 
-  denied(call: ToolCall): void {
-    this.pages?.write({ type: 'tool-output-denied', toolCallId: this.#idOf(call) });
+  /** With an `errorText`, the pages show that instead of a denial, which would say that nothing has happened. */
+  denied(call: ToolCall, errorText: string | undefined): void {
+    const end =
+      errorText === undefined ? { type: 'tool-output-denied' } : { type: 'tool-output-error', errorText };
+    this.pages?.write({ ...end, toolCallId: this.#idOf(call) });
   }
 
   /** Showing the input again also takes a request for approval off every page. */

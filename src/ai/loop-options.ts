@@ -2,13 +2,14 @@
 import { toolModelMessageSchema } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { Approvals } from './approvals.ts';
-import type { Round } from './chat.ts';
+import type { Round } from './chat-round.ts';
 import type { Generation } from './generation.ts';
 import type { Repetition } from './history/call-record.ts';
 import { outcomeOf, valueOf } from './history/call-work.ts';
+import { shortName } from './history/saved-answer.ts';
 import { durableModel } from './model-call.ts';
 import { asJson } from './recent-turns.ts';
-import { endedHere, shortName, toolsForSavedRounds } from './saved-rounds.ts';
+import { activeToolsFor, endedHere, toolsForSavedRounds } from './saved-rounds.ts';
 import {
   callbacksIn,
   isVersion5,
@@ -81,7 +82,7 @@ function recorded(
 }
 
 function callbacks(generation: Generation): SdkObject {
-  const { call, chat, work } = generation;
+  const { call, chat } = generation;
   const { onStepFinish, onFinish, onChunk, ...others } = callbacksIn(call);
   const wrapped = Object.entries(others).map(
     ([name, callback]) =>
@@ -93,9 +94,7 @@ function callbacks(generation: Generation): SdkObject {
   return {
     ...Object.fromEntries(wrapped),
     // A replay derives these events from the stream's parts.
-    ...(onChunk && {
-      onChunk: (event: unknown) => work.run(work.frame({ isObserver: true }), () => onChunk(event)),
-    }),
+    ...(onChunk && { onChunk: (event: unknown) => observeChunk(generation, () => onChunk(event)) }),
     // These two are recorded even if they are not given, because a deployment may add them to build up state.
     onStepFinish: (round: Round) => {
       generation.output.roundEnded(valueAt(round, ['toolResults']) as readonly Part[] | undefined);
@@ -109,14 +108,29 @@ function callbacks(generation: Generation): SdkObject {
   };
 }
 
+/** `onChunk` may use steps, and must see no try that fails, so it runs only on the saved answer. That is too late for a guardrail. */
+async function observeChunk(generation: Generation, onChunk: () => unknown): Promise<void> {
+  const { work, call, chat, options, name } = generation;
+  const wasAborted = call.abortSignal?.aborted;
+  await work.run(work.frame({ isObserver: true }), onChunk);
+  if (call.abortSignal?.aborted !== wasAborted && (chat ?? options.onText) !== undefined)
+    work.journal.attempt.warn(
+      `${name} was aborted during onChunk, when the text of its model call had already been shown; to withhold text, use experimental_transform and its stopStream`,
+    );
+}
+
 function roundOptions(generation: Generation): SdkObject {
   const {
     stopWhen,
     experimental_download: download,
     experimental_prepareStep: deprecated,
     prepareStep = deprecated,
+    experimental_activeTools: deprecatedTools,
+    activeTools = deprecatedTools,
   } = generation.call;
-  const prepareName = prepareStep === deprecated ? 'experimental_prepareStep' : 'prepareStep';
+  const hasSavedTools = generation.hasNextRound && toolsForSavedRounds(generation) !== undefined;
+  const prepareName =
+    deprecated !== undefined && prepareStep === deprecated ? 'experimental_prepareStep' : 'prepareStep';
   const conditions = [stopWhen].flat().map((each, i) => recorded(generation, ['stopWhen', i], each));
   const isOver = async (event: unknown): Promise<boolean> => {
     const answers = await Promise.all(conditions.map((each) => each(event)));
@@ -126,13 +140,17 @@ function roundOptions(generation: Generation): SdkObject {
     const prepared = (await recorded(generation, [prepareName], prepareStep)(event)) as
       | SdkOptions
       | undefined;
-    return prepared?.model === undefined
-      ? prepared
-      : { ...prepared, model: durableModel(generation, prepared.model) };
+    return {
+      ...prepared,
+      ...(prepared?.model !== undefined && { model: durableModel(generation, prepared.model) }),
+      ...(hasSavedTools && {
+        activeTools: activeToolsFor(generation, prepared?.['activeTools'] ?? activeTools),
+      }),
+    };
   };
   return {
     ...(stopWhen !== undefined && { stopWhen: isOver }),
-    ...(prepareStep !== undefined && { [prepareName]: prepare }),
+    ...((prepareStep !== undefined || hasSavedTools) && { [prepareName]: prepare }),
     ...(download !== undefined && {
       experimental_download: recorded(generation, ['experimental_download'], download),
     }),

@@ -9,8 +9,9 @@ import { untilAborted } from '../sdk/requests/awaiter.ts';
 import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
 import { anyOf, type Generation } from './generation.ts';
+import type { CalledTools } from './history/saved-answer.ts';
 import { retryAfter } from './retry-after.ts';
-import { checkNewRound, isStandIn } from './saved-rounds.ts';
+import { checkNewRound } from './saved-rounds.ts';
 import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
 import { storedLeniently, withMarks } from './stored.ts';
 
@@ -54,7 +55,7 @@ export function durableModel(generation: Generation, given: object | string, kin
     if (typeof member !== 'function' || key === 'constructor') return member;
     const method = member.bind(model) as Method;
     return /^do[A-Z]/.test(String(key))
-      ? (request: Request) => callModel(generation, method, request, key === 'doStream')
+      ? (request: Request) => callModel(generation, method, request, key === 'doStream', model)
       : method;
   };
   // The target is not the model, which may be frozen. Its getters may use private fields, so it stays their receiver.
@@ -66,6 +67,7 @@ function callModel(
   method: Method,
   request: Request,
   isStreamed: boolean,
+  model: object,
 ): PromiseLike<Answer> {
   const { context, options, call, work, output, chat } = generation;
   const { scopes, records } = work.journal;
@@ -73,7 +75,8 @@ function callModel(
   if (scopes.current?.step === generation.round) return method(request);
   return generation.guarded(async () => {
     checkNewRound(generation, request.tools ?? []);
-    // For example, the SDK had refused the prompt of an old question, and now accepts it.
+    const standIn = generation.rounds > 0 || generation.hasNextRound ? null : (chat?.standInText ?? null);
+    if (standIn !== null) return fixedAnswer(standIn, model, isStreamed);
     if (generation.hasEnded && !generation.hasNextRound)
       throw new ConclaveError(
         'CONFLICT',
@@ -95,9 +98,8 @@ function callModel(
       abortSignal?.aborted !== true && retryAfter(error, time);
     const { parts, ...answer } = (await generation
       .step(name, { field: 'answer', retries, retryAfter: pause }, async ({ signal }) => {
-        const tools = request.tools && { tools: request.tools.filter((each) => !isStandIn(each)) };
-        const own = { ...request, ...tools, abortSignal: anyOf(signal, abortSignal) };
-        return storedLeniently(await ask(generation, method, own), 'answer');
+        const given = await ask(generation, method, { ...request, abortSignal: anyOf(signal, abortSignal) });
+        return { ...storedLeniently(given, 'answer'), ...calledTools(generation, request, given) };
       })
       .catch((error: unknown) => {
         throw withMarks(error);
@@ -115,6 +117,36 @@ function callModel(
     }
     return parts === undefined ? answer : { ...answer, stream: streamOf(said ?? []) };
   });
+}
+
+/** What the SDK gets in place of a model's answer, for a turn that has ended without one. It uses no tokens. */
+function fixedAnswer(text: string, model: object, isStreamed: boolean): Answer {
+  const end =
+    Reflect.get(model, 'specificationVersion') === 'v2'
+      ? { finishReason: 'stop', usage: { inputTokens: 0, outputTokens: 0, totalTokens: 0 } }
+      : {
+          finishReason: { unified: 'stop' },
+          usage: { inputTokens: { total: 0 }, outputTokens: { total: 0 } },
+        };
+  if (!isStreamed) return { ...end, content: [{ type: 'text', text }], warnings: [] };
+  const id = 'text';
+  const parts = [
+    { type: 'text-start', id },
+    { type: 'text-delta', id, delta: text },
+    { type: 'text-end', id },
+  ];
+  return { stream: streamOf([...parts, { type: 'finish', ...end }]) };
+}
+
+function calledTools({ call }: Generation, { tools = [] }: Request, { parts, content }: Answer): CalledTools {
+  const called = (parts ?? content ?? []).filter(({ type }) => type === 'tool-call');
+  const offered = tools
+    .map(({ name }) => String(name))
+    .filter((name) => called.some(({ toolName }) => toolName === name));
+  const { toolApproval: rules } = call;
+  const ruleOf = (name: string): unknown =>
+    (isRecord(rules) ? rules[name] : rules) ?? call.tools?.[name]?.needsApproval ?? false;
+  return offered.length === 0 ? {} : { offered, ungated: offered.filter((name) => ruleOf(name) === false) };
 }
 
 /** One try. */

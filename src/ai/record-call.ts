@@ -16,7 +16,7 @@ interface SdkStream {
 export function recordCall(generation: Generation, result: unknown): unknown {
   if (!(result instanceof Promise)) return recordStream(generation, result, 'stream');
   generation.work.setAwaited(true);
-  return outcomeOf(result).then(async (given) => {
+  const ended = outcomeOf(result).then(async (given) => {
     if ('value' in given && isRecord(given.value) && 'fullStream' in given.value)
       return recordStream(generation, given.value, 'promisedStream');
     await generation.settled();
@@ -27,6 +27,8 @@ export function recordCall(generation: Generation, result: unknown): unknown {
     generation.release();
     return valueOf(outcome);
   });
+  generation.readToEnd = () => outcomeOf(ended);
+  return ended;
 }
 
 function recordStream(generation: Generation, result: unknown, kind: ResultKind): unknown {
@@ -53,6 +55,7 @@ function recordStream(generation: Generation, result: unknown, kind: ResultKind)
     recorder.fields(fields);
     stream.settle((name) => fields.get(name) as StepOutcome);
   };
+  generation.readToEnd = () => stream.readToEnd();
   generation.beforeFinish = () => takeFields(generation.failure);
 
   const follow = async (): Promise<void> => {

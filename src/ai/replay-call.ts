@@ -2,7 +2,7 @@
 import { isRecord } from '../domain/base/fields.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
-import type { Round } from './chat.ts';
+import type { Round } from './chat-round.ts';
 import { separated } from './deltas.ts';
 import type { Generation } from './generation.ts';
 import { reserveNames } from './history/call-names.ts';
@@ -78,6 +78,7 @@ export function replayCall(generation: Generation, { operations, seen }: Require
   const ended = replay()
     .catch((error: unknown) => work.journal.fail(error))
     .finally(() => generation.release());
+  generation.readToEnd = () => ended;
   if (kind === 'value') return ended.then((outcome) => withMethods(valueOf(outcome)));
   void ended.then((outcome) => stream.end(outcome));
   const result = stream.forHandler(Object.keys(fields), () => idleSdkResult(generation.call));

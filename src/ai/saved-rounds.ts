@@ -4,29 +4,17 @@
  */
 import { asSchema, jsonSchema, NoSuchToolError, type FlexibleSchema } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
-import { firstCharacters } from '../lib/cut-text.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { Journal } from '../sdk/steps/journal/journal.ts';
 import { hasBegun, recordedNext } from '../sdk/steps/journal/recorded-next.ts';
 import type { Generation } from './generation.ts';
-import { baseOf, nameConflict, Numbering } from './history/call-names.ts';
-import { valueAt, type AiTool, type SdkObject, type Part, type Tools } from './sdk.ts';
-
-const TOOL_NAME_LENGTH_MAX = 64;
-const STAND_IN = 'Conclave: a removed tool whose saved results are replayed';
+import { baseOf, nameConflict } from './history/call-names.ts';
+import { calledToolsOf, savedRounds, savedToolCalls, shortName } from './history/saved-answer.ts';
+import { turnCallsOf } from './history/turn-calls.ts';
+import { valueAt, type AiTool, type SdkObject, type Tools } from './sdk.ts';
 
 /** For each call with saved steps that an attempt has made, the names of the tools that it has now. */
 const replayedCalls = new WeakMap<Journal, Map<string, readonly string[]>>();
-
-/** A tool's name as part of a step's name. */
-export function shortName(toolName: string): string {
-  return firstCharacters(toolName, TOOL_NAME_LENGTH_MAX);
-}
-
-/** The model is not told of such a tool. */
-export function isStandIn({ description }: SdkObject): boolean {
-  return description === STAND_IN;
-}
 
 /** The call's tools, changed so that the SDK accepts each tool call that has a saved result, whatever became of its tool or schema. */
 export function toolsForSavedRounds(generation: Generation): Tools | undefined {
@@ -51,7 +39,7 @@ export function toolsForSavedRounds(generation: Generation): Tools | undefined {
         ? checked
         : accepted;
     };
-    const standIn = { description: STAND_IN, execute: () => Promise.reject(missing()) };
+    const standIn = { execute: () => Promise.reject(missing()) };
     return [
       toolName,
       { ...(tool ?? standIn), inputSchema: jsonSchema(() => schema.jsonSchema as object, { validate }) },
@@ -63,24 +51,29 @@ export function toolsForSavedRounds(generation: Generation): Tools | undefined {
 /** For each tool, the rounds in which all of its calls have a result. */
 function roundsWithResults({ name, work }: Pick<Generation, 'name' | 'work'>): Map<string, Set<number>> {
   const rounds = new Map<string, Set<number>>();
-  for (let round = 1; work.hasRecord(`${name}/${round}`); round += 1) {
-    const names = new Numbering();
+  for (const [index, round] of savedRounds(work, name).entries()) {
     const isComplete = new Map<string, boolean>();
-    for (const { type, toolName = '' } of savedParts(work, `${name}/${round}`)) {
-      if (type !== 'tool-call') continue;
-      const result = work.resultOf(names.next(`${name}/${round}/${shortName(toolName)}`));
-      isComplete.set(toolName, result !== undefined && isComplete.get(toolName) !== false);
-    }
+    for (const { step, toolName } of savedToolCalls(work, round))
+      isComplete.set(toolName, work.resultOf(step) !== undefined && isComplete.get(toolName) !== false);
     for (const [toolName, is] of isComplete)
-      if (is) getOrMake(rounds, toolName, () => new Set<number>()).add(round);
+      if (is) getOrMake(rounds, toolName, () => new Set<number>()).add(index + 1);
   }
   return rounds;
 }
 
-function savedParts(work: Generation['work'], round: string): readonly Part[] {
-  const answer = valueAt(work.resultOf(round), ['value']);
-  const parts = valueAt(answer, ['parts']) ?? valueAt(answer, ['content']);
-  return Array.isArray(parts) ? (parts as readonly Part[]) : [];
+/**
+ * The `activeTools` of the next round, given those that the application wants now. A saved round keeps the tools that it had called, and a
+ * new one gets no stand-in for a removed tool.
+ */
+export function activeToolsFor({ name, rounds, work, call }: Generation, wanted: unknown): string[] {
+  const round = `${name}/${rounds + 1}`;
+  const begun = savedToolCalls(work, round)
+    .filter(({ step }) => [step, `${step} shown`, `${step}/approval`].some((each) => work.hasRecord(each)))
+    .map(({ toolName }) => toolName);
+  const current = Object.keys(call.tools ?? {}).filter(
+    (each) => !Array.isArray(wanted) || wanted.includes(each),
+  );
+  return [...new Set([...current, ...begun, ...(calledToolsOf(work, round).offered ?? [])])];
 }
 
 /** Whether the loop ended after the current round in an earlier attempt. Null if the records do not say. */
@@ -110,6 +103,9 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
   const { journal } = work;
   const { replay } = journal.scopes.handler;
   if (replay === null || work.scope !== null || generation.hasNextRound) return;
+  if (generation.hasEnded && generation.chat?.roleOfCall() === 'lateAnswer') return;
+  // The usual case, which needs no search: the replay has begun all recorded work, so a new call takes the place of none.
+  if (rounds === 0 && replay.history.unclaimed === 0) return;
   if (rounds > 0 && (!isOfRelease4(generation) || generation.hasEnded)) return;
   // The earlier run made this model call too, and was cut off.
   if (replay.history.begunBy(`${name}/${rounds + 1}`) !== undefined) return;
@@ -134,11 +130,13 @@ function refusalOfRename(
   const { name, chat, work } = generation;
   const former = /^(.+)\/1(\/permit)?$/s.exec(next)?.[1];
   if (former === undefined) return null;
-  const called = new Set<unknown>();
-  for (let round = 1; work.hasRecord(`${former}/${round}`); round += 1)
-    for (const { type, toolName } of savedParts(work, `${former}/${round}`))
-      if (type === 'tool-call') called.add(toolName);
-  if (chat !== undefined && (chat.wasAnswered || called.size > 0))
+  const turns = turnCallsOf(work.journal);
+  const place = turns.placeOf(former);
+  // The replay has left that call out of an earlier turn.
+  if (chat !== undefined && place !== undefined && place.turn < turns.turn) return null;
+  const calls = savedRounds(work, former).flatMap((round) => savedToolCalls(work, round));
+  const called = new Set<unknown>(calls.map(({ toolName }) => toolName));
+  if (chat !== undefined && place?.isAnswer !== false && (chat.wasAnswered || called.size > 0))
     return nameConflict(`the call ${former} has answered this question, and is now named ${name}`);
   const repeated = offered.find((tool) => called.has(tool['name']));
   if (repeated === undefined) return null;

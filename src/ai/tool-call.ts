@@ -10,7 +10,7 @@ import type { Approvals } from './approvals.ts';
 import { isCondition } from './conditions.ts';
 import { anyOf, type Generation } from './generation.ts';
 import type { ShownOutcome, ToolCall } from './live-output.ts';
-import { shortName } from './saved-rounds.ts';
+import { shortName } from './history/saved-answer.ts';
 import type { AiTool, ExecuteOptions } from './sdk.ts';
 import { stored, storedLeniently, withMarks } from './stored.ts';
 

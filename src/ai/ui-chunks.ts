@@ -2,6 +2,7 @@
 import { truncated, wellFormed } from '../lib/cut-text.ts';
 import { plain } from '../wire/encoding/plain.ts';
 import { PIECE_BYTES_MAX } from '../wire/messages/output.ts';
+import { asJson } from './recent-turns.ts';
 import type { Part } from './sdk.ts';
 
 /** A part of a model's answer or of its stream, or a chunk. */
@@ -21,11 +22,20 @@ export function fits(json: string): boolean {
 /** A tool's input or result as plain data or, if that is too large, the start of its JSON text. Never throws. */
 export function shown(value: unknown): unknown {
   try {
-    const data = plain(value ?? null);
+    const data = dataOf(value ?? null);
     const json = JSON.stringify(data);
     return fits(json) ? data : truncated(json, TEXT_LENGTH_MAX);
   } catch {
     return null;
+  }
+}
+
+/** What a task's output refuses, such as `NaN`, becomes what JSON makes of it, as it does for the model. */
+function dataOf(value: unknown): unknown {
+  try {
+    return plain(value);
+  } catch {
+    return plain(asJson([value])[0]);
   }
 }
 

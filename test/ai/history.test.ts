@@ -306,7 +306,7 @@ test('a denial stays when a deployment removes needsApproval', async () => {
 
 test.each([
   ['renames', 'the call ai has answered this question'],
-  ['adds', 'ai was a call of streamText'],
+  ['changes the function of', 'ai was a call of streamText'],
 ])("a deployment that %s a chat's call fails with advice, before any model call", async (change, message) => {
   const { model, prompts } = scriptedModel(() => [text('ok')]);
   const { fleet } = await stage({
@@ -314,9 +314,9 @@ test.each([
       const chat = chatSession(context);
       const call = { model, messages: [await chat.question()] };
       const now = prompts.length > 0 && change;
-      if (now === 'adds') await durable(context, ai.generateText)(call);
+      const generate = now === 'changes the function of' ? ai.generateText : ai.streamText;
       await chat.answer(
-        durable(context, ai.streamText, { chat, name: now === 'renames' ? 'support' : undefined })(call),
+        durable(context, generate, { chat, name: now === 'renames' ? 'support' : undefined })(call),
       );
       await context.sleep('later', HOUR);
     },

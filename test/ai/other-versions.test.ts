@@ -8,6 +8,7 @@ import { folderWith } from './support/packages.ts';
 
 const groups = [
   ['7.1.5', 'durable, chat'],
+  ['7.1.5', 'turns'],
   ['7.1.5', 'differential'],
   ['7.1.5', 'history, options'],
   ['5.0.299', 'differential'],

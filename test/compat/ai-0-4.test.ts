@@ -46,7 +46,7 @@ async function conversation(
   const effects: string[] = [];
   const effect = (what) => toolOf(() => `${what} ${effects.push(what)}`);
 
-  /** Replaces the agent. `change` returns options that replace those of each call. */
+  /** Replaces the agent. `change` returns options that replace those of each call, or `blocked`, a question that gets no call. */
   const deploy = async (
     { joinFleet, durable, chatSession, RetryLater },
     change = (_tools) => ({}),
@@ -74,6 +74,10 @@ async function conversation(
           },
         );
         const call = { model, tools, messages: [...messages], stopWhen: ai.stepCountIs(3), ...change(tools) };
+        if (messages.at(-1).content[0].text === call.blocked) {
+          if (durable === current.durable) messages.push(...(await chat.answer('No.')));
+          continue;
+        }
         const result = durable(context, ai.streamText, { chat })(call);
         messages.push(...((await chat?.answer(result)) ?? (await result.response).messages));
         await afterCall(context, turn);
@@ -134,6 +138,25 @@ test.runIf(release)(
     expect(told()).toEqual(['look 1', 'refund 2', 'refund 3', 'look 4']);
   },
 );
+
+test.runIf(release).each([
+  ['removes', ['refund 1', 'pay 2', 'refund 3', 'refund 4']],
+  ['adds', [expect.stringContaining('has run'), 'refund 2', 'pay 3', 'refund 4', 'refund 5']],
+])('an upgrade that %s a guardrail leaves the calls of 0.4.0 in their turns', async (change, results) => {
+  const { deploy, ask, saved, approve, effects, told } = await conversation(change, true);
+  const guard = () => ({ blocked: 'refund' });
+  await deploy(previous(), change === 'removes' ? guard : undefined);
+  await ask('refund');
+  await ask('refund pay');
+  await saved('.*/2/pay/approval');
+  await deploy(current, change === 'adds' ? guard : undefined);
+  await approve();
+  await saved('question-3');
+  await ask('refund refund');
+  await saved('question-4');
+  expect(told()).toEqual(results);
+  expect(effects).toHaveLength(results.length);
+});
 
 test.runIf(release)('an agent of 0.4.0 continues after a rollback', async () => {
   const { deploy, ask, saved, approve, effects, told } = await conversation('back', true);

@@ -25,6 +25,14 @@ export const ai: readonly Mutant[] = [
   },
   {
     rule,
+    breaks: "a call gets the records of another turn's call",
+    file: 'src/ai/history/call-names.ts',
+    find: 'calls.note(work, name, isAnswer);',
+    replace: '',
+    tests: of('ai/turns', 'a classifier that now runs for more questions gets no verdict of another turn'),
+  },
+  {
+    rule,
     breaks: 'a tool gets another input than the approved one',
     file: 'src/ai/approvals.ts',
     find: 'this.#firstInput(given)',

@@ -6,6 +6,7 @@ import type { Journal } from '../../sdk/steps/journal/journal.ts';
 import type { StepTry } from '../../sdk/steps/journal/operation.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
 import type { CallWork } from './call-work.ts';
+import { turnCallsOf } from './turn-calls.ts';
 
 /** Leaves room in a step's name for the round, a tool's name and a suffix. */
 export const CALL_NAME_LENGTH_MAX = 80;
@@ -19,16 +20,20 @@ export function nameConflict(what: string): ConclaveError {
 
 /** Gives `name`, `name#2`, `name#3` and so on. */
 export class Numbering {
-  /** The names of calls that were made from inside ended calls, until their code runs again, if it does. */
+  /** Names that are not given by counting. A free one is that of a call from inside an ended call, whose code may run again. */
   readonly reserved = new Map<string, 'free' | 'taken'>();
   readonly #uses = new Map<string, number>();
 
   next(name: string): string {
     for (;;) {
       const next = this.peek(name, 1);
-      this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1);
+      this.skip(name);
       if (!this.reserved.has(next)) return next;
     }
+  }
+
+  skip(name: string): void {
+    this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1);
   }
 
   peek(name: string, ahead: number): string {
@@ -48,8 +53,11 @@ function numberingOf({ scope, journal }: CallWork): Numbering {
   return getOrMake(numberings, scope ?? journal, () => new Numbering());
 }
 
+/** What a call is to a chat's turn. A `lateAnswer` comes when an earlier attempt has answered the turn without a model. */
+export type CallRole = 'answer' | 'lateAnswer' | 'other';
+
 /** Call once for each call, when it begins. `base` is the option `name`. */
-export function nameCall(work: CallWork, base: string): string {
+export function nameCall(work: CallWork, base: string, role: CallRole): string {
   const { scope, callers, journal } = work;
   const numbering = numberingOf(work);
   if (scope !== null) return nameInStep(journal, scope.operation.name, numbering, base);
@@ -58,10 +66,33 @@ export function nameCall(work: CallWork, base: string): string {
   if (again !== undefined) return again;
   // A deployment has added this call to an ended one. Its first step is blocked, and it must use up no number.
   if (rerun !== undefined && rerun.onBlocked !== null) return `${base} (added)`;
-  skipInnerCalls(journal, numbering, base);
-  const name = numbering.next(base);
+  const name = nameInTurn(work, numbering, base, role);
   for (const { calls } of callers) calls.push(name);
   return name;
+}
+
+/** Outside a chat, all calls are in one turn and have no notes, so this only counts. */
+function nameInTurn(work: CallWork, numbering: Numbering, base: string, role: CallRole): string {
+  const calls = turnCallsOf(work.journal);
+  const { reserved } = numbering;
+  // Such a call reaches no model, and must use up no number.
+  const unnumbered = (): string => numbering.next(`question-${calls.turn}/${base}`);
+  if (role === 'lateAnswer') return unnumbered();
+  const isAnswer = role === 'answer';
+  const isOwn = (each: string): boolean => calls.placeOf(each)?.isAnswer === isAnswer && !reserved.has(each);
+  const noted = calls.turn === 0 ? undefined : take(numbering, calls.recorded.filter(isOwn), base);
+  if (noted !== undefined) return noted;
+  for (;;) {
+    skipInnerCalls(work.journal, numbering, base);
+    const name = numbering.peek(base, 1);
+    const isFree = !reserved.has(name) && !calls.isOutOfCount(name);
+    // An answer's first step lies within its turn. That of another call may come later, if the handler does not await it.
+    if (isFree && isAnswer && (calls.placeOf(name)?.turn ?? 0) > calls.turn) return unnumbered();
+    numbering.skip(base);
+    if (!isFree) continue;
+    calls.note(work, name, isAnswer);
+    return name;
+  }
 }
 
 /** Call before replaying an ended call, with the calls that its tools and other functions had made. */

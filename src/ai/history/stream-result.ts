@@ -27,6 +27,11 @@ export class StreamResult {
     return this.#until(() => this.isWanted);
   }
 
+  readToEnd(): Promise<void> {
+    this.#want(Infinity);
+    return this.#until(() => this.#end !== null);
+  }
+
   add(parts: () => readonly Part[]): void {
     this.#parts.push(parts);
     this.#changed();
