@@ -109,7 +109,7 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
   if (rounds > 0 && (!isOfRelease4(generation) || generation.hasEnded)) return;
   // The earlier run made this model call too, and was cut off.
   if (replay.history.begunBy(`${name}/${rounds + 1}`) !== undefined) return;
-  for (const next of recordedNext(journal)) {
+  for (const next of [...recordedNext(journal), ...otherAnswers(generation)]) {
     const error =
       rounds === 0
         ? (refusalOfRename(generation, next, offered) ?? refusalOfShift(generation, offered))
@@ -119,6 +119,16 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
     if (generation.hasEnded) void journal.fail(error);
     else replay.divergence.raise({ isResolved: () => hasBegun(journal, next), error: () => error });
   }
+}
+
+/** The first steps of the open turn's answers that the replay has yet to begin. Removed work before them must not hide a rename. */
+function otherAnswers({ chat, name, rounds, hasEnded, work }: Generation): string[] {
+  if (chat === undefined || hasEnded || rounds > 0) return [];
+  const turns = turnCallsOf(work.journal);
+  return turns.recorded
+    .filter((each) => each !== name && turns.placeOf(each)?.isAnswer === true)
+    .map((each) => `${each}/1`)
+    .filter((step) => !hasBegun(work.journal, step));
 }
 
 /** A renamed call looks like an added one. It is refused if it would answer an ended turn again, or could repeat a tool. */

@@ -248,3 +248,18 @@ test('warns that an abort from onChunk withholds no text', async () => {
   for await (const piece of task.output({ follow: false })) output += JSON.stringify(piece);
   expect(output).toContain('use experimental_transform');
 });
+
+test('an open answer that loses its name together with its router is refused before a tool runs again', async () => {
+  const { ask, decide, deploy, effects, task } = await support(
+    async ({ chat, context, classify, version, model, tools }) => {
+      const name = version === 0 ? await classify('router') : 'general';
+      const call = { model, tools, messages: chat.messages, stopWhen: ai.stepCountIs(9) };
+      await chat.answer(durable(context, ai.streamText, { chat, name })(call));
+    },
+  );
+  await ask('credit refund');
+  await deploy();
+  await decide(true);
+  expect(effects).toEqual(['credit']);
+  expect((await task.outcome()).error.message).toContain('is now named general');
+});
