@@ -90,6 +90,8 @@ class ActorAttempt {
   #hasEnded = false;
   /** Of the current call. */
   #reminders: ReminderChanges = new Map();
+  /** The reminders that this attempt's calls have set or cancelled. The leader has removed the waiting calls of these names. */
+  #staleReminders: Set<string | undefined> | undefined;
   /** The latest call whose method has begun. */
   #begun: Call | null = null;
 
@@ -106,7 +108,7 @@ class ActorAttempt {
     let taken = 0;
     for (const call of calls) {
       batch.singlyUpTo = call.number < singlyUpTo ? singlyUpTo : undefined;
-      await this.#take(call);
+      if (this.#staleReminders?.has(call.reminder) !== true) await this.#take(call);
       taken += 1;
       const isLast = this.#journal !== null || this.#hasEnded || call.number <= singlyUpTo;
       if (isLast || batch.isFull || attempt.now() > until || attempt.interruption !== null) break;
@@ -141,6 +143,7 @@ class ActorAttempt {
       const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
       await this.#add({ reminders, ...takenCall(call, after, answer) });
+      for (const name of this.#reminders.keys()) (this.#staleReminders ??= new Set()).add(name);
     } catch (error) {
       // After a step, a rejection would tell the caller that nothing has happened, and drop the records that show otherwise.
       if (this.#journal !== null || !(error instanceof ConclaveError && isLasting(error.code)))

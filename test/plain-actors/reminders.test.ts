@@ -112,6 +112,7 @@ test('bad options are refused by name, and so is a format below 5', async () => 
   await expect(one.send('add', 1, { reminder: 'a' })).rejects.toThrow('reminder requires delayMs');
   await expect(one.send('add', 1, { delayMs: '5' })).rejects.toThrow('delayMs must be a number');
   await expect(one.call('add', 1, soon)).rejects.toThrow('delayMs is unknown');
+  await expect(one.send('add', 1, { timeoutMs: 5 })).rejects.toThrow(/timeoutMs is unknown$/);
   await expect(one.cancelReminder()).rejects.toThrow('reminder must be a string');
   await expect(one.send('add', 1, soon)).rejects.toThrow(/a reminder .*format 5/);
   const reply = await ask('api.send', { type: 'a', name: 'b', message: 1, isFollowed: true, ...soon });
@@ -149,6 +150,47 @@ describe('the reminders of a method', () => {
     const { one, pass } = await actorFleet(methods);
     await Promise.all([one.call('tick'), one.call('arm', { argument: 10 }), one.call('disarm')]);
     await pass(20 * SECOND);
+    expect(await one.state()).toEqual({ count: 3 });
+  });
+
+  describe.each([
+    ['renews', ({ reminders }) => reminders.set('add', { delayMs: MINUTE, argument: 100 }), [10, 110]],
+    ['cancels', methods.disarm, [10, 10]],
+    [
+      'cancels in a step',
+      ({ cancelReminder, name }) => cancelReminder('regret', { type: 'counter', name }, 'add'),
+      [10, 10],
+    ],
+    ['fails to renew', (context) => methods.arm(context, { argument: 100, throws: true }), [11, 11]],
+  ])('take effect on a due reminder that an earlier call %s', (_, change, counts) => {
+    test.each(['an outage', 'a wait', 'plain I/O'])('after %s', async (delay) => {
+      const late = async (context) => {
+        if (delay === 'a wait') await context.sleep('rest', 15 * SECOND);
+        if (delay === 'plain I/O') await sleep(15 * SECOND);
+        await change(context);
+      };
+      const { one, fleet, pass, sleep } = await actorFleet({ ...methods, late });
+      await one.call('arm', { argument: 1 });
+      await one.send('add', 10, soon);
+      if (delay === 'an outage') await fleet.pause('type:counter');
+      await one.send('late');
+      await pass(20 * SECOND);
+      if (delay === 'an outage') await fleet.resume('type:counter');
+      const first = await one.call('add', 0);
+      await pass(2 * MINUTE);
+      expect([first, await one.call('add', 0)]).toEqual(counts);
+    });
+  });
+
+  test('do not remove the call of a reminder that renews itself in a step', async () => {
+    const again = async ({ state, send, sleep, name }) => {
+      if (state.count < 2) await send('next', { type: 'counter', name }, { type: 'again' }, soon);
+      await sleep('rest', SECOND);
+      state.count += 1;
+    };
+    const { one, pass } = await actorFleet({ again });
+    await one.send('again', undefined, soon);
+    await pass(MINUTE);
     expect(await one.state()).toEqual({ count: 3 });
   });
 

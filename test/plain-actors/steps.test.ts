@@ -157,6 +157,13 @@ test('a failed actor keeps its name and its state, and starts afresh only when i
   await outcomesOf([one.call('add'), one.call('spoil')]);
   await pass(MINUTE);
   expect([await outcomesOf([one.call('add')]), await one.state()]).toEqual([['CONFLICT'], { count: 1 }]);
+  await expect(one.call('add')).rejects.toThrow(/keeps its state.* skip/);
+  await expect(fleet.submit({ type: 'counter', name: 'one', replaces: true })).rejects.toThrow(
+    'keeps its state',
+  );
+  await expect(fleet.retry((await one.current()).id, { fresh: true })).rejects.toThrow(
+    'would discard the state',
+  );
   await fleet.delete((await one.current()).id);
   expect(await one.call('add', 5)).toBe(5);
 });

@@ -36,6 +36,7 @@ import { decideTags } from '../tags/tags-feature.ts';
 import { awaitedAnswers } from '../answers/decide-answers.ts';
 import { requestsTo } from '../answers/answer-tables.ts';
 import { cancelReminder } from '../tasks/reminders.ts';
+import { withStaleReminders } from './stale-reminders.ts';
 import { cancelOther, loggedAwait } from './other-tasks.ts';
 
 /** `commit` is given if the attempt continues. */
@@ -52,7 +53,8 @@ export function emitChanges(
     if (hasOnlyTags(changes)) return;
   }
   if (changes.chart !== undefined) decideChart(context, task.spec.type, changes.chart);
-  const { read, cancelled } = removalsOf(task, changes);
+  const { read: taken, cancelled } = removalsOf(task, changes);
+  const read = withStaleReminders(context.state, task, changes, taken);
   const votes = changes.votes.map(({ proposal, ...vote }) => ({
     ...vote,
     id: openProposal(context, proposal, null).id,

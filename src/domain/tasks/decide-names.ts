@@ -1,5 +1,6 @@
 /** Submits a task that may have a name: it finds the holder, replaces it, or waits for its end. */
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { isFailedActor } from '../base/ended-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
@@ -17,8 +18,11 @@ export function namesakeOf(state: FleetState, request: TaskRequest<DecidedValue>
 
 export function refusalOfName(state: FleetState, request: TaskRequest<DecidedValue>): Refusal | null {
   if (request.options?.once === true) return null;
-  const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
-  return holder?.status === 'failed' ? refused('CONFLICT', failedHolderText(holder)) : null;
+  const holder = holderOf(state, request);
+  if (holder?.status !== 'failed') return null;
+  // A replaced task cannot be retried, so an actor's state would be lost.
+  const isReplaced = request.options?.replaces === true && !isFailedActor(holder);
+  return isReplaced ? null : refused('CONFLICT', failedHolderText(holder));
 }
 
 /** Creates the task. An open holder of its name is cancelled if it has not begun, and otherwise awaited. */

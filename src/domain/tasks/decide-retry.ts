@@ -210,6 +210,11 @@ function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): R
   if (only !== undefined && (from !== undefined || fresh === true || skip === true))
     return wrongField('only', 'must not be given with from, fresh or skip');
   if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
+  if (fresh === true && task.durable?.isActor === true)
+    return wrongField(
+      'fresh',
+      'would discard the state of this actor; use from to repeat steps of its call, or skip to drop that call',
+    );
   if (status !== 'failed' && (status !== 'suspended' || from === undefined || skip === true))
     return refused(
       'CONFLICT',

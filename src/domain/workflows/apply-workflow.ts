@@ -159,7 +159,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 }
 
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
-  const { id, number, messageType: type, data, start, version, marks, request } = event;
+  const { id, number, messageType: type, data, start, version, marks, reminder, request } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
@@ -171,6 +171,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     data,
     ...(version !== undefined && { version }),
     ...(marks !== undefined && { marks }),
+    ...(reminder !== undefined && { reminder }),
     ...(request !== undefined && { isRequest: true as const }),
   } as const;
   if (request !== undefined) addRequest(state, { id, number, ...request });

@@ -37,7 +37,9 @@ export function noNamedTask(type: string, name: string): string {
 }
 
 /** Why a failed task's name cannot be used, and the remedies. */
-export function failedHolderText({ spec }: Task): string {
+export function failedHolderText({ spec, durable }: Task): string {
   // A sender that addresses the task by its id may not be allowed to read the name.
+  if (durable?.isActor === true)
+    return `actor ${spec.id} has failed and keeps its state: fix the cause in its error and retry it, or retry it with skip to drop only the failed call`;
   return `task ${spec.id} has failed and keeps its name: retry it, or submit a task with that name and replaces`;
 }

@@ -46,6 +46,8 @@ export interface SentMessage extends Stored {
   readonly version?: number;
   /** Where the data stands for values that JSON lacks. Only the recipient reads them. Format 5. */
   readonly marks?: string;
+  /** The name of the reminder that it was until it became due. Format 5. */
+  readonly reminder?: string;
   /** Its sender has asked for an answer. A message that a retry makes unread again lacks this. Format 5. */
   readonly isRequest?: true;
 }

@@ -186,6 +186,7 @@ export interface WorkflowEvents {
     readonly version?: number;
     /** See `SentMessage`. Format 5. */
     readonly marks?: string;
+    readonly reminder?: string;
     /** Format 5. */
     readonly request?: RequestFields;
     /** The request of a task stays open when that task begins to clean up. */

@@ -292,6 +292,7 @@ export const MessageSchema = Type.Union([
     type: Type.Union([Type.String(), Type.Null()]),
     data: Type.Unknown(),
     marks: Type.Optional(Type.String()),
+    reminder: Type.Optional(Type.String()),
     isRequest: Type.Optional(Type.Boolean()),
     large,
   }),

@@ -116,5 +116,7 @@ function foreignOptionAdvice(name: string, known: readonly string[]): string | n
   if (advice === undefined) return null;
   const [field, difference] = advice;
   const ours = field === 'type' && known.includes('task_type') ? 'task_type' : field;
+  // The options of a message have `delayMs` too, but few of a task's others.
+  if (!known.includes(spelled(ours))) return null;
   return spelled(difference === undefined ? `use ${ours}` : `use ${ours}, ${difference}`);
 }

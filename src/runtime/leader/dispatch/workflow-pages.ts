@@ -101,7 +101,12 @@ function sizeOf(item: Item): number {
   if (!('number' in item))
     return valueBytes(item.name) + storedBytes(item.value) + journalBytes(item.journal);
   if (item.kind === 'sent')
-    return valueBytes(item.type) + storedBytes(item.data) + Buffer.byteLength(item.marks ?? '');
+    return (
+      valueBytes(item.type) +
+      valueBytes(item.reminder) +
+      storedBytes(item.data) +
+      Buffer.byteLength(item.marks ?? '')
+    );
   return (
     valueBytes(item.key) +
     (item.kind === 'child' ? storedBytes(item.result) + valueBytes(item.error) : contentBytes(item))
@@ -118,7 +123,7 @@ function largeField(
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
-      const { kind, number, at, type, data, marks, isRequest } = message;
+      const { kind, number, at, type, data, marks, reminder, isRequest } = message;
       return {
         kind,
         number,
@@ -127,6 +132,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         data: encodedFor(format, data),
         ...largeField(data),
         ...(marks !== undefined && { marks }),
+        ...(reminder !== undefined && { reminder }),
         ...(isRequest && { isRequest }),
       };
     }

@@ -153,7 +153,14 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
 function withoutValues(event: TaskEvent): object {
   if (event.type === 'task.messaged' || event.type === 'task.messageDelayed') {
     const message: typeof event & { readonly request?: unknown } = event;
-    const { data: _, marks: _marks, start: _start, request: _request, ...fields } = message;
+    const {
+      data: _,
+      marks: _marks,
+      reminder: _reminder,
+      start: _start,
+      request: _request,
+      ...fields
+    } = message;
     return fields;
   }
   if (event.type !== 'task.saved') return event;
