@@ -18,6 +18,16 @@ export function randomKey(): string {
   return crypto.getRandomValues(new Uint32Array(4)).join('-');
 }
 
+/** JSON would silently make null or an empty object of these values. */
+function refuseLoss(field: string, value: unknown): unknown {
+  const isCollection = value instanceof Map || value instanceof Set;
+  if (!isCollection && (typeof value !== 'number' || Number.isFinite(value))) return value;
+  throw new RemoteError(
+    'INVALID',
+    `${field} is ${isCollection ? 'a Map or Set' : value}, which JSON cannot carry`,
+  );
+}
+
 export class MessageSender {
   readonly #connection: Connection;
   /** Settles when every message so far is stored or given up. */
@@ -42,7 +52,9 @@ export class MessageSender {
     const call: Call = {
       route,
       // A copy, because the caller may change the message while it waits.
-      body: JSON.parse(JSON.stringify(route === 'calls' ? message : { message })) as object,
+      body: JSON.parse(
+        route === 'calls' ? JSON.stringify(message, refuseLoss) : JSON.stringify({ message }),
+      ) as object,
       headers: { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey },
       signal: stop.signal,
       onRetry: (error) => (lastFailure = `; the last error was: ${error.message}`),

@@ -23,11 +23,14 @@ export type MethodOf<Actor> = keyof Field<Actor, 'answers'> & string;
 
 export type ResultOf<Actor, Method> = SideOf<Field<Field<Actor, 'answers'>, Method>, 'output'>;
 
+/** A page sends JSON, so a method gets a date only if its schema makes one of a string. */
+type Sent<Argument> = Argument extends undefined ? undefined : Stored<Argument>;
+
 export type CallParameters<Actor, Method, Options> =
   Extract<MessageTo<Actor>, { readonly type: Method }> extends infer Message
     ? Message extends { readonly argument: infer Argument }
-      ? [argument: Argument, options?: Options]
-      : [argument?: Message[keyof Message & 'argument'], options?: Options]
+      ? [argument: Sent<Argument>, options?: Options]
+      : [argument?: Sent<Message[keyof Message & 'argument']>, options?: Options]
     : never;
 
 /** An actor's type has one member under a symbol, which makes its handle. A token may grant only some fields of the state. */

@@ -25,11 +25,20 @@ interface Group {
   readonly examples: StuckInstance[];
 }
 
+interface Instance {
+  readonly name: string | null;
+  readonly stored: StoredMachine | undefined;
+  readonly task: TaskView | undefined;
+  /** Of its unread messages and its next reminders. Empty without `readsMessages`. */
+  readonly messageTypes: readonly string[];
+}
+
 /** `task` is given if the instance has no state yet. */
 export type InstanceLoader = (
   id: string,
   stored: StoredMachine | undefined,
   task: TaskView | undefined,
+  details: Pick<Instance, 'name' | 'messageTypes'>,
 ) => Promise<unknown>;
 
 /** Throws if the state is of a later version than the checked code. */
@@ -45,13 +54,14 @@ export async function checkInstances(
   session: FleetSession,
   loaders: Iterable<readonly [string, InstanceLoader]>,
   { signal }: CheckOptions,
+  { readsMessages = false } = {},
 ): Promise<CheckReport> {
   const groups = new Map<string, Group>();
   let [checked, stuck] = [0, 0];
   for (const [type, load] of loaders)
     for await (const ids of openIds(session, type)) {
       signal?.throwIfAborted();
-      for (const verdict of await Promise.all(ids.map((id) => verdictOn(session, load, id)))) {
+      for (const verdict of await Promise.all(ids.map((id) => verdictOn(session, load, id, readsMessages)))) {
         if (verdict !== 'ended') checked += 1;
         if (typeof verdict === 'string') continue;
         const { states, example } = verdict;
@@ -90,12 +100,13 @@ async function verdictOn(
   session: FleetSession,
   load: InstanceLoader,
   id: string,
+  readsMessages: boolean,
 ): Promise<Stuck | 'fits' | 'ended'> {
-  const instance = await readInstance(session, id);
+  const instance = await readInstance(session, id, readsMessages);
   if (instance === null) return 'ended';
   const { name, stored, task } = instance;
   try {
-    await session.wait(load(id, stored, task));
+    await session.wait(load(id, stored, task, instance));
     return 'fits';
   } catch (error) {
     return {
@@ -109,15 +120,29 @@ async function verdictOn(
 async function readInstance(
   session: FleetSession,
   id: string,
-): Promise<{ name: string | null; stored: StoredMachine | undefined; task: TaskView | undefined } | null> {
+  readsMessages: boolean,
+): Promise<Instance | null> {
   try {
     const view = await session.caller.call('workflow', { id, value: MACHINE });
     if ((endStatuses as readonly string[]).includes(view.status)) return null;
     const stored = view.saved[0]?.value as StoredMachine | undefined;
     const task = stored === undefined ? await readTask(session, id) : undefined;
-    return { name: view.name, stored, task };
+    const messageTypes = readsMessages ? await readMessageTypes(session, id) : [];
+    return { name: view.name, stored, task, messageTypes };
   } catch (error) {
     if (error instanceof ConclaveError && error.code === 'NOT_FOUND') return null;
     throw error;
   }
+}
+
+async function readMessageTypes({ caller }: FleetSession, id: string): Promise<string[]> {
+  const types: string[] = [];
+  const query = { id, saved: false, details: true, preview: 1 } as const;
+  for (let cursor: string | null | undefined; cursor !== null;) {
+    const page = await caller.call('workflow', { ...query, ...(cursor !== undefined && { cursor }) });
+    for (const { type } of [...page.messages, ...(page.reminders?.first ?? [])])
+      if (type !== null) types.push(type);
+    cursor = page.next;
+  }
+  return types;
 }

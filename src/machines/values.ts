@@ -27,6 +27,8 @@ export interface Serializer {
   losesClass(name: string, field: string): void;
   /** An object that converts itself, such as a decimal, comes back as its JSON, and not as a placeholder. */
   readonly prefersJson?: true;
+  /** A getter of a plain object is refused. Otherwise it comes back as a field with the value that it had. */
+  readonly refusesGetters?: true;
 }
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
@@ -221,10 +223,19 @@ class Serialization {
     if (Array.isArray(value)) return this.#list(value);
     const lost = flattened.get(value);
     if (lost !== undefined) return this.#mark(this.#fields(value), 'instance', lost);
+    if (this.#serializer.refusesGetters) this.#refuseGetters(value);
     // Its own rules apply to an object that has `toJSON` or symbols.
     const isOdd =
       typeof (value as { toJSON?: unknown }).toJSON === 'function' || (!this.#mayOmit && hasSymbols(value));
     return isOdd ? this.#converted(value, 'object with toJSON') : this.#fields(value);
+  }
+
+  #refuseGetters(value: object): void {
+    for (const key of Object.keys(value))
+      if (Object.getOwnPropertyDescriptor(value, key)?.get !== undefined)
+        throw unsupported(
+          `${this.#where()}.${key} is a getter, which cannot be stored: compute it where it is used`,
+        );
   }
 
   #list(items: readonly unknown[]): unknown[] {

@@ -50,12 +50,33 @@ export function storedStateOf(
   const { value: context, marks } = serialize(
     state,
     'state',
-    { referenceIn: () => undefined, losesClass },
+    { referenceIn: () => undefined, losesClass, refusesGetters: true },
     errors,
   );
   if (isDeeperThan(STATE_DEPTH_MAX, context))
     throw invalidField('state', `is nested more than ${STATE_DEPTH_MAX} levels deep`);
   return { version, snapshot: { value: {}, context, ...(marks && { marks }) }, timers: [] };
+}
+
+export const MIGRATE_ADVICE = 'if it is a new field, raise version and add it in migrate';
+
+/** Throws `INVALID` if a call has made NaN of a field that the state lacked, as `+=` does with one that was only added to `state()`. */
+export function checkNewFields(
+  code: ActorCode,
+  name: string,
+  before: StoredActorState,
+  after: StoredActorState,
+): void {
+  for (const [path, kind, data] of after.snapshot.marks ?? []) {
+    if (kind !== 'number' || data !== 'NaN') continue;
+    const fieldIn = (state: unknown): unknown =>
+      path.reduce((value, key) => Reflect.get(Object(value), key), state);
+    if (fieldIn(before.snapshot.context) === undefined && Number.isFinite(fieldIn(code.state(name))))
+      throw invalidField(
+        `state.${path.join('.')}`,
+        `was not in the stored state, and has become NaN; ${MIGRATE_ADVICE}`,
+      );
+  }
 }
 
 function isDeeperThan(levels: number, json: unknown): boolean {

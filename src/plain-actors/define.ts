@@ -4,7 +4,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { checkInstances, checkNotNewer, type InstanceLoader } from '../machines/check-instances.ts';
+import { checkInstances } from '../machines/check-instances.ts';
 import { marksOf } from '../machines/sent-values.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
@@ -16,7 +16,8 @@ import { markingKey, type Marking } from '../sdk/tasks/marked-values.ts';
 import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
 import { defineTask } from '../sdk/tasks/task-type.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
-import { actorCodeKey, upToDate, type ActorCode } from './code.ts';
+import { actorLoader } from './check.ts';
+import { actorCodeKey, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
 import type { ActorDefinition, ActorMethods, ActorType } from './types.ts';
@@ -38,11 +39,8 @@ export function defineActor<State extends object, Methods extends ActorMethods<S
   const code = codeOf(definition);
   const { version } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
-  const load: InstanceLoader = async (id, stored, task) => {
-    if (stored !== undefined) checkNotNewer(stored, version);
-    await upToDate(code, task?.name ?? id, stored);
-  };
-  const check: MachineCheck = (session, options) => checkInstances(session, [[type, load]], options);
+  const check: MachineCheck = (session, options) =>
+    checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   return {
     ...defineTask(type, { version, defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) } }),
     handle: () => ({ type, handler: withCode(handler, { version }), version }),

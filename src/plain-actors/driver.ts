@@ -27,6 +27,7 @@ import type { Changes } from '../wire/messages/workflows.ts';
 import { CallBatch, type TakenCall } from './call-batch.ts';
 import {
   boundMethod,
+  checkNewFields,
   stateIn,
   storedStateOf,
   upToDate,
@@ -35,6 +36,7 @@ import {
 } from './code.ts';
 import { methodContextOf } from './method-context.ts';
 import { remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
+import { StepGuard } from './step-guard.ts';
 
 type Call = MessageOf<'sent'>;
 
@@ -92,6 +94,9 @@ class ActorAttempt {
   #reminders: ReminderChanges = new Map();
   /** The reminders that this attempt's calls have set or cancelled. The leader has removed the waiting calls of these names. */
   #staleReminders: Set<string | undefined> | undefined;
+  /** What the journal has refused in the current call, perhaps after its method had returned. */
+  #mistake: StepOutcome | null = null;
+  #abandonMethod: ((error: unknown) => void) | undefined;
   /** The latest call whose method has begun. */
   #begun: Call | null = null;
 
@@ -141,6 +146,7 @@ class ActorAttempt {
     try {
       const answer = { number: call.number, value: asSent(outcome.value, 'result') };
       const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
+      checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
       await this.#add({ reminders, ...takenCall(call, after, answer) });
       for (const name of this.#reminders.keys()) (this.#staleReminders ??= new Set()).add(name);
@@ -175,13 +181,14 @@ class ActorAttempt {
   }
 
   #reject(call: Call, state: StoredActorState, error: unknown): void {
-    const { code, context, batch } = this.#parts;
+    const { code, attempt, batch } = this.#parts;
     // An error from before the method is about the call itself. What a method throws may tell of the state, or of other systems.
     const isPublic =
       (this.#begun !== call && error instanceof ConclaveError) ||
       code.errors.some((listed) => error instanceof listed);
     this.#hasEnded = false;
-    if (call.isRequest !== true) context.log(`call ${call.number} was rejected: ${errorMessage(error)}`);
+    if (call.isRequest !== true)
+      attempt.warn(`call ${call.number} of ${call.type} was rejected: ${errorMessage(error)}`);
     batch.add({
       error: 'the call was rejected',
       ...takenCall(call, state, rejection(call.number, error, isPublic)),
@@ -212,7 +219,21 @@ class ActorAttempt {
     // To the journal, a throw is a return too: it gives up the losers of races, and finishes the work that nobody awaits.
     await this.#journal.lifecycle.returned(null);
     attempt.supervisor = null;
-    return outcome;
+    return this.#mistake ?? this.#checkedReplay(call, outcome);
+  }
+
+  /** A replay may end before work that the call has done. Its own error would then tell the caller that nothing has happened. */
+  #checkedReplay({ type }: Call, outcome: StepOutcome): StepOutcome {
+    const replay = this.#journal?.scopes.handler.replay;
+    if (replay?.hasUnclaimedAhead !== true) return outcome;
+    const omitted = replay.history.entries.find(
+      ({ state, isSkipped, saved }) => state === 'unclaimed' && !isSkipped && saved.kind !== 'sleep',
+    );
+    if (omitted === undefined) return outcome;
+    const text = `a replay of ${type} has ended without ${omitted.saved.kind} ${omitted.name}, which has run before and whose effects stay; guard changed code with startVersion, and read the time inside a step`;
+    this.#parts.attempt.warn(text, { isAboutReplay: true });
+    if (!('error' in outcome)) return outcome;
+    return { error: Object.assign(new ConclaveError('CONFLICT', text), { cause: outcome.error }) };
   }
 
   async #runMethod(
@@ -221,36 +242,25 @@ class ActorAttempt {
     method: Awaited<ReturnType<typeof boundMethod>>,
   ): Promise<StepOutcome> {
     const { code, task, context, attempt, stored } = this.#parts;
-    let [isRunning, hasJournal] = [true, false];
-    const beforeStep = (): boolean => {
-      if (isRunning && !hasJournal) this.#openJournal(call);
-      return (hasJournal ||= isRunning);
-    };
+    let isRunning = true;
+    let guard: StepGuard | null = null;
+    const beforeStep = (): StepGuard | null => (guard ??= isRunning ? this.#beginSteps(call, state) : null);
     const end = (): void => {
+      guard?.refuseInStep('end');
       this.#hasEnded ||= isRunning;
     };
     this.#reminders = new Map();
-    const reminders = remindersFor(
-      code,
-      this.#reminders,
-      () => (this.#journal?.scopes.current ?? null) !== null,
-    );
+    const reminders = remindersFor(code, this.#reminders, () => guard?.refuseInStep('reminders'));
     // A migration is not stored during a call, so the stored version is the one that began it.
     const startVersion = Math.min(code.version, (this.#isResumed ? stored?.version : undefined) ?? Infinity);
     if (this.#isResumed) beforeStep();
     try {
-      return {
-        value: await method(
-          methodContextOf(context, {
-            state,
-            name: task.name ?? task.id,
-            startVersion,
-            end,
-            reminders,
-            beforeStep,
-          }),
-        ),
-      };
+      const scope = { state, name: task.name ?? task.id, startVersion, end, reminders, beforeStep };
+      const value = await new Promise((resolve, reject) => {
+        this.#abandonMethod = reject;
+        Promise.resolve(method(methodContextOf(context, scope))).then(resolve, reject);
+      });
+      return { value };
     } catch (error) {
       // An error that the end of the attempt has caused, by aborting its signal, says nothing about the call.
       if (attempt.isEnding || attempt.interruption !== null) throw error;
@@ -263,13 +273,24 @@ class ActorAttempt {
   }
 
   /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
-  #openJournal({ number }: Call): void {
-    const { task, context, batch } = this.#parts;
+  #beginSteps({ number }: Call, state: object): StepGuard {
+    const { code, task, context, attempt, batch } = this.#parts;
     define(context, { keyPrefix: `${task.id}-${number}` });
     this.#journal = journalOf(context);
-    if (this.#isResumed) return;
-    this.#journal.outbox.add({ call: number, ...batch.take() }, 'beforeEffects');
-    void this.#journal.outbox.flush();
+    const { lifecycle, outbox, scopes } = this.#journal;
+    lifecycle.onMistake = (error) => {
+      this.#mistake = { error };
+      this.#abandonMethod?.(error);
+    };
+    if (!this.#isResumed) {
+      outbox.add({ call: number, ...batch.take() }, 'beforeEffects');
+      void outbox.flush();
+    }
+    return new StepGuard(code, state, {
+      currentStep: () => scopes.current?.step,
+      afterMicrotasks: (run) => attempt.afterMicrotasks(run),
+      reject: (error) => void lifecycle.abandonFor(error),
+    });
   }
 }
 

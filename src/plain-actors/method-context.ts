@@ -2,14 +2,15 @@
 import { invalidField } from '../domain/base/errors.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
+import type { StepGuard } from './step-guard.ts';
 import { stepFunctions, type MethodContext } from './types.ts';
 
 export interface CallScope extends Pick<
   MethodContext,
   'state' | 'name' | 'startVersion' | 'end' | 'reminders'
 > {
-  /** Called before each step or wait. Returns false if the call has ended without any, and so can begin none. */
-  readonly beforeStep: () => boolean;
+  /** Called before each step or wait. Returns null if the call has ended without any, and so can begin none. */
+  readonly beforeStep: () => StepGuard | null;
 }
 
 const attemptKey = Symbol('attempt');
@@ -43,7 +44,14 @@ export function methodContextOf(
     members[kind] = (step: string, ...rest: unknown[]): unknown => {
       if (step === MACHINE)
         throw invalidField('name', `of ${kind} must not be ${MACHINE}, under which an actor saves its state`);
-      if (beforeStep()) return Reflect.apply(context[kind], undefined, [step, ...rest]) as unknown;
+      const guard = beforeStep();
+      if (guard !== null) {
+        if (kind === 'step' && typeof rest[0] === 'function')
+          rest[0] = guard.watched(step, rest[0] as () => unknown);
+        return guard.begin(
+          () => Reflect.apply(context[kind], undefined, [step, ...rest]) as Promise<unknown>,
+        );
+      }
       // A rejection that nobody awaits would end the process.
       log(
         `warning: ${kind} ${step} does not run, because its method has already returned; await what leads to it`,

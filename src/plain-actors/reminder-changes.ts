@@ -23,14 +23,10 @@ export type ReminderChanges = Map<string, OwnReminder | null>;
 export function remindersFor(
   code: ActorCode,
   changes: ReminderChanges,
-  isInStep: () => boolean,
+  beforeChange: () => void,
 ): ActorReminders {
   const record = (name: string, reminder: OwnReminder | null): void => {
-    if (isInStep())
-      throw invalidField(
-        'reminders',
-        'must not be changed inside a step, which does not run again after a wait or a crash',
-      );
+    beforeChange();
     changes.set(name, reminder);
   };
   return {

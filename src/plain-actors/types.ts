@@ -43,7 +43,7 @@ export interface MethodContext<State = object> extends Pick<
 export interface ActorReminders {
   /** Has the actor called after a delay, in place of any reminder of this name. Throws `INVALID`. */
   set(name: string, options: ActorReminderOptions): void;
-  /** Removes the reminder of this name, unless it is already among the waiting calls. */
+  /** Removes the reminder of this name, even if it is due and waits behind this call. */
   cancel(name: string): void;
 }
 

@@ -5,6 +5,9 @@ import { actorCodeKey, boundMethod, stateIn, storedStateOf, type ActorCode } fro
 import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
+import { StepGuard } from '../plain-actors/step-guard.ts';
+import { enclosingScope, releaseScopes, StepScope } from '../sdk/steps/journal/step-scope.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
@@ -45,11 +48,15 @@ export function fakeActor<State, Methods>(
     const method = await boundMethod(code, json, marks);
     const state = stateIn(code, stored);
     let next: unknown = state;
-    const end = (): void => void (next = code.state(name));
+    const { guard, guarded, run } = guardedSteps(code, state, context);
+    const end = (): void => {
+      guard.refuseInStep('end');
+      next = code.state(name);
+    };
     const changes: ReminderChanges = new Map();
-    const reminders = remindersFor(code, changes, () => false);
-    const scope = { reminders, state, name, startVersion: code.version, end, beforeStep: () => true };
-    const result = asSent(await method(methodContextOf(context, scope)), 'result');
+    const reminders = remindersFor(code, changes, () => guard.refuseInStep('reminders'));
+    const scope = { reminders, state, name, startVersion: code.version, end, beforeStep: () => guard };
+    const result = asSent(await run(() => method(methodContextOf(guarded, scope))), 'result');
     stored = storedStateOf(code, next);
     for (const [key, reminder] of changes)
       if (reminder === null) pending.delete(key);
@@ -76,5 +83,45 @@ export function fakeActor<State, Methods>(
       return await enqueue(reminder.message, reminder.eventMarks);
     },
     state: () => Promise.resolve(stateIn(code, stored) as State),
+  };
+}
+
+/** Taken now, since the fake timers of a test may replace it. */
+const nextTick = process.nextTick.bind(process);
+
+interface GuardedSteps {
+  readonly guard: StepGuard;
+  readonly guarded: TaskContext;
+  /** Settles like the method once its steps have begun, or rejects with what the guard has refused. */
+  readonly run: (method: () => unknown) => Promise<unknown>;
+}
+
+/** Stands in for the journal during one call. As in a fleet, the end of a step reaches the method in a later turn. */
+function guardedSteps(code: ActorCode, state: object, context: TaskContext): GuardedSteps {
+  const owner = {};
+  const afterMicrotasks = (run: () => void): void => void Promise.resolve().then(() => nextTick(run));
+  const nextTurn = (): Promise<void> => new Promise(afterMicrotasks);
+  let isRefused = false;
+  let rejectCall: (error: Error) => void;
+  const reject = (error: Error): void => {
+    isRefused = true;
+    rejectCall(error);
+  };
+  const step = (name: string, ...rest: unknown[]): Promise<unknown> =>
+    new StepScope(owner, { name, running: null, ignores: () => false })
+      .run(() => Reflect.apply(context.step, undefined, [name, ...rest]) as Promise<unknown>)
+      .finally(() => (isRefused ? new Promise(() => undefined) : nextTurn()));
+  return {
+    guard: new StepGuard(code, state, {
+      currentStep: () => enclosingScope(owner)?.step,
+      afterMicrotasks,
+      reject,
+    }),
+    guarded: { ...context, step } as TaskContext,
+    run: (method) =>
+      new Promise((resolve, fail) => {
+        rejectCall = fail;
+        Promise.resolve(method()).finally(nextTurn).then(resolve, fail);
+      }).finally(() => releaseScopes(owner)),
   };
 }

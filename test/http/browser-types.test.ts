@@ -7,7 +7,11 @@ import { defineActor, defineTask } from '../../src/index.ts';
 const options = { url: '/', token: () => '' };
 const account = defineActor('account', {
   state: () => ({ balance: 0, since: new Date(0) }),
-  methods: { deposit: ({ state }, amount: number) => (state.balance += amount), owner: ({ name }) => name },
+  methods: {
+    deposit: ({ state }, amount: number) => (state.balance += amount),
+    owner: ({ name }) => name,
+    backdate: ({ state }, since: Date) => (state.since = since),
+  },
 });
 const checkout = defineTask('checkout', {
   messages: z.object({ type: z.literal('change'), quantity: z.number() }),
@@ -25,6 +29,8 @@ test("an actor's methods, arguments, results and state are typed", () => {
   expectTypeOf(() => alice.call('deposit', '5')).toBeFunction();
   // @ts-expect-error The argument is required.
   expectTypeOf(() => alice.call('deposit')).toBeFunction();
+  // @ts-expect-error The method would get a string.
+  expectTypeOf(() => alice.call('backdate', new Date())).toBeFunction();
   // @ts-expect-error There is no such method.
   expectTypeOf(() => alice.call('steal')).toBeFunction();
 });

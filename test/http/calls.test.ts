@@ -270,6 +270,14 @@ describe('a page', () => {
     await expect.poll(alice.getSnapshot).toMatchObject({ status: 'active', context: { balance: 9 } });
   });
 
+  test.each([NaN, -Infinity, new Set([1]), new Map([[1, 2]])])(
+    'refuses the argument %s, which JSON would lose',
+    async (amount) => {
+      const { page } = await start();
+      await expect(remoteActor(page('account')).call('echo', { amount })).rejects.toThrow(/^amount .*JSON/);
+    },
+  );
+
   test('needs a grant for a method, for creating the actor, and for its state', async () => {
     const { page } = await start();
     const alice = remoteActor(page('account', { send: ['deposit'], start: undefined }));

@@ -8,6 +8,7 @@ import { isRecord } from '../../../domain/base/fields.ts';
 import { workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
@@ -19,7 +20,7 @@ import { Lifecycle } from './lifecycle.ts';
 import type { Mailbox } from './mailbox.ts';
 import { checkName, misuse, StepNames } from './names.ts';
 import { OpenWork } from './open-work.ts';
-import { Operation, type Behaviour, type OpenWait, type StepTry } from './operation.ts';
+import { forever, Operation, type Behaviour, type OpenWait, type StepTry } from './operation.ts';
 import { PendingChanges } from './pending-changes.ts';
 import { Recorder } from './recorder.ts';
 import { StepRecords } from './records.ts';
@@ -106,6 +107,7 @@ export class Journal implements JournalParts {
     if (intercepted !== null) return intercepted;
     const moved = operation.name === name ? null : this.names.refusalOfMove(name, operation);
     const problem = moved ?? this.#claim(operation) ?? this.#open(operation, sequencer);
+    if (problem instanceof DoNotRetry && this.lifecycle.abandonFor(problem)) return forever();
     return problem === null ? operation.promise : this.fail(problem, operation);
   }
 

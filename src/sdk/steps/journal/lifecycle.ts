@@ -31,6 +31,9 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** The handler has got an end that no earlier attempt had. */
   isLive = false;
   hasRunStep = false;
+  /** Set for a method of an actor, whose mistakes reject its call instead of failing the attempt. The listener must see to a call of `returned`. */
+  onMistake: ((error: unknown) => void) | null = null;
+  #isAbandoned = false;
   readonly #parts: JournalParts;
   readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
@@ -71,6 +74,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   refusalToBegin(scope: StepTry | null, step: string | null): Promise<never> | null {
     const { attempt, late, work, failures } = this.#parts;
     const { interruption } = attempt;
+    if (this.#isAbandoned) return forever();
     const isWanted =
       this.#phase === 'running' || (this.#phase === 'finishing' && unawaitedChainOf(this.#cause) !== null);
     // A step that is still running may need its inner steps to finish.
@@ -136,9 +140,22 @@ export class Lifecycle implements Supervisor, ScopeListener {
 
   /** The error of a step or wait has rejected a promise that nothing handles. After a cancellation, that only ends its branch. */
   unhandled(reason: unknown): void {
-    const { attempt, cancellation } = this.#parts;
-    if (isCancellation(reason)) cancellation.unhandled(reason);
-    else if (!attempt.isEnding && this.#phase !== 'over' && attempt.interruption === null) this.threw(reason);
+    if (isCancellation(reason)) this.#parts.cancellation.unhandled(reason);
+    else if (this.#isActive && !this.abandonFor(reason)) this.threw(reason);
+  }
+
+  /**
+   * Gives up all open work for a mistake of the handler, and tells `onMistake`. Returns false if the attempt must fail instead. No record
+   * marks that work as given up, so a replay after a crash reaches the same mistake.
+   */
+  abandonFor(mistake: unknown): boolean {
+    if (this.onMistake === null || !this.#isActive) return false;
+    if (this.#isAbandoned) return true;
+    this.#isAbandoned = true;
+    for (const each of this.#parts.work.operations) this.scopes.drop(each, mistake);
+    this.onMistake(mistake);
+    this.#handler.schedule();
+    return true;
   }
 
   returned(result: unknown): Promise<unknown> {
@@ -287,6 +304,11 @@ export class Lifecycle implements Supervisor, ScopeListener {
     return cause === 'start' ? null : cause;
   }
 
+  get #isActive(): boolean {
+    const { attempt } = this.#parts;
+    return !attempt.isEnding && this.#phase !== 'over' && attempt.interruption === null;
+  }
+
   get #isUnfinished(): boolean {
     const { work, outbox } = this.#parts;
     return work.executing.size + work.commits + outbox.inFlight > 0;
@@ -310,9 +332,11 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** Stores the failures that the handler has awaited. One that it has not fails the attempt. Returns whether the attempt goes on. */
   #settleFailures(): boolean {
     const { attempt, failures } = this.#parts;
+    if (this.#isAbandoned) return this.#phase === 'finishing';
     const unawaited = failures.unawaited();
     if (unawaited === undefined) return failures.storeHandled(null);
-    void attempt.fail(unawaited.error, { step: unawaited.operation.name });
+    if (!this.abandonFor(unawaited.error))
+      void attempt.fail(unawaited.error, { step: unawaited.operation.name });
     return false;
   }
 
