@@ -6,7 +6,7 @@ import { given } from '../../domain/base/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { ErrorCause } from '../../domain/base/events.ts';
-import { errorText } from '../../domain/base/error-text.ts';
+import { errorText, UNFINISHED_CLEANUP } from '../../domain/base/error-text.ts';
 import type { TaskFilter, TaskPage, TaskView, Workflow } from '../../index.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
@@ -185,6 +185,7 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   }
   const descendants = shared.isJson ? new Map<string, Workflow>() : await descendantsOf(fleet, workflow);
   const why = task.status === 'suspended' && !shared.isJson ? await fleet.explain(id) : null;
+  const ending = task.status === 'cancelled' && !shared.isJson ? (await fleet.explain(id)).text : '';
   const isInstance = !shared.isJson && workflow.saved.some(({ kind }) => kind === recordKinds.machine);
   const state = isInstance
     ? (await fleet.workflow(task.id, { value: recordKinds.machine })).saved[0]?.value
@@ -197,6 +198,7 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
         why?.text ?? '',
       ) ?? [];
     const facts: Fact[] = why === null ? [] : [wakes === undefined ? ['why', why.text] : ['wakes', wakes]];
+    if (ending.startsWith(UNFINISHED_CLEANUP)) facts.push(['warning', clipped(ending, 300)]);
     if (vote !== undefined) facts.push(['vote', vote]);
     facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task.endedAt === null, now));
     return taskText(task, now, { facts, blocks: workflowText(task, { workflow, descendants }, now) });

@@ -47,6 +47,8 @@ export interface DecisionContext {
   readonly clockReading?: ClockReading | null;
   /** Logs a dropped message once the decision is committed. Below format 4, the ledger has no event for it. */
   logDropped?(message: DroppedMessage): void;
+  /** Warns that the task's cleanup has thrown or was cut off, so that what it should undo may still be in effect. */
+  logUnfinishedCleanup?(task: Task, reason: string): void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
 }

@@ -8,3 +8,6 @@ export function errorText(error: TaskError | null | undefined): string {
   for (const { message } of error.causes ?? []) if (!text.includes(message)) text += `: ${message}`;
   return text;
 }
+
+/** Begins the explanation of a cancelled task whose cleanup threw or was cut off. The command and the console highlight it. */
+export const UNFINISHED_CLEANUP = 'was cancelled without finishing its cleanup';

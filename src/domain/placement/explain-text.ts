@@ -4,7 +4,7 @@ import { presentAbilities, type Announcements, lackOf, tooLargeText } from './ab
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
 import { FIRST_VERSION, versionIn, type AnnouncedVersions } from '../versions/versions.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { errorText } from '../base/error-text.ts';
+import { errorText, UNFINISHED_CLEANUP } from '../base/error-text.ts';
 import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
 import { holdText } from '../pauses/holds.ts';
@@ -85,10 +85,16 @@ function statusText(facts: Facts): string {
     case 'failed':
       return `has failed${triesText(task)}: ${errorText(task.error)}`;
     case 'cancelled':
-      return `was cancelled${triesText(task)}`;
+      return cancelledText(task);
     default:
       return assertNever(task.status);
   }
+}
+
+/** A cancelled task has no error of its own, so that of its cleanup is on its last attempt. */
+function cancelledText(task: Task): string {
+  const error = task.durable?.cleanup === undefined ? null : (currentAttempt(task)?.error ?? null);
+  return error === null ? `was cancelled${triesText(task)}` : `${UNFINISHED_CLEANUP}: ${errorText(error)}`;
 }
 
 function approvalText({ proposal, now }: Facts): string {

@@ -4,6 +4,7 @@
  */
 import { duration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { errorText } from '../base/error-text.ts';
 import type { EventOf, TaskError } from '../base/events.ts';
 import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
@@ -57,6 +58,7 @@ export function endFailed(context: DecisionContext, task: Task, failure: Failure
 export function endCleanup(context: DecisionContext, task: Task, cleanup: Cleanup, ending: Ending): void {
   const { expiry, by, reason } = cleanup;
   const problem = ending.error?.name === CANCELLED ? undefined : ending.error;
+  if (problem !== undefined) context.logUnfinishedCleanup?.(task, errorText(problem));
   if (expiry === undefined) {
     endAtOnce(context, task, given({ by, reason, error: problem, lingers: ending.lingers || undefined }));
     return;

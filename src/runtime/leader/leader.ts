@@ -12,7 +12,7 @@ import type { DecisionContext } from '../../domain/base/decision.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
 import type { Asked, Entry, HandoverReason, LedgerEvent } from '../../domain/base/events.ts';
 import { Placement } from '../../domain/placement/placement.ts';
-import type { FleetState } from '../../domain/base/state.ts';
+import type { FleetState, Task } from '../../domain/base/state.ts';
 import type { Incoming } from '../../ports.ts';
 import { Alarm } from './watches/alarm.ts';
 import { Committer } from './committer.ts';
@@ -192,6 +192,7 @@ export class Leader {
       },
       mayBreak: (bytes = 0) => this.committer.admit(bytes),
       logDropped: this.#logDropped,
+      logUnfinishedCleanup: this.#logUnfinishedCleanup,
     };
   }
 
@@ -266,6 +267,11 @@ export class Leader {
     const { id: task, messageType } = dropped;
     const fields = { task, messageType, reason: dropText(dropped) };
     this.committer.afterCommit(() => this.options.log.warn(fields, 'a message was dropped'));
+  };
+
+  readonly #logUnfinishedCleanup = ({ spec }: Task, reason: string): void => {
+    const fields = { task: spec.id, type: spec.type, reason };
+    this.committer.afterCommit(() => this.options.log.warn(fields, 'a cleanup did not finish'));
   };
 
   #askedBy(message: Incoming): Pick<Asked, 'by'> {

@@ -2,7 +2,7 @@
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { duration } from '../../../lib/duration.ts';
-import { errorText } from '../../../domain/base/error-text.ts';
+import { errorText, UNFINISHED_CLEANUP } from '../../../domain/base/error-text.ts';
 import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../../domain/base/events.ts';
 import type { Attempt } from '../../../domain/base/state.ts';
 import { isLargeValue, type JsonText, type LedgerValue } from '../../../domain/base/stored-value.ts';
@@ -140,7 +140,7 @@ export function taskLine(
       if (event.error === undefined) return plain(`${what} was cancelled`, askedDetail(event));
       return {
         tone: 'warn',
-        text: `${what} was cancelled without finishing its cleanup`,
+        text: `${what} ${UNFINISHED_CLEANUP}`,
         detail: clipped(errorText(event.error)),
       };
     case 'task.retried':
