@@ -52,6 +52,12 @@ function operationsOf(document: Document): (readonly [string, Operation])[] {
   );
 }
 
+test('an Instance always has its snapshot, and the answer to a request need not', async () => {
+  const { schemas } = (await documentOf(await common())).components;
+  expect(schemas['Instance']?.['required']).toEqual(expect.arrayContaining(['task_id', 'status', 'value']));
+  expect(schemas['RequestAnswer']?.['required']).toEqual(['task_id']);
+});
+
 test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summary', async () => {
   const document = await documentOf(await common());
   expect(document.openapi).toBe('3.1.0');

@@ -10,9 +10,10 @@ import type { Exchange } from './writes.ts';
 
 const EVENT_STREAM = 'text/event-stream';
 
-/** The schema of such a response. */
-export function eventStream(description: string): object {
-  return { description, content: { [EVENT_STREAM]: { schema: { type: 'string' } } } };
+/** The schema of such a response. `data` is the schema of its events' data. */
+export function eventStream(description: string, data?: object): object {
+  const decoded = data && { contentMediaType: EVENT_STREAM, contentSchema: { type: 'array', items: data } };
+  return { description, content: { [EVENT_STREAM]: { schema: { type: 'string', ...decoded } } } };
 }
 
 /** Sends the texts of `eventOf` as fast as the client takes them. It aborts `stop` when the response closes or the server shuts down. */

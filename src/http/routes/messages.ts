@@ -103,7 +103,7 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
     summary: 'Send a request to a workflow or machine',
     schema: awaiting(
       'Responds with the answer. For a machine, a token with the scope `read` also gets the first stored snapshot that includes the event.',
-      ref('Instance'),
+      ref('RequestAnswer'),
     ),
     respond: (exchange, outgoing) => {
       const seesSnapshots = exchange.request.taskToken !== null || mayRead(exchange.request);

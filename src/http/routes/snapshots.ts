@@ -17,7 +17,7 @@ import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
-import { problems } from '../schemas/openapi.ts';
+import { problems, ref } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { shapes, someOf } from '../schemas/schemas.ts';
 import type { Shutdown } from '../shutdown.ts';
@@ -50,7 +50,7 @@ const common = {
       },
     },
   },
-  response: { 200: eventStream('the snapshots'), ...problems(404) },
+  response: { 200: eventStream('the snapshots', ref('Instance')), ...problems(404) },
 };
 
 export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {

@@ -74,7 +74,8 @@ const components = {
   Agent: dated(shapes.agent.schema),
   Statechart: dated(shapes.statechart.schema),
   Workflow: dated(shapes.workflow.schema),
-  Instance: dated({
+  Instance: dated(shapes.instance.schema),
+  RequestAnswer: dated({
     ...shapes.instance.schema,
     description:
       "a machine's stored snapshot, and the answer to a request; for a workflow, or without the scope read, only task_id and answer",
