@@ -53,7 +53,12 @@ describe('replay of an intact ledger', () => {
       vote: () => 'approve',
     });
     // With a time limit, its start is not in the entry of its assignment.
-    const task = await agent.fleet.submit({ type: 'double', payload: 21, runTimeoutMs: 600_000 });
+    const task = await agent.fleet.submit({
+      type: 'double',
+      payload: 21,
+      name: 'twice',
+      runTimeoutMs: 600_000,
+    });
     done = task.id;
     await vi.waitFor(async () => expect(await task.status()).toBe('running'), PATIENCE_MS);
     goOn();
@@ -81,6 +86,18 @@ describe('replay of an intact ledger', () => {
     expect(before.stderr).toMatch(
       /^conclave: there was no task \S+ after entry 1; `conclave replay .*`[^\n]+\n$/,
     );
+  });
+
+  test('takes the name of a task, and says when nothing matches', async () => {
+    const words = ['--entries', '..', '--task'];
+    expect(await entriesOf([...words, 'twice'], fleet)).toEqual(await entriesOf([...words, done], fleet));
+    const unknown = await conclave(['replay', ...words, 'thrice', ...at(fleet)]);
+    expect([unknown.exitCode, unknown.stderr]).toEqual([
+      1,
+      expect.stringContaining('no task is named thrice'),
+    ]);
+    const early = await conclave(['replay', '--entries', '1', '--task', done, ...at(fleet)]);
+    expect(early.stderr).toContain('none of these entries is about task');
   });
 
   test('shows the fleet, an agent and a proposal as they are now, without --at', async () => {

@@ -13,6 +13,7 @@ import { printAnswer, printItem, remark } from '../output/terminal.ts';
 import { withProgress } from '../output/progress.ts';
 import { proposalText } from '../output/proposal-text.ts';
 import { sharedOptionsOf, type SharedOptions } from '../input/shared-options.ts';
+import { idOrName, lookUpId } from '../input/task-argument.ts';
 import { integer, name, recordId, timestamp, withDate } from '../input/values.ts';
 import { statusText } from './status.ts';
 import { taskText } from './tasks.ts';
@@ -45,7 +46,7 @@ export function addReplay(program: Command): void {
       timestamp('until')(withDate('until', time)),
     )
     .option('--entries <a..b>', 'list these entries instead of a state; either end may be omitted', spanOf)
-    .option('--task <id>', 'only this task', recordId('task'))
+    .option('--task <id>', 'only this task, by its id or its name', idOrName('task'))
     .option('--agent <id>', 'only this agent', name('agent'))
     .option('--proposal <id>', 'only this proposal', recordId('proposal'))
     .addHelpText('after', help)
@@ -64,12 +65,20 @@ function spanOf(given: string): Span {
 
 async function replay(options: Options, command: Command): Promise<void> {
   const shared = sharedOptionsOf(command);
-  const subject = subjectOf(options);
+  const asked = subjectOf(options);
   const { at, until, entries } = options;
   if ([at, until, entries].filter((each) => each !== undefined).length > 1)
     throw invalidField('at', 'conflicts: pass only one of --at, --until and --entries');
+  const subject = asked?.kind === 'task' ? { ...asked, id: await taskIdOf(command, asked.id) } : asked;
   if (entries === undefined) await showState(shared, { at, untilMs: until }, subject);
   else await showEntries(shared, entries, subject);
+}
+
+/** Only the leader resolves names. An id needs no leader, and also finds a task that is no longer kept. */
+async function taskIdOf(command: Command, task: string): Promise<string> {
+  const id = await lookUpId(command, task);
+  if (isRecordId(id)) return id;
+  throw new ConclaveError('NOT_FOUND', `no task is named ${task}; if it is no longer kept, pass its id`);
 }
 
 /** The task, agent or proposal to filter by. At most one may be given. */
@@ -130,10 +139,7 @@ function shownOf(replayed: Replayed, subject: Subject | null): Shown {
 }
 
 function missing({ kind, id }: Subject, { sequence }: Replayed): never {
-  const advice =
-    kind === 'task' && !isRecordId(id)
-      ? 'a replay needs the id, not a name'
-      : `\`conclave replay --entries .. --${kind} ${id}\` shows its history`;
+  const advice = `\`conclave replay --entries .. --${kind} ${id}\` shows its history`;
   throw new ConclaveError('NOT_FOUND', `there was no ${kind} ${id} after entry ${sequence}; ${advice}`);
 }
 
@@ -155,10 +161,12 @@ function agentText(agent: AgentView): Printable {
 async function showEntries(shared: SharedOptions, span: Span, subject: Subject | null): Promise<void> {
   const { readEntries } = await import('../../sdk/archive/replay-archive.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...span };
+  let hasShown = false;
   const onEntry = (entry: Entry, sequence: number): void => {
     const events =
       subject === null ? entry.events : entry.events.filter((each) => isAbout(each, entry, subject));
     if (subject !== null && events.length === 0) return;
+    hasShown = true;
     const { term, leader, at } = entry;
     printItem(shared.isJson, { sequence, term, leader, at, events }, () => {
       const head = colors.dim(`${sequence} ${timeOf(at)} term ${term} ${leader}`);
@@ -170,6 +178,8 @@ async function showEntries(shared: SharedOptions, span: Span, subject: Subject |
     });
   };
   await readEntries({ ...options, onEntry });
+  if (!hasShown && subject !== null && !shared.isJson)
+    remark(`none of these entries is about ${subject.kind} ${subject.id}`);
 }
 
 function timeOf(ms: number): string {

@@ -11,6 +11,7 @@ import type { Configuration } from '../config/configuration.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
 import { isFree, onUsualPort, startLocalServer } from './local-server.ts';
+import { statusWithLeader } from './led-status.ts';
 import { compose } from '../output/styled.ts';
 import { printItem, remark } from '../output/terminal.ts';
 import { withProgress } from '../output/progress.ts';
@@ -117,7 +118,7 @@ async function untilLed(
   const failed = joins.filter((join) => join.status === 'rejected');
   if (failed.length === started.length)
     throw new ConclaveError('INTERNAL', 'no agent has joined; see the lines above');
-  const { leader, term } = await fleet.status({ timeoutMs: START_PATIENCE_MS });
+  const { leader, term } = await statusWithLeader(fleet, START_PATIENCE_MS);
   return { id: leader ?? 'nobody', term };
 }
 
@@ -152,7 +153,7 @@ function tellOfEnd(end: AgentEnd, where: string, isJson: boolean): void {
 function tellOfElections(fleet: Fleet, isJson: boolean): void {
   fleet.onEvent('leader.elected', ({ cause }) => {
     const tell = async (): Promise<void> => {
-      const { leader, term } = await fleet.status();
+      const { leader, term } = await statusWithLeader(fleet, START_PATIENCE_MS);
       printItem(isJson, { kind: 'leader.elected', leader, term, cause }, () => {
         return `${leader ?? 'nobody'} leads now, term ${term} (${String(cause)})`;
       });

@@ -41,11 +41,13 @@ export function summaryOf(of: {
     ? compose`\n             (port ${DEFAULT_PORT} is in use, so commands need --servers)`
     : '';
   const httpNote = isHttpFallback ? ` (port ${DEFAULT_HTTP_PORT} is in use)` : '';
+  const openWords =
+    of.http === undefined || of.http.port === DEFAULT_HTTP_PORT ? '' : ` --port ${of.http.port}`;
   const text = [
     ...(http === null
       ? []
       : [
-          compose`${colors.bold('console')}      ${colors.bold(http)}${httpNote}, in a browser: \`conclave open\``,
+          compose`${colors.bold('console')}      ${colors.bold(http)}${httpNote}, in a browser: \`conclave open${openWords}\``,
           '',
         ]),
     compose`${colors.bold('nats-server')}  ${version} at ${colors.bold(url)}, data in ${storeDir} (${kept})${portNote}`,

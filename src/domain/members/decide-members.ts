@@ -65,8 +65,7 @@ export function decideJoin(
   }
   const refusal = requireFormatOfProfile(context, id, profile);
   if (refusal !== null) return refusal;
-  if (member !== undefined && isPresent(member))
-    decideDeath(context, member, `was replaced by incarnation ${incarnation}`);
+  if (member !== undefined && isPresent(member)) decideDeath(context, member, 'was restarted');
   const survived = member?.incarnation === incarnation ? [...member.lost] : [];
   const resumed = resumableOf(state, { agent: id, incarnation }, survived);
   const joined = { type: 'member.joined', id, incarnation, profile } as const;
