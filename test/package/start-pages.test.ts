@@ -53,6 +53,13 @@ test('the README and the start pages work as printed, in order', { timeout: 8 * 
     .replaceAll('git+file:///path/to/conclave', await packedArchive());
   // `make` is for the clone.
   const steps = stepsOf(text).filter((step) => step.kind !== 'run' || !step.script.startsWith('make '));
+  // The README shows its first program's output before the installation, which a reader does first.
+  steps.unshift(
+    ...steps.splice(
+      steps.findIndex((step) => step.kind === 'run' && startsFleet(step.script)),
+      1,
+    ),
+  );
   await follow(steps, await environment());
   await checkTypes();
 });
