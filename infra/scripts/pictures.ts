@@ -5,7 +5,7 @@
 import { execa } from 'execa';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
+import { chromium, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { playNight } from '../../test/e2e/one-run-night.ts';
 import { joinFleet, startHttpServer, startPrivateServer } from '../../src/index.ts';
@@ -23,15 +23,14 @@ interface Picture {
   readonly name: string;
   readonly scheme: 'light' | 'dark';
   readonly address: string;
-  /** Shows only the top of a narrower window, so that a short page stays legible in the README. */
-  readonly crop?: { readonly width: number; readonly height: number };
+  /** Shows only the elements that match `selector`, in a window of this width, so that they stay legible in the README. */
+  readonly crop?: { readonly width: number; readonly selector: string };
   /** Interaction before the screenshot. */
   readonly act?: (page: Page) => Promise<void>;
 }
 
 const pictures: readonly Picture[] = [
   { name: 'overview-light', scheme: 'light', address: '#/overview' },
-  { name: 'overview-dark', scheme: 'dark', address: '#/overview' },
   {
     name: 'tasks-light',
     scheme: 'light',
@@ -42,10 +41,15 @@ const pictures: readonly Picture[] = [
   { name: 'machines-dark', scheme: 'dark', address: '#/machines/election', act: chartDrawn },
 ];
 
-const incidentPictures: readonly Picture[] = [
-  { name: 'statechart-light', scheme: 'light', address: '#/machines', act: chartDrawn },
-  { name: 'statechart-dark', scheme: 'dark', address: '#/machines', act: chartDrawn },
-];
+const incidentPictures = inBothSchemes('statechart', {
+  address: '#/machines',
+  crop: { width: 1300, selector: '.machines > :not(.pick)' },
+  act: chartDrawn,
+});
+
+function inBothSchemes(name: string, picture: Omit<Picture, 'name' | 'scheme'>): Picture[] {
+  return (['light', 'dark'] as const).map((scheme) => ({ ...picture, name: `${name}-${scheme}`, scheme }));
+}
 
 function chartDrawn(page: Page): Promise<void> {
   return page.getByRole('img', { name: 'The statechart' }).waitFor();
@@ -57,6 +61,7 @@ const visitor = makeToken('oncall', ['read', 'operate', 'admin']);
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
   await takeCheckout();
+  await takeFleet();
   await takeRuns();
   await takeAll(perimeter(), pictures);
   await takeAll(await incidents(), incidentPictures);
@@ -89,17 +94,46 @@ async function takeCheckout(): Promise<void> {
   try {
     const run = execa({ cwd, env: { NATS_URL: nats.url }, preferLocal: true });
     await run('tsx', [program.file, '--crash'], { reject: false });
-    await until(async () => (await agents[0]?.fleet.tasks({ status: 'pending' }))?.total === 1);
     await run('tsx', [program.file]);
     const listed = await agents[0]?.fleet.tasks();
     const address = `#/tasks/${listed?.tasks[0]?.id}`;
     const act = (page: Page) => page.getByText('cooling-off').first().waitFor();
-    const crop = { width: 1100, height: 478 };
-    for (const scheme of ['light', 'dark'] as const)
-      await take({ name: `checkout-${scheme}`, scheme, address, crop, act }, http.url, null);
+    const crop = { width: 1000, selector: '.run > article > :not(.beside)' };
+    for (const picture of inBothSchemes('checkout', { address, crop, act }))
+      await take(picture, http.url, null);
   } finally {
     await http.close();
     await Promise.all(agents.map((agent) => agent.leave()));
+    await nats.stop();
+  }
+}
+
+/** A healthy fleet with a backlog. Its handlers return once the pictures are taken. */
+async function takeFleet(): Promise<void> {
+  const nats = await startPrivateServer({ binary, syncAlways: false });
+  const options = { servers: nats.url, log: silentLog };
+  let release = (): void => undefined;
+  const taken = new Promise<void>((resolve) => (release = resolve));
+  const work = (): Promise<void> => taken;
+  const [web, worker] = [{ checkout: work }, { invoice: work, shipment: work }];
+  const first = await joinFleet({ ...options, id: 'web-1', slots: 4, tasks: web });
+  const others = await Promise.all(
+    Object.entries({ 'web-2': web, 'worker-1': worker, 'worker-2': worker }).map(([id, tasks]) =>
+      joinFleet({ ...options, id, slots: 4, tasks }),
+    ),
+  );
+  const http = await startHttpServer({ ...options, port: 0, tokens: [visitor.entry] });
+  try {
+    for (let order = 0; order < 7; order += 1)
+      for (const type of ['checkout', 'invoice', 'shipment']) await first.fleet.submit({ type });
+    await until(async () => (await first.fleet.tasks({ status: 'running' })).total === 15);
+    const crop = { width: 1000, selector: '.leading, .map' };
+    for (const picture of inBothSchemes('fleet', { address: '#/overview', crop }))
+      await take(picture, http.url, null);
+  } finally {
+    release();
+    await http.close();
+    await Promise.all([first, ...others].map((agent) => agent.leave()));
     await nats.stop();
   }
 }
@@ -149,7 +183,17 @@ async function take(
   if (now !== null) await page.waitForLoadState('networkidle');
   await page.screenshot({
     path: join(root, 'docs', 'guides', 'pictures', `${name}.png`),
-    clip: { x: 0, y: 0, ...size, ...crop },
+    ...(crop && { clip: await boxAround(page.locator(crop.selector)) }),
   });
   await context.close();
+}
+
+async function boxAround(elements: Locator): Promise<Record<'x' | 'y' | 'width' | 'height', number>> {
+  await elements.last().scrollIntoViewIfNeeded();
+  const found = await Promise.all((await elements.all()).map((each) => each.boundingBox()));
+  const boxes = found.filter((box) => box !== null);
+  const x = Math.min(...boxes.map((box) => box.x));
+  const y = Math.min(...boxes.map((box) => box.y));
+  const width = Math.max(...boxes.map((box) => box.x + box.width)) - x;
+  return { x, y, width, height: Math.max(...boxes.map((box) => box.y + box.height)) - y };
 }

@@ -154,6 +154,14 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
     }
   });
 
+  test.each([800, 1_100, 1_250])('shows every tab in a window of %i px', async (width) => {
+    const page = await enter({ viewport: { width, height: 768 } });
+    await show(page, views['tasks']![0]!);
+    const hidden =
+      "(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)(document.querySelector('.views'))";
+    expect(await page.evaluate(hidden)).toBe(0);
+  });
+
   test('shows whole rows beside an open panel in a narrow window', async () => {
     const page = await enter({ viewport: { width: 1_024, height: 768 } });
     for (const view of [

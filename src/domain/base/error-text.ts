@@ -9,5 +9,5 @@ export function errorText(error: TaskError | null | undefined): string {
   return text;
 }
 
-/** Begins the explanation of a cancelled task whose cleanup threw or was cut off. The command and the console highlight it. */
+/** Begins the explanation of a cancelled task whose cleanup threw or was cut off. `conclave task` shows it as a warning. */
 export const UNFINISHED_CLEANUP = 'was cancelled without finishing its cleanup';

@@ -145,7 +145,12 @@ function branchesOf(run: RunTree, view: View): Branch[] {
     ...(inner.get(null) ?? []).map(branchOf),
     ...unclaimed.flatMap(({ members }) => members.map((child) => childBranch(run, child, view))),
     ...listedMessages(run.workflow).map((message) => messageBranch(run, message)),
-  ].sort((a, b) => a.from - b.from);
+  ].sort((a, b) => listedAt(a) - listedAt(b));
+}
+
+/** An attempt's row reports its end, so it follows the steps that the attempt has run. */
+function listedAt({ subject, from, to }: Branch): number {
+  return subject.kind === 'attempt' ? (to ?? from) : from;
 }
 
 function stepBranch(run: RunTree, step: WorkflowStep): Branch {
@@ -288,7 +293,11 @@ function failedAttempts(
         to,
         workFrom: from,
       } as const;
-      const note = `on ${agent}${error === null ? '' : `: ${error.message}`}`;
+      const why = error?.message;
+      const note =
+        why?.startsWith(`agent ${agent} `) === true
+          ? why
+          : `on ${agent}${why === undefined ? '' : `: ${why}`}`;
       return { ...row, note, run, subject: { kind: 'attempt', attempt } };
     }
     if (withTries.has(step.name)) return [];

@@ -37,7 +37,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
   return (
     <>
       <div class={`filters folding ${isOpen ? 'open' : ''}`} role="search">
-        <Search of="search" placeholder="Search names and text" />
+        <Search of="search" placeholder="Name or text" />
         <button class="button unfold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Filters
         </button>
