@@ -108,7 +108,7 @@ async function takeCheckout(): Promise<void> {
   }
 }
 
-/** A healthy fleet with a backlog. Its handlers return once the pictures are taken. */
+/** A healthy fleet at work. Its handlers return once the pictures are taken. */
 async function takeFleet(): Promise<void> {
   const nats = await startPrivateServer({ binary, syncAlways: false });
   const options = { servers: nats.url, log: silentLog };
@@ -124,9 +124,9 @@ async function takeFleet(): Promise<void> {
   );
   const http = await startHttpServer({ ...options, port: 0, tokens: [visitor.entry] });
   try {
-    for (let order = 0; order < 7; order += 1)
+    for (let order = 0; order < 3; order += 1)
       for (const type of ['checkout', 'invoice', 'shipment']) await first.fleet.submit({ type });
-    await until(async () => (await first.fleet.tasks({ status: 'running' })).total === 15);
+    await until(async () => (await first.fleet.tasks({ status: 'running' })).total === 9);
     const crop = { width: 1000, selector: '.leading, .map' };
     for (const picture of inBothSchemes('fleet', { address: '#/overview', crop }))
       await take(picture, http.url, null);

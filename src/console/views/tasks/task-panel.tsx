@@ -148,7 +148,7 @@ export function factsOf(task: Task): readonly Fact[] {
   ];
   if (endedAt !== null)
     facts.push(['Ended', clock(endedAt, now)], ['Duration', duration(endedAt - task.submitted_at)]);
-  if (task.waiting_ms !== undefined) facts.push(['Waited for an agent', duration(task.waiting_ms)]);
+  if (task.waiting_ms !== undefined) facts.push(['Queue time', duration(task.waiting_ms)]);
   if (task.run_ms !== undefined) facts.push(['Ran', duration(task.run_ms)]);
   if (required.length > 0) facts.push(['Requires', <code>{required.join(', ')}</code>]);
   if (task.parent !== undefined)
