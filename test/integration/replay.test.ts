@@ -143,7 +143,7 @@ describe('replay of an intact ledger', () => {
   test.each([
     [['--at', '999999'], 'entry 999999 does not exist yet: the ledger ends at '],
     [['--entries', '5..999999'], 'entry 999999 does not exist yet: the ledger ends at '],
-    [['--task', 'nope'], 'there was no task nope after entry '],
+    [['--task', 'nope'], 'no task is named nope'],
     [['--agent', 'nope'], 'there was no agent nope after entry '],
     [['--proposal', 'nope'], 'there was no proposal nope after entry '],
   ])('%j is refused in one line, with exit code 1', async (words, message) => {
