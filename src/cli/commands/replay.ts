@@ -161,12 +161,12 @@ function agentText(agent: AgentView): Printable {
 async function showEntries(shared: SharedOptions, span: Span, subject: Subject | null): Promise<void> {
   const { readEntries } = await import('../../sdk/archive/replay-archive.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...span };
-  let hasShown = false;
+  let shown = 0;
   const onEntry = (entry: Entry, sequence: number): void => {
     const events =
       subject === null ? entry.events : entry.events.filter((each) => isAbout(each, entry, subject));
     if (subject !== null && events.length === 0) return;
-    hasShown = true;
+    shown += 1;
     const { term, leader, at } = entry;
     printItem(shared.isJson, { sequence, term, leader, at, events }, () => {
       const head = colors.dim(`${sequence} ${timeOf(at)} term ${term} ${leader}`);
@@ -178,7 +178,7 @@ async function showEntries(shared: SharedOptions, span: Span, subject: Subject |
     });
   };
   await readEntries({ ...options, onEntry });
-  if (!hasShown && subject !== null && !shared.isJson)
+  if (shown === 0 && subject !== null && !shared.isJson)
     remark(`none of these entries is about ${subject.kind} ${subject.id}`);
 }
 
