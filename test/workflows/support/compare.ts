@@ -69,8 +69,11 @@ function checkRepeats(run: Run): void {
   if (repeated !== undefined) run.differ('effect repeated', repeated);
 }
 
-async function checkWithReference(run: Run, { ends, isChanged, outcome: returned }: Finish): Promise<void> {
-  const plain = await reference(run.program, isChanged, ends);
+async function checkWithReference(
+  run: Run,
+  { ends, allEnds, isChanged, outcome: returned }: Finish,
+): Promise<void> {
+  const plain = await reference(run.program, isChanged, run.hasStartedCleanup ? allEnds : ends);
   const outcome = run.status === 'cancelled' ? returned : run.outcome;
   if (!isDeepStrictEqual([outcome, ends], [plain.outcome, plain.ends]))
     run.differ(

@@ -96,7 +96,7 @@ class Attempt {
     const outcome = await result.catch((error: unknown) => nameOf((failure = error)));
     this.#log(`ends with ${JSON.stringify(outcome)}`);
     if (outcome === 'Outage') throw failure;
-    run.finishes.set(this.#number, { ends: [...ends], facts, saves, isChanged, outcome });
+    run.finishes.set(this.#number, { ends: [...ends], allEnds: ends, facts, saves, isChanged, outcome });
     if (failure !== undefined && throws) throw new DoNotRetry(THROWN + String(outcome), { cause: failure });
     if (failure !== undefined || successor === null) return outcome;
     const continuation = this.#context.continueAsNew({ run: this.#index + 1, outcome });

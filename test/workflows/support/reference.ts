@@ -39,7 +39,10 @@ const letPromisesRun = (): Promise<void> =>
 
 export class ImpossibleEnd extends Error {}
 
-/** Throws `ImpossibleEnd` if plain code cannot give the ends in `order`. */
+/**
+ * Throws `ImpossibleEnd` if plain code cannot give the ends in `order`. That list may go on after the program's outcome, because the other
+ * branches of a cancelled program still clean up.
+ */
 export async function reference(
   program: Program,
   isChanged: boolean,
@@ -110,14 +113,14 @@ export async function reference(
           : each.endings();
     return [...own, ...cancelled].map((ending) => ({ id, each, ending, text: `${id}${textOf(ending)}` }));
   };
-  let outcome: { readonly value: unknown } | undefined;
+  let outcome: { readonly value: unknown; readonly ends: readonly string[] } | undefined;
   result.then(
-    (value) => (outcome = { value }),
-    (error: unknown) => (outcome = { value: nameOf(error) }),
+    (value) => (outcome = { value, ends: [...ends] }),
+    (error: unknown) => (outcome = { value: nameOf(error), ends: [...ends] }),
   );
   for (;;) {
     await letPromisesRun();
-    if (outcome !== undefined) break;
+    if (outcome !== undefined && ends.length >= (order?.length ?? 0)) break;
     const choices = [...open]
       .flatMap(([id, each]) => choicesOf(id, each))
       .sort((a, b) => a.ending.at - b.ending.at || 0);
@@ -146,5 +149,5 @@ export async function reference(
   }
   for (const each of open.values())
     if (each.phase !== 'stopped') for (const effect of each.effects) possibleEffects.add(effect);
-  return { outcome: outcome.value, ends: [...ends], effects, possibleEffects, closestMs };
+  return { outcome: outcome.value, ends: outcome.ends, effects, possibleEffects, closestMs };
 }

@@ -26,6 +26,8 @@ export interface Effect {
 /** An attempt whose program has returned or thrown. */
 export interface Finish {
   readonly ends: readonly string[];
+  /** Also those that other branches got after the handler had ended. */
+  readonly allEnds: readonly string[];
   readonly facts: Facts;
   readonly saves: ReadonlyMap<string, number>;
   readonly isChanged: boolean;
