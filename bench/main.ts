@@ -23,7 +23,7 @@ import { earlierRelease, isReleaseName } from './contestants/release.ts';
 import { isDurableRow, measureDurableRow } from './durable-rows.ts';
 import { backlogOf, backlogSettings } from './measures/backlog.ts';
 import { failOverOf, frozenLeaderOf } from './measures/fail-over.ts';
-import { atLeast, type Finding } from './measures/finding.ts';
+import { atLeast, type Finding, type Result } from './measures/finding.ts';
 import { groupedThroughputOf, GROUPS, placementCostOf } from './measures/groups.ts';
 import { assignmentsOf, idleLeadersOf } from './measures/growth.ts';
 import { largePayloadOf } from './measures/large-payload.ts';
@@ -31,7 +31,7 @@ import { latencyOf } from './measures/latency.ts';
 import { startsOf } from './measures/start.ts';
 import { throughputOf, type Sides, type Throughput } from './measures/throughput.ts';
 import { machineText } from './report/machine.ts';
-import { outputOf, pageOf, profilesOf, summaryOf, withSection } from './report/page.ts';
+import { actorTableOf, outputOf, pageOf, profilesOf, summaryOf, withSection } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
 import { summaryRows, type Row } from './rows.ts';
 import { RELEASE, selectionOf, WORKFLOW_RELEASE, type ContestantName } from './selection.ts';
@@ -129,6 +129,7 @@ const replicated: Throughput = {
 const startedAt = performance.now();
 const seconds = (): number => Math.round((performance.now() - startedAt) / 1_000);
 const findings: Finding[] = [];
+const ofActors: Finding[] = [];
 const skipped: string[] = [];
 const warm = new Set<Contestant>();
 
@@ -260,7 +261,22 @@ async function measureDurable(row: Row): Promise<readonly string[]> {
   for (const reason of results.skipped) console.log(`SKIPPED: ${reason}`);
   skipped.push(...results.skipped.filter((reason) => !skipped.includes(reason)));
   add(results.findings);
+  if (row === 'actors') ofActors.push(...results.findings);
   return results.rivals;
+}
+
+function writeResults(file: string, found: readonly Finding[], kept: readonly Result[] = []): void {
+  writeFileSync(file, `${JSON.stringify([...kept, ...found.map(({ result }) => result)], null, 2)}\n`);
+}
+
+/** Replaces only their table, and their rows of the published results. */
+function publishActors(): void {
+  const file = 'bench/results.json';
+  const before = JSON.parse(readFileSync(file, 'utf8')) as readonly Result[];
+  const others = before.filter(({ measure }) => !ofActors.some(({ result }) => result.measure === measure));
+  writeResults(file, ofActors, others);
+  const table = actorTableOf({ ...report, findings: ofActors });
+  writeFileSync(document, withSection(readFileSync(document, 'utf8'), 'actors', table));
 }
 
 const machine = machineText();
@@ -303,14 +319,8 @@ const report = { findings, machine, version, settings, skipped };
 const folder = isComplete ? 'bench' : isShort ? 'dist/bench-short' : 'dist/bench-partial';
 const document = 'docs/internals/performance.md';
 mkdirSync(folder, { recursive: true });
-writeFileSync(
-  join(folder, 'results.json'),
-  `${JSON.stringify(
-    findings.map(({ result }) => result),
-    null,
-    2,
-  )}\n`,
-);
+writeResults(join(folder, 'results.json'), findings);
+if (selection.hasActors) publishActors();
 writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
 const withSummary = withSection(readFileSync(document, 'utf8'), 'summary', summaryOf(report));
 if (selection.hasSummary) writeFileSync(document, withSummary);

@@ -47,17 +47,17 @@ export const summaryRows: readonly SummaryRow[] = [
   { label: 'workflow steps', row: 'workflows', measure: /^workflows .* under way$/ },
   { label: 'workflow steps, on three replicas', row: 'durable-replicas', measure: /^workflows .* replicas$/ },
   {
-    label: 'requests to busy actors',
+    label: 'requests to busy machines',
     row: 'statecharts',
     measure: /^requests to \d+ statecharts, .* under way$/,
   },
   {
-    label: 'requests to busy actors, on three replicas',
+    label: 'requests to busy machines, on three replicas',
     row: 'durable-replicas',
     measure: /^requests .* replicas$/,
   },
   {
-    label: 'requests to actors too many to stay resident',
+    label: 'requests to machines too many to stay resident',
     row: 'many-statecharts',
     measure: /^requests to \d+ idle/,
   },

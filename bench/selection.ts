@@ -31,6 +31,8 @@ export interface Selection {
   readonly isComplete: boolean;
   /** It has all rows of the summary, at full length and with all contestants, and so replaces that table. */
   readonly hasSummary: boolean;
+  /** The same for the row `actors`, which has a table of its own. */
+  readonly hasActors: boolean;
 }
 
 /** An empty value means the default, as make passes an unset variable. Throws for an unknown name. */
@@ -55,6 +57,7 @@ export function selectionOf(args: readonly string[]): Selection {
     isShort: values.short,
     isComplete: isFullLength && values.rows === '',
     hasSummary: isFullLength && named.has('summary'),
+    hasActors: isFullLength && named.has('actors'),
   };
 }
 

@@ -30,6 +30,15 @@ export function summaryOf(report: Report): string {
   return [tableOf(['load', 'Conclave', 'rival', 'ratio'], rows), originOf(report)].join('\n\n');
 }
 
+/** The table of the row `actors`, whose findings alone the report must have. */
+export function actorTableOf(report: Report): string {
+  const withoutLimit = (cells: readonly string[]) => cells.filter((_, i) => headings[i] !== 'limit');
+  return [
+    tableOf(withoutLimit(headings), report.findings.map(rowOf).map(withoutLimit)),
+    originOf(report),
+  ].join('\n\n');
+}
+
 /** All rows that concern a user. */
 export function pageOf(report: Report): string {
   return [
@@ -51,7 +60,7 @@ export function outputOf(report: Report): string {
 }
 
 /** Replaces the section between the markers of this name in `text`. */
-export function withSection(text: string, name: 'summary' | 'results', section: string): string {
+export function withSection(text: string, name: 'summary' | 'actors' | 'results', section: string): string {
   const [begin, end] = [`<!-- make bench: begin ${name} -->`, `<!-- make bench: end ${name} -->`];
   const [before, rest = ''] = text.split(begin);
   const [, after] = rest.split(end);

@@ -54,10 +54,11 @@ it('publishes only a complete run', () => {
 
 it('publishes the summary from a run of its rows, at full length and with all rivals', () => {
   const summary = selectionOf(['--rows', 'summary,crossings']);
-  expect(summary).toMatchObject({ hasSummary: true, isComplete: false });
+  expect(summary).toMatchObject({ hasSummary: true, hasActors: false, isComplete: false });
+  expect(selectionOf(['--rows', 'actors'])).toMatchObject({ hasSummary: false, hasActors: true });
   expect(summary.rows).toEqual(new Set([...summaryRows.map(({ row }) => row), 'crossings']));
   for (const less of [['--short'], ['--with', 'restate'], ['--rounds', '1'], ['--rows', 'batches']])
-    expect(selectionOf(less).hasSummary).toBe(false);
+    expect(selectionOf(less)).toMatchObject({ hasSummary: false, hasActors: false });
 });
 
 const release = { name: 'Conclave 0.4.0', values: [1, 2, 3] };
