@@ -173,11 +173,12 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     ...(marks !== undefined && { marks }),
     ...(reminder !== undefined && { reminder }),
     ...(request !== undefined && { isRequest: true as const }),
+    ...(start !== undefined && { start }),
   } as const;
   if (request !== undefined) addRequest(state, { id, number, ...request });
   changeWorkflow(state, task, (durable) => {
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
-    deliver(state, id, durable, start === undefined ? message : { ...message, start });
+    deliver(state, id, durable, message);
   });
   if (request !== undefined) listRequest(state, request, task, event.cancellable);
 }
