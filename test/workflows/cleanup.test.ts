@@ -260,3 +260,18 @@ test.each([
   await simulation.pass(60_000);
   expect([await task.status(), effects]).toEqual(['cancelled', ['a', 'b']]);
 });
+
+test('the log has the failure of a cleanup that Promise.all discards', async () => {
+  const simulation = await stage([
+    defineTask('order', { cleanupMs: HOUR }).handle(async (_, { step, sleep }) => {
+      const refund = () => step('refund', () => Promise.reject(new Error('503')), { cancellable: false });
+      await Promise.all([sleep('limit', HOUR), sleep('ship', HOUR).catch(refund)]);
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'order' });
+  await simulation.pass(1_000);
+  await task.cancel();
+  const pieces = [];
+  for await (const piece of task.output()) pieces.push(piece);
+  expect(JSON.stringify(pieces)).toContain('step refund failed during the cleanup: 503');
+});

@@ -52,7 +52,10 @@ test.each(
   ]),
 )('a cleanup that $how after the $cause is reported', async ({ how, cause, reason }) => {
   const { warnings, text } = await ended(how, cause);
-  expect(warnings).toEqual([expect.stringMatching(`^a cleanup did not finish .*${reason}`)]);
+  const ofStep = how.startsWith('throws')
+    ? [expect.stringMatching('^step refund failed during the cleanup')]
+    : [];
+  expect(warnings).toEqual([...ofStep, expect.stringMatching(`^a cleanup did not finish .*${reason}`)]);
   expect(text).toContain(reason);
 });
 

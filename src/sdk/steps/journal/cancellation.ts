@@ -4,6 +4,7 @@
  */
 import { isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { Cancelled } from '../errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { OpenWait, Operation } from './operation.ts';
@@ -147,6 +148,14 @@ export class GracefulCancellation {
   /** Whether this follows a `Cancelled` without being marked as a cleanup. It may be the next job of a limiter, or a retry. */
   isUnmarked(operation: Operation): boolean {
     return this.#informed?.has(operation) === true && operation.behaviour.cancellable !== false;
+  }
+
+  /** Call for each new failure. A `Promise.all` that has already thrown `Cancelled` discards it, so only the log can show it. */
+  failed(operation: Operation, error: unknown): void {
+    if (this.#informed !== null && this.timeFor(operation) === null)
+      this.#attempt.warn(
+        `${operation.kind} ${operation.name} failed during the cleanup: ${taskErrorOf(error).message}`,
+      );
   }
 
   unhandled(error: unknown): void {

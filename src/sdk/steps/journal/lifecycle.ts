@@ -286,6 +286,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
     noteDelivery(attempt, this.#handler, isReplayed ? order : null);
     if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
+    if ('error' in outcome && !isReplayed && record?.mark === undefined)
+      cancellation.failed(operation, outcome.error);
     late.ended(operation.name, !isReplayed);
     if (operation.kind !== 'step' || 'value' in outcome) this.#lastMessage = record?.message?.number;
   }
