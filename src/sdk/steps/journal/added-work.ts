@@ -37,7 +37,12 @@ export class AddedWork {
 
   /** An added wait that is still open may stand before the winner of a race, or in its place. */
   get hasWait(): boolean {
-    return this.all.some(({ operation, isPoolWork }) => operation.state === 'waiting' && !isPoolWork);
+    return this.all.some(isOpenWait);
+  }
+
+  /** Like `hasWait`, for a wait that began early enough to stand before this missing work, or in its place. */
+  hasWaitBefore(missing: RecordedWork): boolean {
+    return this.before([missing]).some(isOpenWait);
   }
 
   /** Whether the end with this order has led to an added wait that is still open. */
@@ -76,6 +81,10 @@ export class AddedWork {
   remove(operation: Operation): void {
     this.#open.delete(operation);
   }
+}
+
+function isOpenWait({ operation, isPoolWork }: Addition): boolean {
+  return operation.state === 'waiting' && !isPoolWork;
 }
 
 /** Ledger time until which these hold back the replay. A message may never come, so a wait for one does not. */

@@ -274,8 +274,8 @@ export class Replay {
       !earlier.some(({ followers }) => followers.some((each) => each.order === Infinity));
     const rivals = [
       ...missing.filter((each) => this.#awaitsTimer(each)),
-      ...earlier.filter(({ followers }) =>
-        followers.length > 0 ? !wasAwaited : hasAddedWait && entry !== undefined,
+      ...earlier.filter((each) =>
+        each.followers.length > 0 ? !wasAwaited : entry !== undefined && this.#added.hasWaitBefore(each),
       ),
     ];
     this.divergence.overtook({
