@@ -14,7 +14,7 @@ export interface FileTime {
 export const TIMES_FILE = join(import.meta.dirname, 'times.tsv');
 
 /** The most that a quick file takes. */
-const QUICK: FileTime = { cpu: 1.5, wall: 8 };
+const QUICK: FileTime = { cpu: 1.4, wall: 8 };
 
 /** A file that tests each main feature on a real nats-server. `make test` runs these whatever they take. */
 export const onRealServer: Readonly<Record<string, string>> = {
