@@ -37,6 +37,8 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
     excuse(/ERR_(CONNECTION_(REFUSED|RESET)|SOCKET_NOT_CONNECTED)/);
     server.signal('SIGKILL');
     for (const target of ['one', 'two', 'three']) await call('tasks', { ...waiting, target });
+    // A server that has just started answers reads with 503 until it has read the ledger, and the pages ask again.
+    excuse(new RegExp(`status of 503 .*:${port}/coordination/`));
     await serve(port);
     await cancel.and(page.getByRole('button', { disabled: false })).waitFor();
     for (const target of ['before', 'one', 'two', 'three']) await event(target);

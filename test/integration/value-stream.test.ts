@@ -55,13 +55,14 @@ async function echoes({ fleet }: { fleet: Fleet }, payload: string, options = {}
 // Alone, because the largest value blocks this process for seconds.
 test('the stream is created at first need, carries the largest value, and is purged', async () => {
   const access = await plainServer('max_file_store: 3GB');
-  const ada = await agent({ ...access, settings: { endedTasksMs: 1, valueGraceMs: 1, snapshotLookMs: 200 } });
+  const ada = await agent({ ...access, settings: { valueGraceMs: 1, snapshotLookMs: 200 } });
   const info = () => managed(access, (manager) => manager.streams.info(VALUES));
   expect(await echoes(ada, 'small')).toBe(true);
   await expect(info()).rejects.toThrow('stream not found');
   expect(await echoes(ada, 'x'.repeat(32 * MIB - 2))).toBe(true);
   await expect(echoes(ada, 'x'.repeat(32 * MIB - 1))).rejects.toMatchObject({ code: 'TOO_LARGE' });
   expect((await info()).config).toMatchObject({ discard: 'new', max_bytes: 1_024 * MIB });
+  await ada.fleet.deleteMany({ type: 'echo' });
   await until(async () => (await info()).state.bytes === 0);
   expect(await verifyLedger({ ...access, log })).toMatchObject({ ok: true });
 });
