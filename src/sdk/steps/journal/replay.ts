@@ -348,6 +348,10 @@ export class Replay {
     const { entry, operation } = claim;
     if (this.#overtakers.has(operation)) return true;
     const missing = this.#missingFor(operation, entry.order);
+    // Work that the code no longer has must not hold back an end that may have won a race, or new work could pass it meanwhile.
+    const missesOnlyRemoved = missing.length > 0 && missing.every(({ isSkipped }) => isSkipped);
+    if (missesOnlyRemoved && entry.followers.length > 0 && this.#insertedBeside(claim, []) === undefined)
+      return true;
     if (missing.some((each) => each.order < entry.order || this.#awaitsTimer(each))) return false;
     // Added work must not let another branch win by being slow, so it goes first. But if it stands in place of work that this end
     // has beaten, it must not win by being quick.
