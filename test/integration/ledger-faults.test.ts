@@ -106,10 +106,10 @@ test.concurrent.for(fates)(
       (await shown()).every(wanted);
     await until(areAll((reasons) => reasons.length === 0));
     await strike({ server, streams });
-    await until(areAll((reasons) => reasons.length > 0));
-    // A full ledger also calls for a snapshot, which fails a moment later.
+    // A full ledger also calls for a snapshot, which fails. Separate checks find each reason, so they appear in any order.
     const isConsequence = (reason: string): boolean =>
       alsoSays?.test(reason) === true || reason.startsWith('snapshots cannot be saved');
+    await until(areAll((reasons) => !reasons.every(isConsequence)));
     for (const reasons of await shown())
       expect(reasons.filter((reason) => !isConsequence(reason))).toEqual([expect.stringMatching(says)]);
     if (isLogged) await until(() => ofAgent.said.length > 0 && ofHttp.said.length > 0);
