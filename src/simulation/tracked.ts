@@ -1,5 +1,5 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
-import { codeOf, withCode } from '../sdk/tasks/handler-version.ts';
+import { asWrapperOf, codeOf, withCode } from '../sdk/tasks/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import type { AnyHandler } from '../sdk/tasks/handler.ts';
 import type { WhileLeading } from '../sdk/agent/while-leading.ts';
@@ -10,10 +10,8 @@ export function trackedHandlers(
   world: SimulatedWorld,
   handlers: Readonly<Record<string, AnyHandler>>,
 ): Record<string, AnyHandler> {
-  const tracked =
-    (handler: AnyHandler): AnyHandler =>
-    (task, context) =>
-      track(world, () => handler(task, context));
+  const tracked = (handler: AnyHandler): AnyHandler =>
+    asWrapperOf<AnyHandler>(handler, (task, context) => track(world, () => handler(task, context)));
   return Object.fromEntries(
     Object.entries(handlers).map(([type, handler]) => [type, withCode(tracked(handler), codeOf(handler))]),
   );

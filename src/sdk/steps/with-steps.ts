@@ -15,6 +15,7 @@ import { step } from './kinds/step.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
 import { accept } from './kinds/accept.ts';
 import { awaitOutcome, request } from './kinds/request.ts';
+import { warnOfAssignments } from './warnings/lost-state.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -27,15 +28,20 @@ export function withSteps(handlers: Readonly<Record<string, AnyHandler>>): Recor
   const extended =
     (handler: AnyHandler): AttemptHandler =>
     (task, context) =>
-      handler(task, addSteps(task.id, context));
+      handler(task, addSteps(task.id, context, handler));
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, extended(handler)]));
 }
 
 /** Changes the context in place: a copy would read, and so create, its signal. */
-function addSteps(taskId: string, context: AttemptContext & Tagging): TaskContext {
+function addSteps(taskId: string, context: AttemptContext & Tagging, handler: AnyHandler): TaskContext {
   let made: Journal | undefined;
   let definition: Definition = {};
-  const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition));
+  const journal = (): Journal => {
+    if (made !== undefined) return made;
+    made = new Journal(workflowOf(context), () => definition);
+    warnOfAssignments(made.attempt, handler);
+    return made;
+  };
   const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),

@@ -12,7 +12,7 @@ import {
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
-import { withCode } from './handler-version.ts';
+import { asWrapperOf, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
@@ -177,7 +177,7 @@ export function defineTask<
         else if (result !== null) await checkResult(result, returned);
         return returned;
       };
-      return { type, handler: withCode(handler, { version }), version };
+      return { type, handler: withCode(asWrapperOf(run, handler), { version }), version };
     },
   };
   return definition;

@@ -24,6 +24,7 @@ import type { StepOptions, TryInfo } from '../steps.ts';
 import { isError, restored, storedInResult, withoutClasses } from '../errors/stored-error.ts';
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import { warnOfGetters } from '../warnings/lost-state.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;
@@ -191,7 +192,10 @@ async function succeeded(
   if (isDropped(operation)) return forever();
   const found = { hasErrors: false };
   const convert = (value: object): unknown => {
-    if (!isError(value)) return undefined;
+    if (!isError(value)) {
+      if (schema === undefined) warnOfGetters(journal.attempt, operation.name, value);
+      return undefined;
+    }
     if (!journal.recorder.prefer()) return withoutClasses(storedInResult(value));
     found.hasErrors = true;
     return storedInResult(value);

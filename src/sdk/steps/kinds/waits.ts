@@ -16,7 +16,7 @@ import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
-import { warnOfImpossibleTypes } from './impossible-types.ts';
+import { warnOfImpossibleTypes } from '../warnings/impossible-types.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { errorMessage } from '../../../lib/error-message.ts';

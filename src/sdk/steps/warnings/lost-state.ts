@@ -1,0 +1,48 @@
+/**
+ * Warns of state that a step has and its saved result lacks. The handler may not depend on it, so nothing is refused, and a process gives
+ * each warning once.
+ */
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { isPlainObject } from '../../../wire/encoding/plain.ts';
+import type { AnyHandler } from '../../tasks/handler.ts';
+import { originalOf } from '../../tasks/handler-version.ts';
+import { stepAssignmentsIn } from './step-assignments.ts';
+
+/** The handlers and prototypes that have been examined. */
+const examined = new WeakSet<object>();
+
+export function warnOfAssignments(attempt: WorkflowAttempt, handler: AnyHandler): void {
+  const original = originalOf(handler);
+  if (examined.has(original)) return;
+  examined.add(original);
+  const source = String(original);
+  if (!/\bstep\b/.test(source)) return;
+  for (const { step, variable } of stepAssignmentsIn(source))
+    attempt.warn(
+      `step ${step} changes the variable ${variable}, which other code reads; a replay skips the step's function and loses that change, so return the value from the step instead`,
+      { isAboutReplay: true },
+    );
+}
+
+/** Call for each object in a step's result. TypeScript cannot tell a getter from a field, so the result's type still has it. */
+export function warnOfGetters(attempt: WorkflowAttempt, step: string, value: object): void {
+  if (isPlainObject(value)) return;
+  const prototype = Object.getPrototypeOf(value) as object;
+  if (examined.has(prototype)) return;
+  examined.add(prototype);
+  // The types do show what becomes of these.
+  if ('toJSON' in value || Object.prototype.toString.call(value) !== '[object Object]') return;
+  const getters = gettersOf(prototype).filter((name) => !Object.hasOwn(value, name));
+  if (getters.length > 0)
+    attempt.warn(
+      `the result of step ${step} is stored without the getters of its class, so these are undefined: ${getters.join(', ')}; return plain data, or give the class a toJSON method`,
+    );
+}
+
+function gettersOf(prototype: object | null): string[] {
+  if (prototype === null) return [];
+  const own = Object.entries(Object.getOwnPropertyDescriptors(prototype))
+    .filter(([name, descriptor]) => descriptor.get !== undefined && name !== '__proto__')
+    .map(([name]) => name);
+  return [...own, ...gettersOf(Object.getPrototypeOf(prototype) as object | null)];
+}

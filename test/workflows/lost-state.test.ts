@@ -1,0 +1,92 @@
+/** State that a step's saved result lacks is reported in the first run, before a replay can miss it. */
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { defineTask } from '../../src/index.ts';
+import { stepAssignmentsIn } from '../../src/sdk/steps/warnings/step-assignments.ts';
+import { stage } from '../simulation/support/workflow-stage.ts';
+
+const variablesIn = (source) => stepAssignmentsIn(source).map(({ variable }) => variable);
+const around = (body) => `async ({ payload }, { step }) => { ${body} }`;
+
+test.each([
+  ['let x', 'x = await pay()'],
+  ['let x = 0', 'x += 1'],
+  ['let x', '({ id: x } = await pay())'],
+  ['const x = {}', 'x.payment.status = "paid"'],
+  ['const x = {}', 'x[key]++'],
+  ['const x = {}', 'delete x.debt'],
+  ['const x = []', 'x.push(release)'],
+  ['const x = new Map()', 'rows.forEach((row) => x.set(row.id, row))'],
+])('%s is lost by %s', (declaration, change) => {
+  expect(
+    stepAssignmentsIn(around(`${declaration}; await step('pay', async () => { ${change} }); return x`)),
+  ).toEqual([{ step: "'pay'", variable: 'x' }]);
+});
+
+test.each([
+  'async work(_, context) { let x; await context.step("a", function () { x = 1 }); return x }',
+  'async function (_, { step: s }) { let x; await s("a", () => x = this.#id); await s("b", () => use(x, import.meta.url)) }',
+  'async (x, context) => { const { step } = context; await step("a", () => { x.payload.paid = true }); return x }',
+])('the assignment is found in %s', (source) => {
+  expect(variablesIn(source)).toEqual(['x']);
+});
+
+test.each([
+  'await step("a", () => { calls += 1 }); return calls',
+  'let x; await step("a", () => { let x; x = 1; return x }); return x',
+  'let tries = 0; await step("a", () => send(tries++))',
+  'let x = 0; x += await step("a", () => x + 1); return x',
+  'let x = {}; x = await step("a", () => { x.paid = true; return x }); return x',
+  'let db; await step("a", () => (db ??= connect()).query()); await step("b", () => (db ??= connect()).query())',
+  'const db = connect(); await step("a", () => db.set("a", 1)); return db.name',
+  'const queue = connect(); await step("a", async () => { await queue.push(1) }); return queue.name',
+  'await step("a", () => { table[payload.id] = payload.name }); return payload',
+  'let x; other("a", () => { x = 1 }); return x',
+  'let i = 0; while (i < 3) await step("a" + i++, () => 1)',
+  '[native code]',
+])('nothing is lost in %s', (body) => {
+  expect(variablesIn(around(body))).toEqual([]);
+});
+
+async function warningsOf({ fleet, outcome }) {
+  let log = '';
+  const { id, status } = await outcome('work');
+  expect(status).toBe('completed');
+  for await (const piece of fleet.handle(id).output()) log += JSON.stringify(piece);
+  return log.match(/warning: [^;]*/g) ?? [];
+}
+
+test.each([
+  ['a function', (work) => ({ work })],
+  ['a typed handler', (work) => [defineTask('work').handle(work)]],
+  ['a listed handler', (handler) => [{ type: 'work', handler, version: 2 }]],
+])('%s that sets a variable in a step is warned of once', async (_name, tasksOf) => {
+  const simulation = await stage(
+    tasksOf(async (_, { step }) => {
+      let isPaid = false;
+      await step('pay', () => (isPaid = true));
+      return isPaid;
+    }),
+  );
+  expect(await warningsOf(simulation)).toEqual([expect.stringMatching(/pay.* changes the variable isPaid/)]);
+  expect(await warningsOf(simulation)).toEqual([]);
+});
+
+test('a result that loses a getter is warned of, unless a schema rebuilds it', async () => {
+  class Invoice {
+    due = 0;
+    get isPaid() {
+      return this.due === 0;
+    }
+  }
+  class Reminder extends Invoice {}
+  const schema = z.object({ due: z.number() }).transform((fields) => Object.assign(new Invoice(), fields));
+  const simulation = await stage({
+    work: async (_, { step }) => {
+      await step('standard', () => [new Map(), new URL('nats://a'), Buffer.of(1), new Error('no')]);
+      await step('rebuilt', () => new Invoice(), { schema });
+      await step('load', () => ({ rows: [new Reminder(), new Reminder()] }));
+    },
+  });
+  expect(await warningsOf(simulation)).toEqual([expect.stringMatching(/step load .* undefined: isPaid$/)]);
+});
