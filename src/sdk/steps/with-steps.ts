@@ -15,7 +15,7 @@ import { step } from './kinds/step.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
 import { accept } from './kinds/accept.ts';
 import { awaitOutcome, request } from './kinds/request.ts';
-import { warnOfAssignments } from './warnings/lost-state.ts';
+import { originalOf } from '../tasks/handler-version.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -36,12 +36,8 @@ export function withSteps(handlers: Readonly<Record<string, AnyHandler>>): Recor
 function addSteps(taskId: string, context: AttemptContext & Tagging, handler: AnyHandler): TaskContext {
   let made: Journal | undefined;
   let definition: Definition = {};
-  const journal = (): Journal => {
-    if (made !== undefined) return made;
-    made = new Journal(workflowOf(context), () => definition);
-    warnOfAssignments(made.attempt, handler);
-    return made;
-  };
+  const journal = (): Journal =>
+    (made ??= new Journal(workflowOf(context), () => definition, originalOf(handler)));
   const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),

@@ -12,7 +12,7 @@ interface Code extends Omit<TypeVersion, 'type'> {
 const codeKey: unique symbol = Symbol.for('conclave.version');
 const originalKey: unique symbol = Symbol.for('conclave.original');
 
-type UserFunction = (...args: never[]) => unknown;
+export type UserFunction = (...args: never[]) => unknown;
 
 /**
  * By type, the code of the machine whose handler this process made last. Machines had versions before agents announced them, so a

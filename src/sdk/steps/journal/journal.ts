@@ -13,6 +13,8 @@ import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflo
 import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
+import type { UserFunction } from '../../tasks/handler-version.ts';
+import { warnOfAssignments } from '../warnings/lost-state.ts';
 import { GracefulCancellation } from './cancellation.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
@@ -48,7 +50,7 @@ export class Journal implements JournalParts {
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
-  constructor(attempt: WorkflowAttempt, definition: () => Definition) {
+  constructor(attempt: WorkflowAttempt, definition: () => Definition, code: UserFunction) {
     this.#definition = definition;
     this.attempt = attempt;
     this.work = new OpenWork(attempt);
@@ -64,12 +66,13 @@ export class Journal implements JournalParts {
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
     this.cancellation = new GracefulCancellation(attempt, this.work.operations);
     this.late = new LateBranches(attempt);
-    this.lifecycle = new Lifecycle(this);
+    this.lifecycle = new Lifecycle(this, code);
     this.scopes = this.lifecycle.scopes;
     attempt.supervisor = this.lifecycle;
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
+    warnOfAssignments(attempt, code);
   }
 
   get mailbox(): Mailbox {

@@ -5,6 +5,8 @@ import { recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts'
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Continuation } from '../continuation.ts';
+import type { UserFunction } from '../../tasks/handler-version.ts';
+import { warningOfUnawaited } from '../warnings/unawaited-work.ts';
 import { isCancellation } from './ends.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
 import { misuse } from './names.ts';
@@ -24,7 +26,6 @@ import { noteBeginning, noteDelivery } from './withheld-output.ts';
 type Phase = 'running' | 'returned' | 'finishing' | 'over';
 
 const lost = new Error('the handler has returned, and no longer waits for this step');
-const NAMED_LOSERS_MAX = 5;
 
 export class Lifecycle implements Supervisor, ScopeListener {
   readonly scopes: Scopes;
@@ -35,6 +36,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   onMistake: ((error: unknown) => void) | null = null;
   #isAbandoned = false;
   readonly #parts: JournalParts;
+  /** The handler as the user wrote it. Its text serves only for warnings. */
+  readonly #code: UserFunction;
   readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
   readonly #readLast: number[] = [];
@@ -51,7 +54,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
-  constructor(parts: JournalParts) {
+  constructor(parts: JournalParts, code: UserFunction) {
+    this.#code = code;
     this.#parts = parts;
     this.scopes = new Scopes(parts, this);
     this.#handler = this.scopes.handler;
@@ -390,7 +394,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
     const own = [...work.operations].filter(({ scope }) => scope === null);
     const losers = own.filter(isLoser);
     const maySuspend = losers.length < own.length;
-    this.#warnOfSlips(losers);
+    const warning = warningOfUnawaited(losers, this.#handler.deliveries, String(this.#code));
+    if (warning !== null) attempt.warn(warning);
     // What is stored from here on follows from the return, and so from the failures that led to it.
     if (maySuspend) failures.storeHandled(null);
     for (const loser of losers) {
@@ -404,18 +409,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
       }
       this.scopes.drop(loser, lost);
     }
-  }
-
-  /** Work cannot have lost a race if no end was delivered since it began. The handler has probably forgotten to await it. */
-  #warnOfSlips(losers: readonly Operation[]): void {
-    const slips = losers.filter(({ deliveries }) => deliveries === this.#handler.deliveries);
-    if (slips.length === 0) return;
-    const named = slips.slice(0, NAMED_LOSERS_MAX).map(({ kind, name }) => `${kind} ${name}`);
-    const more = slips.length > named.length ? ` and ${slips.length - named.length} more` : '';
-    this.#parts.attempt.warn(
-      `the handler returned without waiting for ${named.join(', ')}${more}, so that work and what follows it is given up; ` +
-        'await it, for example with Promise.all and map instead of forEach',
-    );
   }
 
   #complete(): void {

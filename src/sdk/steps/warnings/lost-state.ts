@@ -4,18 +4,16 @@
  */
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isPlainObject } from '../../../wire/encoding/plain.ts';
-import type { AnyHandler } from '../../tasks/handler.ts';
-import { originalOf } from '../../tasks/handler-version.ts';
+import type { UserFunction } from '../../tasks/handler-version.ts';
 import { stepAssignmentsIn } from './step-assignments.ts';
 
 /** The handlers and prototypes that have been examined. */
 const examined = new WeakSet<object>();
 
-export function warnOfAssignments(attempt: WorkflowAttempt, handler: AnyHandler): void {
-  const original = originalOf(handler);
-  if (examined.has(original)) return;
-  examined.add(original);
-  const source = String(original);
+export function warnOfAssignments(attempt: WorkflowAttempt, handler: UserFunction): void {
+  if (examined.has(handler)) return;
+  examined.add(handler);
+  const source = String(handler);
   if (!/\bstep\b/.test(source)) return;
   for (const { step, variable } of stepAssignmentsIn(source))
     attempt.warn(

@@ -1,0 +1,29 @@
+/** Warns of work that is given up when the handler returns, unless it may have lost a race. The handler has probably forgotten to await it. */
+import { waitOf } from '../../../domain/workflows/step-kinds.ts';
+import type { Operation } from '../journal/operation.ts';
+
+const NAMED_MAX = 5;
+/** How code stops waiting for a promise on purpose: `Promise.race` or `any`, a helper such as p-timeout, or a promise of its own. */
+const racePattern = /\brace|Race|\.any\b|(?:[Tt]imeout|[Dd]eadline)(?!Ms)|new Promise/;
+
+/** `deliveries` is the number of ends that the handler has got, and `source` is its text. Returns null if there is nothing to warn of. */
+export function warningOfUnawaited(
+  losers: readonly Operation[],
+  deliveries: number,
+  source: string,
+): string | null {
+  // A handler that mentions no step is a wrapper, whose text says nothing about the code inside.
+  const hasNoRace = /\bstep\b/.test(source) && !racePattern.test(source);
+  // Work cannot have lost a race if no end was delivered since it began. An older wait may be a listener, which is meant to be left open.
+  const slips = losers.filter(
+    (each) =>
+      each.deliveries === deliveries || (hasNoRace && (waitOf(each.kind) ?? 'children') === 'children'),
+  );
+  if (slips.length === 0) return null;
+  const named = slips.slice(0, NAMED_MAX).map(({ kind, name }) => `${kind} ${name}`);
+  const more = slips.length > named.length ? ` and ${slips.length - named.length} more` : '';
+  return (
+    `the handler returned without waiting for ${named.join(', ')}${more}, so that work and what follows it is given up; ` +
+    'await it, for example with Promise.all and map instead of forEach'
+  );
+}
