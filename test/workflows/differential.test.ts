@@ -20,8 +20,8 @@ const FIXED_SEEDS = 40;
 const RARE_SEEDS = [102, 125, 338, 390, 418, 423, 705, 833];
 /** They combine a deployment, a crash or plain timers with a race in which a step was cut off, removed or added. */
 const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029, 11122, 12363];
-/** One branch goes on with its cleanup after another has ended the cancelled handler. */
-const CLEANUP_SEEDS = [10747];
+/** One branch goes on with its cleanup after another has ended the cancelled handler, or a crash follows a race that began after a cancellation. */
+const CLEANUP_SEEDS = [10747, 14003];
 
 const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);

@@ -7,6 +7,7 @@
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { AddedWork, holdUntil, type Addition } from './added-work.ts';
+import { notBegun } from './cancellation.ts';
 import { ChangedPaths } from './changed-paths.ts';
 import { ChangedWinners } from './changed-winners.ts';
 import { Divergence } from './divergence.ts';
@@ -363,10 +364,14 @@ export class Replay {
   /** Open work that a deployment has added in another branch, at a point that this claim's work had run past. */
   #insertedBeside({ entry, operation }: ClaimedEnd, missing: readonly RecordedWork[]): Operation | undefined {
     if (this.#isInner || this.#isReleased || operation.isAdded) return undefined;
+    // Work that began after a cancellation has no record either. It only throws, and must not do so before the recorded ends.
     const additions =
       missing.length > 0
         ? this.#added.before(missing)
-        : this.#added.all.filter((each) => each.isCertain && each.operation.after >= entry.order);
+        : this.#added.all.filter(
+            (each) =>
+              each.isCertain && each.operation.wait !== notBegun && each.operation.after >= entry.order,
+          );
     return additions.find((each) => each.operation.deliveries > operation.deliveries)?.operation;
   }
 
