@@ -15,6 +15,30 @@ test.each([
       return bids;
     },
   });
+  expect(await afterOutage(simulation)).toBe(expected);
+});
+
+test.each([
+  ['the task', { retries: 0 }, 1, 3],
+  ['the step', { retries: 1, backoff: { firstMs: 5_000 } }, 1, 3],
+  ['a step that keeps failing', { retries: 100, backoff: { firstMs: 20_000 } }, 30, 1],
+])('after an outage, a retry of %s costs only its own time', async (_name, options, failures, expected) => {
+  let calls = 0;
+  const record = () => ((calls += 1) <= failures ? Promise.reject(new Error('503')) : simulation.sleep(100));
+  const simulation = await stage({
+    auction: async (_, { step, sleep, receive }) => {
+      const closing = sleep('closing', 3 * MINUTE);
+      let bids = 0;
+      for (; await Promise.race([receive(`bid-${bids}`), closing]); bids += 1)
+        await step(`record-${bids}`, record, options);
+      return bids;
+    },
+  });
+  expect(await afterOutage(simulation)).toBe(expected);
+});
+
+/** Three bids come a minute before the deadline, and one after it. */
+async function afterOutage(simulation) {
   const task = await simulation.fleet.submit({ type: 'auction' });
   await simulation.pass(MINUTE);
   simulation.hostOf('ada').crash();
@@ -23,5 +47,5 @@ test.each([
     await task.send({ type: 'bid' });
   }
   await simulation.worker('bob');
-  expect(await task.result()).toBe(expected);
-});
+  return task.result();
+}

@@ -5,23 +5,81 @@
  * The deadline must not end during the step for the first bid, because without the outage that step would have ended long before. So
  * each operation knows how late it is, and an overdue wait ends no sooner than it would have, counted from the work that is running.
  */
+import { isWait, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { DueWait } from './open-waits.ts';
+import type { OpenWork } from './open-work.ts';
 import type { Operation } from './operation.ts';
 
 /** Every waking is a little late. That much is no outage. */
 const LAG_MS_MIN = 1_000;
+/** The attempt keeps its slot while it holds a wait back, so it does that only during short pauses between a step's tries. */
+const PAUSE_MS_MAX = 60_000;
 
-/** How late the end of this wait is. A message that was there before its wait began would have ended it at that beginning. */
-export function lagOf({ operation, at }: DueWait, now: number): number {
-  const lagMs = now - Math.max(at, operation.startedAt - operation.lagMs);
-  return lagMs < LAG_MS_MIN ? 0 : lagMs;
+interface Parts {
+  readonly attempt: WorkflowAttempt;
+  readonly work: OpenWork;
 }
 
-/** Ledger time before which this wait may not end, unless the running work ends first. `assignedAt` is when the attempt began. */
-export function heldUntil({ operation, at }: DueWait, open: Iterable<Operation>, assignedAt: number): number {
-  let until = 0;
-  if (at > assignedAt || operation.behaviour.isBackground === true) return until;
-  for (const { lagMs, state } of open)
-    if (lagMs > 0 && (state === 'running' || state === 'finished')) until = Math.max(until, at + lagMs);
-  return until;
+export class CatchUp {
+  /** Ledger time until which the latest call of `notHeld` has held the waits back, or null if it has not. */
+  heldUntil: number | null = null;
+  readonly #parts: Parts;
+  #unreadTypes: ReadonlySet<string | null> | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Call when a wait ends. A message that was there before its wait began would have ended it at that beginning. */
+  resumed({ operation, at }: DueWait): void {
+    const lagMs = this.#parts.attempt.now() - Math.max(at, operation.startedAt - operation.lagMs);
+    const keptMs = operation.wait?.isPause === true ? operation.lagMs : 0;
+    operation.lagMs = keptMs + (lagMs < LAG_MS_MIN ? 0 : lagMs);
+  }
+
+  /** Call for a recorded end. If more messages like its own are unread, a failure or a crash has interrupted the work on a backlog. */
+  replayed(operation: Operation, { journal }: SavedValue): void {
+    if (!isWait(operation.kind)) return;
+    const { messages, at } = this.#parts.attempt;
+    const message = journal?.message;
+    this.#unreadTypes ??= new Set(messages.flatMap((each) => (each.kind === 'sent' ? [each.type] : [])));
+    operation.lagMs = message !== undefined && this.#unreadTypes.has(message.type) ? at - message.at : 0;
+  }
+
+  /** Call for work without a recorded end. What was waiting or pausing, or has been added, was not interrupted. */
+  begun(operation: Operation): void {
+    const { saved, kind, isAdded } = operation;
+    const wasWaiting =
+      saved !== undefined && (isWait(kind) || (saved.value as TryRecord | null)?.until !== undefined);
+    if (wasWaiting || isAdded) operation.lagMs = 0;
+  }
+
+  /** No wait ends while the earliest must let late work catch up. The pauses of that work do. */
+  notHeld(due: DueWait[]): DueWait[] {
+    const { attempt } = this.#parts;
+    const first = due.find((each) => !isPause(each));
+    const until = first === undefined || attempt.cancellation !== null ? 0 : this.#earliestEndOf(first);
+    this.heldUntil = until > 0 && until > attempt.now() ? until : null;
+    return this.heldUntil === null ? due : due.filter(isPause);
+  }
+
+  /** Ledger time before which this wait may not end, unless the late work ends first. */
+  #earliestEndOf({ operation, at }: DueWait): number {
+    const { attempt, work } = this.#parts;
+    let until = 0;
+    if (at > attempt.at || operation.behaviour.isBackground === true) return until;
+    for (const { lagMs, state, wait } of work.operations) {
+      const isPausing = wait?.isPause === true && (wait.until ?? 0) <= attempt.now() + PAUSE_MS_MAX;
+      if (lagMs > 0 && (state === 'running' || state === 'finished' || isPausing))
+        until = Math.max(until, at + lagMs);
+    }
+    // The message may be much older than a recorded sleep, which must not take longer than its own length again.
+    const isRecordedSleep = operation.kind === 'sleep' && operation.saved !== undefined;
+    return isRecordedSleep ? Math.min(until, attempt.at + at - operation.startedAt) : until;
+  }
+}
+
+function isPause({ operation }: DueWait): boolean {
+  return operation.wait?.isPause === true;
 }
