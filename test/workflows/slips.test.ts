@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { stage } from '../simulation/support/workflow-stage.ts';
 import { z } from 'zod';
 import { defineTask } from '../../src/index.ts';
+import { deployed } from './support/deployed.ts';
 
 test.each([
   ['result.user', (user) => ({ user })],
@@ -71,4 +72,59 @@ test('explain shows an attempt that waits for a limiter outside its steps', asyn
   await pass(10_000);
   expect((await fleet.explain(first.id)).text).toContain('in step hold');
   expect((await fleet.explain(second.id)).text).toContain('in no step');
+});
+
+async function logOf(task) {
+  let log = '';
+  for await (const piece of task.output()) log += JSON.stringify(piece);
+  return log;
+}
+
+test.each([false, true])(
+  'a message that a loser takes before continueAsNew is named unless it is awaited again: %s',
+  async (isAwaited) => {
+    const simulation = await stage({
+      work: async ({ payload }, { receive, sleep, continueAsNew }) => {
+        if (payload === 'next') return null;
+        const stop = receive('stop');
+        await Promise.race([stop, sleep('month', 1_000)]);
+        await sleep('bill', 20_000);
+        if (isAwaited) await stop;
+        return continueAsNew('next');
+      },
+    });
+    const task = await simulation.fleet.submit({ type: 'work' });
+    await simulation.pass(10_000);
+    await task.send({ type: 'stop' });
+    expect((await logOf(task)).includes('receive stop took a message')).toBe(!isAwaited);
+  },
+);
+
+test('a cancellation that comes too late for continueAsNew is reported', async () => {
+  const simulation = await stage([
+    defineTask('work', { cleanupMs: 60_000 }).handle(async (_, { step, continueAsNew }) => {
+      try {
+        return continueAsNew(null);
+      } finally {
+        await step('flush', () => simulation.sleep(20_000));
+      }
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'work' });
+  await simulation.pass(10_000);
+  await task.cancel();
+  expect(await logOf(task)).toContain('cancelled after the call of continueAsNew');
+});
+
+test('a renamed receive that waits again says why', async () => {
+  const { task, pass } = await deployed(
+    ({ receive, isNew }) => receive(isNew ? 'payment' : 'paid', { type: 'paid' }),
+    { messages: ['paid'] },
+  );
+  await task.send({ type: 'go' });
+  await pass(60_000);
+  await task.cancel();
+  expect(await logOf(task)).toContain(
+    'receive payment waits for a message like the one that paid has already taken',
+  );
 });

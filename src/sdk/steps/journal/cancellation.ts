@@ -40,6 +40,10 @@ export class GracefulCancellation {
     this.#attempt = attempt;
   }
 
+  get hasThrown(): boolean {
+    return this.#informed !== null;
+  }
+
   /** Ledger time of the cancellation, if it concerns this operation. An inner step follows its outer one. */
   timeFor(operation: Operation): number | null {
     const { cancellation } = this.#attempt;

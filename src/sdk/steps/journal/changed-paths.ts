@@ -41,13 +41,10 @@ export class ChangedPaths {
   }
 
   /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
-  deliveredAdded({ name, behaviour: { takes }, running }: Operation, position: number): void {
-    if (running !== null) this.#addedStep ??= name;
-    if (takes === undefined) return;
-    const replaced = this.#history.entries.find((each) => !isClaimed(each) && each.after >= position);
-    const message = replaced?.saved.journal?.message;
-    if (replaced !== undefined && message !== undefined && takes(message.type))
-      this.#divergence.overtook({ by: name, rivals: [replaced] });
+  deliveredAdded(operation: Operation, position: number): void {
+    if (operation.running !== null) this.#addedStep ??= operation.name;
+    const replaced = this.#receiveReplacedBy(operation, position);
+    if (replaced !== undefined) this.#divergence.overtook({ by: operation.name, rivals: [replaced] });
   }
 
   /**
@@ -55,6 +52,11 @@ export class ChangedPaths {
    * further try of the step `outer` should do, so it is not refused.
    */
   replacement(outer: string | undefined): string | null {
+    for (const { operation, position } of this.#added.all) {
+      const replaced = this.#receiveReplacedBy(operation, position);
+      if (replaced !== undefined)
+        return `the new receive ${operation.name} waits for a message like the one that ${replaced.name} has already taken; if it was renamed, keep the old name for tasks that have begun, as with startVersion`;
+    }
     if (this.#history.unclaimed === 0 || (outer ?? this.#addedStep) === undefined || this.#added.hasWait)
       return null;
     const omitted = this.#history.entries.find((each) => !isClaimed(each) && each.saved.kind === 'step');
@@ -62,6 +64,14 @@ export class ChangedPaths {
     return outer === undefined
       ? `this replay ran the new step ${this.#addedStep}, and left out ${omitted.name}, which has run before; if that repeats or reverses an effect, guard the change with startVersion, and decide only by the results of steps and waits`
       : `step ${outer} has succeeded without ${omitted.name}, which ran in an earlier try; if that undid other inner steps, they were not repeated: add the try's number to their names`;
+  }
+
+  /** The next recorded work, if it has taken a message that this added `receive` would take. */
+  #receiveReplacedBy({ behaviour: { takes } }: Operation, position: number): RecordedWork | undefined {
+    if (takes === undefined) return undefined;
+    const next = this.#history.entries.find((each) => !isClaimed(each) && each.after >= position);
+    const message = next?.saved.journal?.message;
+    return message !== undefined && takes(message.type) ? next : undefined;
   }
 }
 

@@ -6,6 +6,7 @@ import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Continuation } from '../continuation.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
+import { IgnoredMessages } from '../warnings/ignored-messages.ts';
 import { warningOfUnawaited } from '../warnings/unawaited-work.ts';
 import { isCancellation } from './ends.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
@@ -46,6 +47,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #resolve: ((result: unknown) => void) | undefined;
   /** What `continueAsNew` returned last, and the number of deliveries at that time. */
   #continued: { readonly continuation: Continuation; readonly deliveries: number } | undefined;
+  #ignored: IgnoredMessages | undefined;
   #saves: Saves | undefined;
   /** The sent message that the handler took last, until something has come of it. */
   #lastMessage: number | undefined;
@@ -100,6 +102,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   begun(operation: Operation, saved: SavedValue | undefined): void {
     const { attempt, late, cancellation } = this.#parts;
     if (operation.behaviour.isBackground === true) return;
+    this.#ignored?.actedOn(this.#cause);
     cancellation.begun(operation, this.#cause);
     // A late branch may use the name of a step that has failed before.
     if (saved?.kind === recordKinds.failure) late.extend();
@@ -169,6 +172,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
       return forever();
     }
     if (this.#hasForgottenReturn(result)) return attempt.fail(misuse(NOT_RETURNED));
+    if (result instanceof Continuation) this.#warnOfLosses();
     late.stop();
     this.#result = result;
     this.#afterOtherBranches(() => {
@@ -292,6 +296,9 @@ export class Lifecycle implements Supervisor, ScopeListener {
     else cancellation.settled();
     if ('error' in outcome && !isReplayed && record?.mark === undefined)
       cancellation.failed(operation, outcome.error);
+    const isOvertaken = operation.deliveries < this.#handler.deliveries - 1;
+    if (isOvertaken && record?.message !== undefined && operation.behaviour.isBackground !== true)
+      (this.#ignored ??= new IgnoredMessages()).add(operation);
     late.ended(operation.name, !isReplayed);
     if (operation.kind !== 'step' || 'value' in outcome) this.#lastMessage = record?.message?.number;
   }
@@ -377,6 +384,18 @@ export class Lifecycle implements Supervisor, ScopeListener {
     const { isAwaited = false } = continuation;
     const isLast = deliveries === this.#handler.deliveries;
     return result === undefined ? isLast || isAwaited : isLast && isAwaited;
+  }
+
+  /** Warns of what neither this task nor its successor will act on. */
+  #warnOfLosses(): void {
+    const { attempt, cancellation } = this.#parts;
+    this.#ignored?.actedOn(this.#cause);
+    const warning = this.#ignored?.warning(String(this.#code)) ?? null;
+    if (warning !== null) attempt.warn(warning);
+    if (attempt.cancellation !== null && !cancellation.hasThrown)
+      attempt.warn(
+        'the task was cancelled after the call of continueAsNew, so it gets no Cancelled and has no successor; call continueAsNew after the last step',
+      );
   }
 
   #dropLosers(): void {
