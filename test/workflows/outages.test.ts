@@ -37,6 +37,25 @@ test.each([
   expect(await afterOutage(simulation)).toBe(expected);
 });
 
+test.each([true, false])(
+  'a timeout beside a child is reported only after an outage: %s',
+  async (hasOutage) => {
+    const simulation = await stage({
+      child: (_, { receive }) => receive('never'),
+      work: (_, { call, sleep }) =>
+        Promise.race([call('ship', { type: 'child' }), sleep('limit', 3 * MINUTE)]),
+    });
+    const task = await simulation.fleet.submit({ type: 'work' });
+    await simulation.pass(MINUTE);
+    if (hasOutage) simulation.hostOf('ada').crash();
+    await simulation.pass(5 * MINUTE);
+    await simulation.worker('bob');
+    let log = '';
+    for await (const piece of task.output()) log += JSON.stringify(piece);
+    expect(log.includes('before the task of call ship had answered')).toBe(hasOutage);
+  },
+);
+
 /** Three bids come a minute before the deadline, and one after it. */
 async function afterOutage(simulation) {
   const task = await simulation.fleet.submit({ type: 'auction' });

@@ -5,7 +5,8 @@
  * The deadline must not end during the step for the first bid, because without the outage that step would have ended long before. So
  * each operation knows how late it is, and an overdue wait ends no sooner than it would have, counted from the work that is running.
  */
-import { isWait, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { isWait, waitOf, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { duration } from '../../../lib/duration.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { DueWait } from './open-waits.ts';
 import type { OpenWork } from './open-work.ts';
@@ -15,6 +16,8 @@ import type { Operation } from './operation.ts';
 const LAG_MS_MIN = 1_000;
 /** The attempt keeps its slot while it holds a wait back, so it does that only during short pauses between a step's tries. */
 const PAUSE_MS_MAX = 60_000;
+/** A busy fleet is often late by less than this. */
+const REPORTED_LAG_MS_MIN = 10_000;
 
 interface Parts {
   readonly attempt: WorkflowAttempt;
@@ -36,6 +39,8 @@ export class CatchUp {
     const lagMs = this.#parts.attempt.now() - Math.max(at, operation.startedAt - operation.lagMs);
     const keptMs = operation.wait?.isPause === true ? operation.lagMs : 0;
     operation.lagMs = keptMs + (lagMs < LAG_MS_MIN ? 0 : lagMs);
+    if (lagMs >= REPORTED_LAG_MS_MIN && operation.wait?.until === at && operation.kind !== 'step')
+      this.#warnOfOtherTask(operation, lagMs);
   }
 
   /** Call for a recorded end. If more messages like its own are unread, a failure or a crash has interrupted the work on a backlog. */
@@ -62,6 +67,19 @@ export class CatchUp {
     const until = first === undefined || attempt.cancellation !== null ? 0 : this.#earliestEndOf(first);
     this.heldUntil = until > 0 && until > attempt.now() ? until : null;
     return this.heldUntil === null ? due : due.filter(isPause);
+  }
+
+  /** The same outage may have delayed a task that the handler waits for. This attempt cannot see that, and so cannot let it catch up. */
+  #warnOfOtherTask({ kind, name }: Operation, lagMs: number): void {
+    const { attempt, work } = this.#parts;
+    const other = [...work.operations].find((each) =>
+      ['children', 'answer'].includes(waitOf(each.kind) ?? ''),
+    );
+    if (other !== undefined)
+      attempt.warn(
+        `the time of ${kind} ${name} was up ${duration(lagMs)} ago, before the task of ${other.kind} ${other.name} had answered; if an outage has delayed that task, it may still do its work after the timeout`,
+        { isAboutReplay: true },
+      );
   }
 
   /** Ledger time before which this wait may not end, unless the late work ends first. */

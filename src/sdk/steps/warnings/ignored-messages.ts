@@ -20,7 +20,9 @@ export class IgnoredMessages {
   /** `source` is the handler's text. */
   warning(source: string): string | null {
     const [wait] = [...this.#waits].find(([each, awaits]) => each.awaits === awaits) ?? [];
-    return wait === undefined || !/\brace\b|\.any\b/.test(source)
+    // A handler that mentions no such wait is a wrapper, whose text says nothing about the code inside.
+    const hasNoRace = /\b(?:receive|accept)\b/.test(source) && !/\brace|Race|\.any\b/.test(source);
+    return wait === undefined || hasNoRace
       ? null
       : `receive ${wait.name} took a message that led to no step or wait, and the successor does not get it; if it had lost a race, use one receive with a list of types and timeoutMs, or withdraw the loser with a signal`;
   }
