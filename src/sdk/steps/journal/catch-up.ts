@@ -24,7 +24,7 @@ interface Parts {
   readonly work: OpenWork;
 }
 
-export class CatchUp {
+export class LateWork {
   /** Ledger time until which the latest call of `notHeld` has held the waits back, or null if it has not. */
   heldUntil: number | null = null;
   readonly #parts: Parts;

@@ -6,7 +6,7 @@
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { notBegun, type GracefulCancellation } from './cancellation.ts';
-import { CatchUp } from './catch-up.ts';
+import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
 import { interruptedEnd, replayedOutcome } from './ends.ts';
 import type { Failures } from './failures.ts';
@@ -77,7 +77,7 @@ export class ScopeSequencer {
   readonly #parts: JournalParts;
   readonly #scope: StepTry | null;
   readonly #listener: ScopeListener;
-  readonly #catchUp: CatchUp;
+  readonly #lateWork: LateWork;
   readonly #ends: NewEnds;
   /** Operations that are `held`, and waits whose withdrawal is. */
   #held: Operation[] = [];
@@ -102,7 +102,7 @@ export class ScopeSequencer {
     this.#listener = listener;
     this.delivered = delivered;
     this.replay = names === undefined ? null : new Replay(parts.records, names, scope !== null);
-    this.#catchUp = new CatchUp(parts);
+    this.#lateWork = new LateWork(parts);
     this.#ends = new NewEnds(parts, () => this.schedule());
   }
 
@@ -157,7 +157,7 @@ export class ScopeSequencer {
       this.#grace?.reset();
       this.replay?.beganRecorded(operation, name, this.cause !== null);
     }
-    this.#catchUp.begun(operation);
+    this.#lateWork.begun(operation);
     this.#ends.begun(operation);
     // A wait that has begun only goes on waiting. Added work lets the replay go first, which may raise a doubt.
     const mustWait =
@@ -291,8 +291,8 @@ export class ScopeSequencer {
   /** Delivers the earliest new end that the replay allows, or else decides what to wait for. */
   #advance(): void {
     const { replay, waits } = this;
-    const due = this.#catchUp.notHeld(waits?.due(this.#isBusy) ?? []);
-    if (this.#catchUp.heldUntil !== null) this.#turnAt(this.#catchUp.heldUntil);
+    const due = this.#lateWork.notHeld(waits?.due(this.#isBusy) ?? []);
+    if (this.#lateWork.heldUntil !== null) this.#turnAt(this.#lateWork.heldUntil);
     const blocked =
       replay === null || (!replay.hasClaims && replay.history.unclaimed === 0)
         ? []
@@ -321,7 +321,7 @@ export class ScopeSequencer {
   get #isBusy(): boolean {
     const { operations, commits, isExpected } = this.#parts.work;
     for (const { state } of operations) if (state === 'running' || state === 'finished') return true;
-    if (this.#catchUp.heldUntil !== null) return true;
+    if (this.#lateWork.heldUntil !== null) return true;
     return commits > 0 || this.waits?.holdsSlot === true || isExpected?.() === true;
   }
 
@@ -383,7 +383,7 @@ export class ScopeSequencer {
   #resume(due: DueWait): void {
     const { operation, isCancelled } = due;
     if (isEnd(due)) this.#resuming = due;
-    this.#catchUp.resumed(due);
+    this.#lateWork.resumed(due);
     operation.state = 'running';
     if (isCancelled)
       this.#finish(operation, interruptedEnd(operation, this.#parts.cancellation.error()), due.at);
@@ -432,7 +432,7 @@ export class ScopeSequencer {
       (kind === recordKinds.failure || (record !== undefined && record.mark !== 'withdrawn'))
     )
       this.#parts.failures.replayed(operation, saved, outcome.error, this.replay);
-    this.#catchUp.replayed(operation, saved);
+    this.#lateWork.replayed(operation, saved);
     this.#deliver({ operation, outcome, order, record, isReplayed: true });
   }
 
