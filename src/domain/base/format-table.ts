@@ -106,6 +106,7 @@ export const formatTable = [
       keptFailures: 'a new step that does not reset the count of failures',
       failedTries: "the errors of a step's earlier tries",
       singleRepairs: 'a retry of only the failed step',
+      messageRepairs: 'overdue sleeps that a retry forgets',
       tags: "a task's tags, which its children inherit",
       submitOnce: 'a submit that returns the ended task of its name',
       wideGroups: 'any text in the name of a group',

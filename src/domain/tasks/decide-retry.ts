@@ -4,7 +4,8 @@ import type { ChildMessage, DurableValue } from '../workflows/workflow-state.ts'
 import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
 import { forgottenBy, isForgottenKey, latestFailureOf, stepNamesOf } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
-import { obstacleTo, requireFormat } from '../formats/format.ts';
+import { overdueSleeps, rivalWaits } from '../workflows/rival-waits.ts';
+import { obstacleTo, reachableFormat, requireFormat } from '../formats/format.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import { invalid } from '../base/errors.ts';
@@ -53,13 +54,15 @@ export function decideRetry(
     if (obstacle !== null) return from === undefined ? retryInOlderFormat(context, task, request) : obstacle;
   }
   const { discards, retried, warnings } = effectsOf(state, task, request);
+  const around = effectsAroundMessages(context, task, discards);
+  if (around.restarted.length > 0) requireFormat(context, formatFor.messageRepairs, 'this repair');
   // The deepest go first. If the leader is lost between two entries, the task has not changed, and the request can be repeated.
   for (const child of retried) {
     context.emit({ type: 'task.retried', id: child.spec.id, ...context.asked, isWithParent: true });
     context.mayBreak?.();
   }
   context.emit({ type: 'task.retried', id, ...context.asked, ...discards });
-  return accepted(warnings);
+  return accepted([...warnings, ...around.warnings]);
 }
 
 function effectsOf(
@@ -82,6 +85,46 @@ function effectsOf(
       `what began after the failure stays done, even if it has undone earlier steps: ${namesAndRest(later, later.length, STEPS_LISTED)}`,
     );
   return { discards, retried, warnings };
+}
+
+/** The sleeps that a retry starts again so that a restored message still wins, and warnings about dropped and restored messages. */
+function effectsAroundMessages(
+  context: DecisionContext,
+  task: Task,
+  discards: Discards,
+): {
+  readonly restarted: readonly string[];
+  readonly warnings: readonly string[];
+} {
+  if (discards.from === undefined || task.durable === undefined)
+    return { restarted: [], warnings: keyWarningsOf(task, discards) };
+  const hasFormat = reachableFormat(context) >= formatFor.messageRepairs;
+  const { saved } = task.durable;
+  const forgotten = forgottenBy(saved, discards);
+  const restarted = hasFormat ? overdueSleeps(saved, forgotten, context.at) : [];
+  const kept = rivalWaits(saved, new Set([...forgotten, ...restarted])).map(({ name }) => name);
+  const warning = (text: string, names: readonly string[]): string[] =>
+    names.length === 0 ? [] : [`${text}: ${namesAndRest(names, names.length, STEPS_LISTED)}`];
+  const warnings = [
+    ...warning(
+      'these overdue sleeps start again, but one until a date ends at once and may beat a restored message',
+      restarted,
+    ),
+    ...warning('these earlier waits go on, and in a race with a forgotten wait they may now end first', kept),
+  ];
+  return { restarted, warnings };
+}
+
+/** The next message may correct the dropped one, or be another job. Only the operator knows which, so `skip` renews no key. */
+function keyWarningsOf(task: Task, { dropped = [], fresh }: Discards): string[] {
+  const { step, message } = currentAttempt(task)?.blame ?? {};
+  // Each call of an actor has keys of its own.
+  const isActor = (task.durable?.call ?? task.durable?.isActor) !== undefined;
+  if (step === undefined || message === undefined || !dropped.includes(message) || fresh === true || isActor)
+    return [];
+  return [
+    `step ${step} keeps its key, so if it has had an effect for the dropped message, a service may ignore it for the next; skip together with from or fresh renews the keys`,
+  ];
 }
 
 function begunAfterFailure({ durable }: Task, step: string): string[] {
@@ -121,7 +164,9 @@ export function planOfRetry(context: DecisionContext, id: TaskId, request: Retry
   const { discards, retried, warnings } = effectsOf(state, task, request);
   const saved = task.durable?.saved ?? new Map<string, DurableValue>();
   const forgotten = discards.fresh === true ? saved : forgottenBy(saved, discards);
+  const around = effectsAroundMessages(context, task, discards);
   const repeats = [
+    ...around.restarted,
     ...stepNamesOf(
       new Map([...saved].filter(([name, { kind }]) => forgotten.has(name) && kind !== undefined)),
     ),
@@ -130,7 +175,7 @@ export function planOfRetry(context: DecisionContext, id: TaskId, request: Retry
     repeats: repeats.slice(0, REPEATS_LISTED),
     total: repeats.length,
     descendants: retried.length,
-    warnings,
+    warnings: [...warnings, ...around.warnings],
   });
 }
 

@@ -21,6 +21,7 @@ import {
 } from './workflow-state.ts';
 import { isOutdated, mayBeRunning } from './failed-children.ts';
 import { forgottenBy, isForgottenKey } from './forgetting.ts';
+import { overdueSleeps } from './rival-waits.ts';
 
 /** Applies the options of a manual retry. `error` is the one with which the task failed. */
 export function prepareRetry(
@@ -56,6 +57,8 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
   const { saved, mailbox, children } = durable;
   const isAll = discards.fresh === true;
   const forgotten = isAll ? new Set(saved.keys()) : forgottenBy(saved, discards);
+  if (discards.from !== undefined && state.format >= formatFor.messageRepairs)
+    for (const name of overdueSleeps(saved, forgotten, state.at)) forgotten.add(name);
   const isForgotten = (key: string): boolean => isAll || isForgottenKey(key, forgotten, saved);
   for (const child of children.values()) {
     if (!isForgotten(child.key)) continue;
