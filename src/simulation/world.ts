@@ -241,9 +241,12 @@ export class SimulatedWorld {
     const untilMs = this.now + ms;
     this.stir();
     // Keeps a concurrent `settle` from skipping past the end.
-    if (this.idlePolicy !== null) this.after(ms, () => undefined);
+    const end = this.idlePolicy === null ? null : new Promise<void>((resolve) => this.after(ms, resolve));
     await letPromisesRun();
     for (;;) {
+      // Two loops would take two steps with no microtasks in between, and a workflow would look idle while it still has code to run.
+      if (end !== null && this.#isDriving && this.#laws.hasWorkflowSteps === true)
+        return this.settle(end, { withinMs: Infinity });
       this.#skipIfIdle(untilMs);
       if (!this.#step(untilMs)) {
         // A promise continuation may have scheduled more events.
