@@ -6,6 +6,7 @@ import { forgottenBy, isForgottenKey, latestFailureOf, stepNamesOf } from '../wo
 import { lacksItsName } from '../workflows/names.ts';
 import { overdueSleeps, rivalWaits } from '../workflows/rival-waits.ts';
 import { obstacleTo, reachableFormat, requireFormat } from '../formats/format.ts';
+import { overlapWarningsOf } from '../workflows/retry-overlap.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import { invalid } from '../base/errors.ts';
@@ -76,7 +77,7 @@ function effectsOf(
     ...(skip && task.durable !== undefined && { skip, dropped: skippedOf(state, task) }),
   };
   const { retried, stuck } = descendantsOf(state, task, discards);
-  const warnings = warningsOf(state, task, stuck);
+  const warnings = [...warningsOf(state, task, stuck), ...overlapWarningsOf(state, task, discards)];
   if (discards.dropped?.length === 0 && retried.length === 0)
     warnings.push(`no message made task ${task.spec.id} fail, so none was dropped`);
   const later = only === undefined ? [] : begunAfterFailure(task, only);

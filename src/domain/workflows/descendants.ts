@@ -44,11 +44,16 @@ export function abandonDescendants(
   });
 }
 
+/** The ended children that the task still lists, and its current ones. */
+export function childrenOf({ durable }: Task): Child[] {
+  return [...(durable?.past ?? []), ...(durable?.children.values() ?? [])];
+}
+
 const all = (): boolean => true;
 
 /** The children whose failure the task was told of, and that are still failed or have been retried since. */
-function onceFailed(state: FleetState, { durable }: Task, isChosen: (child: Child) => boolean): Task[] {
-  return [...(durable?.past ?? []), ...(durable?.children.values() ?? [])].flatMap((child) => {
+function onceFailed(state: FleetState, parent: Task, isChosen: (child: Child) => boolean): Task[] {
+  return childrenOf(parent).flatMap((child) => {
     const task =
       child.status === 'failed' && isChosen(child) ? latestOf(state, child.id as TaskId) : undefined;
     if (task === undefined) return [];
