@@ -133,6 +133,8 @@ export async function reference(
     const { id, each, ending } = choice;
     if (ending.at > -Infinity)
       closestMs = Math.min(closestMs, (choices[1]?.ending.at ?? Infinity) - ending.at);
+    // A withdrawal happens now, and so ties with work that takes no time. Their order shows in the shared state.
+    else if (choices.some((other) => other.ending.at === now)) closestMs = 0;
     now = Math.max(now, ending.at);
     open.delete(id);
     const interruption = 'error' in ending && ['Cancelled', 'AbortError'].includes(ending.error.name);

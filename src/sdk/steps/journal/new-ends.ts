@@ -1,5 +1,6 @@
 /** The ends that a scope's operations reach in this attempt, on their way to the handler: finished, then ordered, then stored. */
 import { failureName } from '../../../domain/workflows/step-kinds.ts';
+import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import type { FailureRecord, Failures } from './failures.ts';
 import type { StepNames } from './names.ts';
 import type { OpenWaits } from './open-waits.ts';
@@ -19,6 +20,8 @@ interface FinishedEnd {
 export interface OrderedEnd extends FinishedEnd, Place {
   /** It is stored as far as it must be before its delivery. */
   isStored: boolean;
+  /** Its record has no journal entry. */
+  lacksEntry: boolean;
 }
 
 interface Parts {
@@ -56,7 +59,10 @@ export class NewEnds {
   }
 
   begun(operation: Operation): void {
-    if (operation.isUnprompted) operation.beside = this.#oldestStep(operation);
+    if (operation.isUnprompted) {
+      operation.beside = this.#oldestStep(operation);
+      this.#addMissingEntry();
+    }
     if (operation.kind !== 'step') return;
     if (this.#steps.size > 0) this.#unlisted.push(operation);
     this.#steps.add(operation);
@@ -94,6 +100,7 @@ export class NewEnds {
       others: this.#unlistedSteps(end.stored !== 'ifHandled' && end.record !== null && !operation.isAdded),
       isAlone: work.operations.size === 1 && operation.scope === null,
       isStored: !isResult,
+      lacksEntry: false,
     };
     this.#ordered.push(ordered);
     // The handler may have withdrawn the wait because of a failure, which a replay must then meet too.
@@ -115,6 +122,28 @@ export class NewEnds {
     if (end.stored !== 'ifHandled' || 'value' in end.outcome) return;
     const store = (next: Operation | null): boolean => this.#storeFailure(ordered, next);
     this.#parts.failures.add({ operation, error: end.outcome.error, store });
+  }
+
+  /**
+   * A step that ends alone may be saved without a journal entry, which tells a replay that nothing ran beside it. But a plain timer can
+   * still win a race against it while that commit is under way. Its record is then written again, with its place.
+   */
+  #addMissingEntry(): void {
+    const { recorder, outbox } = this.#parts;
+    const { next } = this;
+    if (
+      next?.lacksEntry !== true ||
+      next.operation.kind !== 'step' ||
+      next.end.record === null ||
+      !recorder.isOrdered
+    )
+      return;
+    next.lacksEntry = false;
+    const record = recorder.ended(next.operation, structuredClone(next.end.record), {
+      ...next,
+      isAlone: false,
+    });
+    outbox.add({ values: [record] }, 'beforeEffects', Buffer.byteLength(toJsonText(record.value)));
   }
 
   #orderWhere(test: (each: FinishedEnd) => boolean, waits: OpenWaits | null): void {
@@ -152,6 +181,7 @@ export class NewEnds {
       (stored === 'lazily' && work.operations.size <= 1 && operation.behaviour.signal === undefined) ||
       (!recorder.isOrdered && record.isFailure !== true);
     const values = [recorder.ended(operation, record, ordered)];
+    ordered.lacksEntry = values[0]?.journal === undefined;
     outbox.add(
       changes === undefined ? { values } : { values, ...changes },
       isLazy ? 'lazily' : 'beforeEffects',
