@@ -41,7 +41,7 @@ async function run(): Promise<number> {
   );
   const server = await startHttpServer({ ...here, port: 0 });
   try {
-    const { exitCode = 1 } = await execa(
+    const { exitCode, shortMessage = '' } = await execa(
       `${folder}/bin/st`,
       [
         ...['--config-file', resolve('infra/schemathesis.toml'), 'run', `${server.url}/openapi.json`],
@@ -56,7 +56,9 @@ async function run(): Promise<number> {
       // Schemathesis writes its findings into the working directory.
       { stdio: 'inherit', reject: false, cwd: folder },
     );
-    return exitCode;
+    // Without an exit code it could not start, or was killed, and so has not said why.
+    if (exitCode === undefined) process.stderr.write(`${shortMessage}\n`);
+    return exitCode ?? 1;
   } finally {
     await server.close();
     await Promise.all(agents.map((each) => each.leave().catch(() => undefined)));
