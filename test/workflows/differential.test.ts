@@ -19,9 +19,11 @@ const FIXED_SEEDS = 40;
  */
 const RARE_SEEDS = [102, 125, 338, 390, 418, 423, 705, 833];
 /** They combine a deployment, a crash or plain timers with a race in which a step was cut off, removed or added. */
-const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029, 11122, 12363, 15890, 16880];
+const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029, 11122, 12363, 15890];
 /** One branch goes on with its cleanup after another has ended the cancelled handler, or a crash follows a race that began after a cancellation. */
 const CLEANUP_SEEDS = [10747, 14003];
+/** A step that takes no time ties with a withdrawal, or with a stored message. */
+const TIE_SEEDS = [16880, 18844];
 
 const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);
@@ -29,7 +31,13 @@ const seeds = SEED
   ? [Number(SEED)]
   : FURTHER_SEEDS
     ? range(Number(FIRST_SEED ?? FIXED_SEEDS + 1), Number(FURTHER_SEEDS))
-    : [...seedsOf({ large: FIXED_SEEDS, small: 10 }), ...RARE_SEEDS, ...RACE_SEEDS, ...CLEANUP_SEEDS];
+    : [
+        ...seedsOf({ large: FIXED_SEEDS, small: 10 }),
+        ...RARE_SEEDS,
+        ...RACE_SEEDS,
+        ...CLEANUP_SEEDS,
+        ...TIE_SEEDS,
+      ];
 const allowed = parseFeatures(FEATURES);
 const tally = new Tally();
 

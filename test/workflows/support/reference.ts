@@ -23,6 +23,8 @@ type Ending = { readonly value: unknown } | { readonly error: Error };
 
 interface Open {
   readonly leaf: Leaf;
+  /** How many ends had come when it began. */
+  readonly turn: number;
   readonly effects: readonly string[];
   readonly signal: AbortSignal | undefined;
   readonly phase: Phase;
@@ -52,7 +54,7 @@ export async function reference(
   const unread = program.messages.map((message, n) => ({ ...message, n }));
   const effects = new Set<string>();
   const cancellation = new CancellationRules();
-  let [now, closestMs] = [0, Infinity];
+  let [now, turn, closestMs] = [0, 0, Infinity];
 
   const begin: Host['begin'] = (leaf, { use, state, facts, signal }) => {
     const since = now;
@@ -83,6 +85,7 @@ export async function reference(
         'error' in ending ? reject(ending.error) : resolve(ending.value);
       open.set(`${leaf.name}#${use}`, {
         leaf,
+        turn,
         effects: own,
         signal: ['sleep', 'call', 'receive'].includes(leaf.kind) ? signal : undefined,
         phase: cancellation.begin(leaf, facts),
@@ -133,8 +136,10 @@ export async function reference(
     const { id, each, ending } = choice;
     if (ending.at > -Infinity)
       closestMs = Math.min(closestMs, (choices[1]?.ending.at ?? Infinity) - ending.at);
-    // A withdrawal happens now, and so ties with work that takes no time. Their order shows in the shared state.
-    else if (choices.some((other) => other.ending.at === now)) closestMs = 0;
+    // Work that takes no time may have ended before the program withdraws a wait, or begins one for an old message.
+    const mayBeFirst = (other: Open): boolean => ending.at === -Infinity || other.turn < each.turn;
+    if (choices.some((other) => other.ending.at === now && mayBeFirst(other.each))) closestMs = 0;
+    turn += 1;
     now = Math.max(now, ending.at);
     open.delete(id);
     const interruption = 'error' in ending && ['Cancelled', 'AbortError'].includes(ending.error.name);
