@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { defineTask } from '../../src/index.ts';
 import { stepAssignmentsIn } from '../../src/sdk/steps/warnings/step-assignments.ts';
 import { stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
 
 const variablesIn = (source) => stepAssignmentsIn(source).map(({ variable }) => variable);
 const around = (body) => `async ({ payload }, { step }) => { ${body} }`;
@@ -49,10 +50,9 @@ test.each([
 });
 
 async function warningsOf({ fleet, outcome }) {
-  let log = '';
   const { id, status } = await outcome('work');
   expect(status).toBe('completed');
-  for await (const piece of fleet.handle(id).output()) log += JSON.stringify(piece);
+  const log = await logOf(fleet.handle(id));
   return log.match(/warning: [^;]*/g) ?? [];
 }
 

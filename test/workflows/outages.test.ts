@@ -1,6 +1,7 @@
 /** Messages and timers that fall due while no agent has the handler. */
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
 
 test.each([
   ['every timely bid, and no late one', 100, 3],
@@ -50,8 +51,7 @@ test.each([true, false])(
     if (hasOutage) simulation.hostOf('ada').crash();
     await simulation.pass(5 * MINUTE);
     await simulation.worker('bob');
-    let log = '';
-    for await (const piece of task.output()) log += JSON.stringify(piece);
+    const log = await logOf(task);
     expect(log.includes('before the task of call ship had answered')).toBe(hasOutage);
   },
 );

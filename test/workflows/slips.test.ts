@@ -1,6 +1,7 @@
 /** Mistakes that must be loud, and waits that must not last for ever. */
 import { expect, test } from 'vitest';
 import { stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
 import { z } from 'zod';
 import { defineTask } from '../../src/index.ts';
 import { deployed } from './support/deployed.ts';
@@ -73,12 +74,6 @@ test('explain shows an attempt that waits for a limiter outside its steps', asyn
   expect((await fleet.explain(first.id)).text).toContain('in step hold');
   expect((await fleet.explain(second.id)).text).toContain('in no step');
 });
-
-async function logOf(task) {
-  let log = '';
-  for await (const piece of task.output()) log += JSON.stringify(piece);
-  return log;
-}
 
 test.each([false, true])(
   'a message that a loser takes before continueAsNew is named unless it is awaited again: %s',

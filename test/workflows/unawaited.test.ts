@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
 
 const fail = () => Promise.reject(new Error('503'));
 
@@ -60,8 +61,7 @@ test.each([
   ['the loser of a race', [], (_, { step }) => Promise.race([step('slow', hang), step('fast', () => 1)])],
 ])('after later steps, the log of %s names %j', async (_name, expected, work) => {
   const { fleet, outcome } = await stage({ work });
-  let log = '';
-  for await (const piece of fleet.handle((await outcome('work')).id).output()) log += JSON.stringify(piece);
+  const log = await logOf(fleet.handle((await outcome('work')).id));
   expect(log.match(/(?<=without waiting for ).*?(?=, so)/g) ?? []).toEqual(expected);
 });
 

@@ -3,6 +3,7 @@ import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { DEFAULT_FLEET } from '../../../src/sdk/options/defaults.ts';
 import { recordOf } from '../../../src/wire/encoding/entry.ts';
 import { HOUR, stage } from '../../simulation/support/workflow-stage.ts';
+import { logOf } from './log.ts';
 
 /** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`. */
 export async function deployed(
@@ -44,8 +45,7 @@ export async function deployed(
     if ((await task.status()) !== 'failed') await task.send({ type: 'go' });
     const outcome = await task.outcome();
     const lastWakingMs = simulation.world.now - from;
-    let log = '';
-    for await (const piece of task.output()) log += JSON.stringify(piece);
+    const log = await logOf(task);
     return { ...outcome, effects, lastWakingMs, log };
   };
   return { ...simulation, task, effects, statuses, finish, rollBack: () => (isNew = false) };

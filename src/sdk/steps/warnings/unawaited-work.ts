@@ -1,5 +1,6 @@
 /** Warns of work that is given up when the handler returns, unless it may have lost a race. The handler has probably forgotten to await it. */
 import { waitOf } from '../../../domain/workflows/step-kinds.ts';
+import { namesAndRest } from '../../../lib/name-list.ts';
 import type { Operation } from '../journal/operation.ts';
 
 const NAMED_MAX = 5;
@@ -20,10 +21,9 @@ export function warningOfUnawaited(
       each.deliveries === deliveries || (hasNoRace && (waitOf(each.kind) ?? 'children') === 'children'),
   );
   if (slips.length === 0) return null;
-  const named = slips.slice(0, NAMED_MAX).map(({ kind, name }) => `${kind} ${name}`);
-  const more = slips.length > named.length ? ` and ${slips.length - named.length} more` : '';
+  const named = slips.map(({ kind, name }) => `${kind} ${name}`);
   return (
-    `the handler returned without waiting for ${named.join(', ')}${more}, so that work and what follows it is given up; ` +
+    `the handler returned without waiting for ${namesAndRest(named, named.length, NAMED_MAX)}, so that work and what follows it is given up; ` +
     'await it, for example with Promise.all and map instead of forEach'
   );
 }
