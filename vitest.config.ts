@@ -35,6 +35,7 @@ export default defineConfig({
     execArgv,
     setupFiles: [
       'test/support/seed-properties.ts',
+      'test/support/forget-machines.ts',
       ...(choice === 'timed' ? ['test/support/cpu-time.ts'] : []),
     ],
     // Node loads these directly: the runner would turn every use of an import into a call.

@@ -10,13 +10,15 @@ test.each([
   'a retry with %j warns unless the next message gets a new key',
   async (options, keyCount, warningCount) => {
     const calls = [];
-    const { fleet, pass } = await stage({
+    const { fleet, pass, sleep } = await stage({
       order: async (_, { step, receive }) => {
         const job = await receive('job');
-        await step(
-          'pay',
-          ({ key }) => (calls.push({ job, key }), Promise.reject(new DoNotRetry('no receipt'))),
-        );
+        await step('pay', async ({ key }) => {
+          calls.push({ job, key });
+          // The second message must be stored before the first has failed the task.
+          await sleep(1_000);
+          throw new DoNotRetry('no receipt');
+        });
       },
     });
     const task = await fleet.submit({ type: 'order' });
