@@ -90,3 +90,18 @@ test('a result that loses a getter is warned of, unless a schema rebuilds it', a
   });
   expect(await warningsOf(simulation)).toEqual([expect.stringMatching(/step load .* undefined: isPaid$/)]);
 });
+
+test.each([
+  ['begins from saved', true, 1],
+  ['is rebuilt by the replay', false, 0],
+])('a sum that %s', async (_name, isResumed, warnings) => {
+  const { fleet, pass } = await stage({
+    till: async (_, { saved, save, receive }) => {
+      let total = isResumed ? (saved.total ?? 0) : 0;
+      for (const i of [1, 2]) await save('total', (total += await receive(`sale-${i}`)));
+    },
+  });
+  const task = await fleet.submit({ type: 'till' });
+  for (const amount of [5, 7]) await pass(60_000).then(() => task.send(amount));
+  expect((await logOf(task)).match(/counts them twice/g) ?? []).toHaveLength(warnings);
+});

@@ -56,6 +56,62 @@ test.each([true, false])(
   },
 );
 
+test('after an outage, a new sleep until a past date ends before the messages that came after it', async () => {
+  const simulation = await stage({
+    auction: async ({ id }, { step, sleep, receive }) => {
+      const { submittedAt } = await step('look', () => simulation.fleet.task(id));
+      const closing = new Date(submittedAt + 3 * MINUTE);
+      let bids = 0;
+      while (await Promise.race([receive(`bid-${bids}`), sleep(`closing-${bids}`, closing)]))
+        await step(`record-${(bids += 1)}`, () => null);
+      return bids;
+    },
+  });
+  expect(await afterOutage(simulation)).toBe(3);
+});
+
+test.each([
+  [5 * MINUTE, 1],
+  [2 * HOUR, 0],
+])('a timeout of %i ms that begins after an outage reports a message that was late', async (ms, count) => {
+  let task;
+  const simulation = await stage({
+    auction: async ({ id }, { receive }) => {
+      task = simulation.fleet.handle(id);
+      let bids = 0;
+      while (await receive(`bid-${bids}`, { timeoutMs: ms })) bids += 1;
+      return bids;
+    },
+  });
+  expect(await afterOutage(simulation)).toBe(4);
+  expect((await logOf(task)).match(/too late for the timeout of bid-3/g) ?? []).toHaveLength(count);
+});
+
+test.each([
+  ['renews', 'own', ['bid', 'bid', 'bid', 'bid', 'idle-4']],
+  ['cancels', 'own', ['bid', 'bid', 'bid', 'bid']],
+  ['cancels', 'other', ['bid', 'bid', 'bid', 'idle-0', 'bid']],
+])('after an outage, a workflow that %s the reminder of its %s task reads %j', async (how, whose, types) => {
+  const simulation = await stage({
+    other: (_, { receive }) => receive('never'),
+    auction: async ({ id }, { send, cancelReminder, receive, start }) => {
+      const remind = (i) =>
+        send(`set-${i}`, id, { type: `idle-${i}` }, { delayMs: 5 * MINUTE, reminder: 'idle' });
+      const to = whose === 'own' ? id : await start('other', { type: 'other' });
+      await remind(0);
+      const read = [];
+      for (let message; (message = await receive(`next-${read.length}`, { timeoutMs: 2 * HOUR }));) {
+        read.push(message.type);
+        if (how === 'cancels') await cancelReminder(`clear-${read.length}`, to, 'idle');
+        else if (message.type === 'bid') await remind(read.length);
+      }
+      return read;
+    },
+  });
+  expect(await afterOutage(simulation)).toEqual(types);
+  expect(simulation.report().problems).toEqual([]);
+});
+
 /** Three bids come a minute before the deadline, and one after it. */
 async function afterOutage(simulation) {
   const task = await simulation.fleet.submit({ type: 'auction' });

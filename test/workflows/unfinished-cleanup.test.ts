@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { Cancelled, defineTask } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;
@@ -61,4 +63,26 @@ test.each(
 
 test('a cleanup that finishes is not reported', async () => {
   expect(await ended('finishes', 'cancellation')).toEqual({ warnings: [], text: 'was cancelled' });
+});
+
+test.each([
+  ['send', undefined, 0],
+  ['step', undefined, 0],
+  ['step', false, 1],
+])('a %s in a finally with cancellable: %s runs or is reported', async (kind, cancellable, runs) => {
+  let released = 0;
+  const handler = sale.handle(async ({ id }, { step, send }) => {
+    try {
+      await step('pack', () => simulation.sleep(10_000));
+    } finally {
+      if (kind === 'send') await send('release', id, null);
+      else await step('release', () => (released += 1), { cancellable });
+    }
+  });
+  const simulation = await stage([handler]);
+  const task = await simulation.fleet.submit(sale);
+  await simulation.pass(5_000);
+  await task.cancel();
+  const isReported = (await logOf(task)).includes(`${kind} release throws Cancelled instead of running`);
+  expect([released, isReported]).toEqual([runs, runs === 0]);
 });

@@ -1,21 +1,21 @@
 /**
- * A reminder can become due while the call that renews or cancels it is waiting or running. That call comes first in the actor's order, so
- * the report with its change also takes the reminder out of the mailbox. If the attempt has already been shown the reminder, it skips it.
+ * A reminder can become due while the message that renews or cancels it is waiting or being handled, above all during an outage. That
+ * message comes first in the task's order, so the report with its change also takes the reminder out of the mailbox. An attempt that has
+ * already been shown the reminder skips it.
  */
 import type { FleetState, Task } from '../base/state.ts';
 import { taskAt } from '../tasks/decide-send.ts';
 import type { Removals, TaskChanges } from './changes.ts';
 
-/** Adds to the messages that an actor has `read` the due reminders that its report replaces or cancels. */
+/** Adds to the messages that a task has `read` the due reminders that its report replaces or cancels. */
 export function withStaleReminders(
   state: FleetState,
   task: Task,
-  { sends, cancelReminders, isActor, call }: TaskChanges,
+  { sends, cancelReminders, call }: TaskChanges,
   read: Removals['read'],
 ): Removals['read'] {
   const { durable } = task;
-  if (durable === undefined || (isActor ?? durable.isActor) !== true) return read;
-  if (sends.length === 0 && cancelReminders === undefined) return read;
+  if (durable === undefined || (sends.length === 0 && cancelReminders === undefined)) return read;
   const names = new Set<string | undefined>();
   for (const { to, reminder } of [...sends, ...(cancelReminders ?? [])])
     if (reminder !== undefined && !('child' in to) && taskAt(state, { to }) === task) names.add(reminder);

@@ -113,14 +113,13 @@ export function checkReferences(state: FleetState, check: InvariantCheck): void 
 /** Why this save should not have been recorded, or null. */
 export function saveProblem(
   { tasks }: FleetState,
-  { id, commit, read = [], shown, isActor }: EventOf<'task.saved'>,
+  { id, commit, read = [], shown }: EventOf<'task.saved'>,
 ): string | null {
   const durable = tasks.get(id)?.durable;
   if (commit !== undefined && commit <= (durable?.commit ?? 0))
     return `task ${id} records commit ${commit} twice`;
-  // The leader removes the due reminders that an actor's call has renewed or cancelled, whenever they came.
-  const mayBeStale = (number: number): boolean =>
-    (isActor ?? durable?.isActor) === true && 'reminder' in (durable?.mailbox.get(number) ?? {});
+  // The leader removes the due reminders that the task has renewed or cancelled, whenever they came.
+  const mayBeStale = (number: number): boolean => 'reminder' in (durable?.mailbox.get(number) ?? {});
   const unseen = read.find((number) => number > (shown ?? durable?.shown ?? 0) && !mayBeStale(number));
   return unseen === undefined ? null : `task ${id} reads message ${unseen}, which it was not shown`;
 }

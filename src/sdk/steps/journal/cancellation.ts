@@ -28,6 +28,8 @@ export class GracefulCancellation {
   #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
   /** The traits of the ordinary work that ran beside other work. */
   #parallelWork: Set<string> | undefined;
+  /** The patterns of the names that `prevented` has warned of. */
+  #prevented: Set<string> | undefined;
   #hasBegunCleanup = false;
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
   #isDirect = false;
@@ -117,6 +119,17 @@ export class GracefulCancellation {
       );
     this.#informed?.set(operation, this.#branchOf(cause) ?? operation);
     this.#hasBegunCleanup = true;
+  }
+
+  /** Call when an operation throws `Cancelled` instead of beginning. Nothing shows whether it was in a `finally`, and meant as a cleanup. */
+  prevented({ kind, name }: Operation): void {
+    const pattern = patternOf(name);
+    if (kind === 'sleep' || kind === 'receive' || this.#prevented?.has(pattern) === true) return;
+    (this.#prevented ??= new Set<string>()).add(pattern);
+    this.#attempt.warn(
+      `${kind} ${name} throws Cancelled instead of running; if it is a cleanup, give it { cancellable: false }`,
+      { isAboutReplay: true },
+    );
   }
 
   /** Call when the handler gets a `Cancelled`. `cause` is the operation whose end it is reacting to. */

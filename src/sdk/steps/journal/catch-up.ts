@@ -35,7 +35,9 @@ export class LateWork {
   }
 
   /** Call when a wait ends. A message that was there before its wait began would have ended it at that beginning. */
-  resumed({ operation, at }: DueWait): void {
+  resumed({ operation, at, isCancelled }: DueWait): void {
+    const hasMessage = operation.kind === 'receive' && !isCancelled && operation.wait?.until !== at;
+    if (hasMessage && at <= this.#parts.attempt.at) this.#warnOfLateMessage(operation, at);
     const lagMs = this.#parts.attempt.now() - Math.max(at, operation.startedAt - operation.lagMs);
     const keptMs = operation.wait?.isPause === true ? operation.lagMs : 0;
     operation.lagMs = keptMs + (lagMs < LAG_MS_MIN ? 0 : lagMs);
@@ -80,6 +82,24 @@ export class LateWork {
         `the time of ${kind} ${name} was up ${duration(lagMs)} ago, before the task of ${other.kind} ${other.name} had answered; if an outage has delayed that task, it may still do its work after the timeout`,
         { isAboutReplay: true },
       );
+  }
+
+  /**
+   * A timeout that begins after an outage has its full length, because the step before it may only now have asked someone for an answer. So
+   * it cannot refuse a message that was stored during the outage, although it would have ended before that message came.
+   */
+  #warnOfLateMessage({ name }: Operation, sentAt: number): void {
+    const { attempt, work } = this.#parts;
+    for (const { wait, lagMs, name: timer } of work.operations) {
+      if (wait?.until === undefined || wait.isPause === true || wait.isDate === true) continue;
+      const lateMs = sentAt - (wait.until - lagMs);
+      if (lateMs <= 0 || lagMs < REPORTED_LAG_MS_MIN) continue;
+      attempt.warn(
+        `receive ${name} takes a message that would have been ${duration(lateMs)} too late for the timeout of ${timer}, had no outage delayed its beginning; for a fixed deadline, sleep until a date`,
+        { isAboutReplay: true },
+      );
+      return;
+    }
   }
 
   /** Ledger time before which this wait may not end, unless the late work ends first. */

@@ -65,6 +65,19 @@ export class Mailbox implements Listener {
     this.#sentByType.get(sent.type)?.delete(sent);
   }
 
+  /**
+   * Call when a commit has replaced or cancelled a reminder. If that was this task's own and had become due, the leader has taken it out of
+   * the mailbox. Only the leader knows which task an address means, so this asks what is still unread.
+   */
+  async dropReminder(name: string): Promise<void> {
+    await this.#fetching;
+    const due = [...this.#sent].filter(({ reminder }) => reminder === name);
+    if (due[0] === undefined) return;
+    const { messages } = await this.#attempt.fetchMessages(due[0].number - 1);
+    const unread = new Set(messages.map(({ number }) => number));
+    for (const each of due) if (!unread.has(each.number)) this.take(each);
+  }
+
   async #fetch(): Promise<void> {
     const attempt = this.#attempt;
     const askedAt = Math.max(attempt.now(), attempt.cancellation?.at ?? 0);

@@ -51,6 +51,8 @@ export interface OpenWait {
   readonly note: string;
   /** Ledger time at which it ends if nothing else has ended it. */
   readonly until?: number | undefined;
+  /** The handler has given `until` itself, so it does not depend on when the wait began. */
+  readonly isDate?: boolean;
   /** The types of sent messages that end it. */
   readonly types?: 'any' | readonly string[];
   /** The keys of its open children or vote. */

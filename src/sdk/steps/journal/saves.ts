@@ -52,6 +52,11 @@ export class Saves {
           ? null
           : this.#recordOf(name, value, after, false);
       if (record === null) continue;
+      if (attempt.isSavedRead && after === journal?.after)
+        attempt.warn(
+          `the replay saves another value for ${name} than the run did at that place; a replay rebuilds variables from the saved steps and messages, so a sum or list that begins from \`saved\` counts them twice`,
+          { isAboutReplay: true },
+        );
       outbox.add({ values: [record] }, 'beforeEffects', Buffer.byteLength(toJsonText(value)));
       void outbox.flush();
     }

@@ -124,9 +124,14 @@ function effect(
   changesOf: () => Promise<Changes>,
 ): Omit<Behaviour, 'kind'> {
   const run = async (operation: Operation): Promise<End> => {
-    const refused =
-      operation.saved === undefined ? await stored(journal, operation, await changesOf()) : null;
-    return refused ?? { outcome: { value: undefined }, record: { value: null }, stored: 'lazily' };
+    if (operation.saved === undefined) {
+      const changes = await changesOf();
+      const refused = await stored(journal, operation, changes);
+      if (refused !== null) return refused;
+      const { reminder } = changes.sends?.[0] ?? changes.cancelReminders?.[0] ?? {};
+      if (reminder !== undefined) await journal.mailbox.dropReminder(reminder);
+    }
+    return { outcome: { value: undefined }, record: { value: null }, stored: 'lazily' };
   };
   return { ...fields, replay: () => ({ value: undefined }), run };
 }

@@ -95,8 +95,10 @@ async function run(step: Step, operation: Operation): Promise<End> {
     // Another attempt may be running the same step by now.
     if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
     const isCutOff = operation.saved !== undefined && until === undefined;
-    if (!isCutOff && journal.cancelledAt(operation) !== null)
+    if (!isCutOff && journal.cancelledAt(operation) !== null) {
+      journal.cancellation.prevented(operation);
       return interruptedEnd(operation, journal.cancellation.error());
+    }
     if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
     const current = new StepScope(journal.scopes, operation);
     current.try = { number: tries, startedAt: attempt.now() };

@@ -38,7 +38,7 @@ export function sleep(
   options: WaitOptions = {},
 ): Promise<unknown> {
   return journal.begin(name, 'sleep', () => {
-    const lengthFrom = sleepLengthOf(time, journal.attempt.at);
+    const timesOf = sleepTimes(time, journal.attempt.at);
     const { signal, cancellable, needsOrder } = waitFields(
       checkedOptions(options, waitChecks, '{ signal }'),
       'sleep',
@@ -50,14 +50,15 @@ export function sleep(
       hasEnded: (value) => (value as SleepRecord).until <= journal.attempt.at,
       replay: () => ({ value: undefined }),
       run: async (operation) => {
-        const tookMs = lengthFrom(operation);
+        const { until, ms: tookMs } = timesOf(operation);
         const value = (operation.saved?.value as SleepRecord | undefined) ?? {
-          until: operation.startedAt + tookMs,
+          until,
           ...(time instanceof Date && { ms: tookMs }),
         };
         operation.startedAt = value.until - tookMs;
         await journal.park(operation, {
           until: value.until,
+          isDate: time instanceof Date,
           note: waitNotes.sleep(name),
           beginning: { value, tookMs },
         });
@@ -72,16 +73,19 @@ export function sleep(
 }
 
 /** Throws `INVALID`. The length of a sleep until a date depends on when it began, so a later attempt takes it from the record. */
-function sleepLengthOf(time: number | Date, now: number): (operation: Operation) => number {
+function sleepTimes(time: number | Date, now: number): (operation: Operation) => Required<SleepRecord> {
   if (!(time instanceof Date)) {
     const ms = waitMs(time, 'ms');
-    return () => ms;
+    return ({ startedAt }) => ({ until: startedAt + ms, ms });
   }
-  const until = time.getTime();
-  if (Number.isNaN(until) || until - now > WAIT_MS_MAX)
+  const date = time.getTime();
+  if (Number.isNaN(date) || date - now > WAIT_MS_MAX)
     throw invalidField('date', 'must be a valid date, at most 100 years from now');
-  return ({ saved, startedAt }) =>
-    (saved?.value as SleepRecord | undefined)?.ms ?? Math.max(0, until - startedAt);
+  return ({ saved, startedAt, lagMs }) => ({
+    // A date that has passed during an outage keeps its place among the messages of that time.
+    until: Math.max(date, startedAt - lagMs),
+    ms: (saved?.value as SleepRecord | undefined)?.ms ?? Math.max(0, date - startedAt),
+  });
 }
 
 export function waitFields(
