@@ -43,7 +43,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a retry makes a stub an unread message',
-    file: 'src/domain/tasks/decide-retry.ts',
+    file: 'src/domain/tasks/retry-refusals.ts',
     find: 'return lacked.length === 0 ? null : lacked;',
     replace: 'return null;',
     tests: fleet('is retried from a step, which makes its message unread again'),

@@ -7,7 +7,7 @@ export const repairs: readonly Mutant[] = [
   {
     rule: 'repairs, only',
     breaks: 'only repeats a step that has completed',
-    file: 'src/domain/tasks/decide-retry.ts',
+    file: 'src/domain/tasks/retry-refusals.ts',
     find: 'failed.includes(only)',
     replace: 'true',
     tests: of('simulation/repair-steps', 'only repeats one failed step of a pool of %i, with its key (%j)'),
@@ -31,7 +31,7 @@ export const repairs: readonly Mutant[] = [
   {
     rule: 'waiting, repairs',
     breaks: 'a bulk retry runs a child whose parent has gone on',
-    file: 'src/domain/tasks/decide-retry.ts',
+    file: 'src/domain/tasks/retry-advice.ts',
     find: ' && whyUnwanted(state, task) === null',
     replace: '',
     tests: decisions('is skipped in bulk if a higher ancestor has gone on'),

@@ -4,7 +4,9 @@ import type { JournalEntry, NamedValue } from '../../src/domain/workflows/workfl
 import type { Blame, TaskError } from '../../src/domain/base/events.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { canBeChanged } from '../../src/domain/tasks/decide-bulk.ts';
-import { decideRetry, retryAdviceOf, type RetryRequest } from '../../src/domain/tasks/decide-retry.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { retryAdviceOf } from '../../src/domain/tasks/retry-advice.ts';
+import type { RetryRequest } from '../../src/domain/tasks/retry-refusals.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { accept, proposalOf } from './harness.ts';
 import { child, named, waitingTask, type WaitingHarness } from './waiting-harness.ts';

@@ -5,7 +5,7 @@ import { lacksItsName, nameKeyOf } from '../workflows/names.ts';
 import { firstIdOf, latestOf } from '../workflows/chains.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { wasNotApproved } from '../tasks/decide-retry.ts';
+import { wasNotApproved } from '../tasks/retry-advice.ts';
 import type { Address } from '../base/request-fields.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
 import type { DelayedMessage, DropCause } from './messages-model.ts';

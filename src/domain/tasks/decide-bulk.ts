@@ -3,7 +3,8 @@
  * the caller repeats it until a step finds fewer than the maximum.
  */
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
-import { decideRetry, isRetriedInBulk } from './decide-retry.ts';
+import { decideRetry } from './decide-retry.ts';
+import { isRetriedInBulk } from './retry-advice.ts';
 import { decideCancel } from './decide-tasks.ts';
 import { idsIn, runsOf } from '../base/id-runs.ts';
 import type { TaskId } from '../base/ids.ts';

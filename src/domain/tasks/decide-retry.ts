@@ -1,34 +1,29 @@
 /** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
 import { namesAndRest } from '../../lib/name-list.ts';
-import type { ChildMessage, DurableValue } from '../workflows/workflow-state.ts';
-import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
-import { forgottenBy, isForgottenKey, latestFailureOf, stepNamesOf } from '../workflows/forgetting.ts';
-import { lacksItsName } from '../workflows/names.ts';
+import type { DurableValue } from '../workflows/workflow-state.ts';
+import { isOutdated, unreadFailuresOf } from '../workflows/failed-children.ts';
+import { forgottenBy, latestFailureOf, stepNamesOf } from '../workflows/forgetting.ts';
 import { overdueSleeps, rivalWaits } from '../workflows/rival-waits.ts';
 import { obstacleTo, reachableFormat, requireFormat } from '../formats/format.ts';
 import { overlapWarningsOf } from '../workflows/retry-overlap.ts';
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
-import { invalid } from '../base/errors.ts';
-import { CHILD_FAILED, type Blame, type Discards } from '../base/events.ts';
+import type { Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
-import { isStepKind, recordKinds, waitOf } from '../workflows/step-kinds.ts';
+import { isStepKind } from '../workflows/step-kinds.ts';
 import { given } from '../base/fields.ts';
-import { needsRead } from '../base/stored-value.ts';
-
-export type RetryRequest = Omit<Discards, 'dropped'>;
-
-/** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from`, `fresh` or `only`. */
-export interface RetryAdvice {
-  readonly allows: 'any' | 'restart' | 'none';
-  readonly text: string;
-}
-
-/** How many steps an error names. */
-const STEPS_LISTED = 50;
+import {
+  blameOf,
+  blamesChildren,
+  childToRetry,
+  descendantsOf,
+  STEPS_LISTED,
+  warningsOf,
+} from './retry-advice.ts';
+import { refusalOfRetry, type RetryRequest } from './retry-refusals.ts';
 
 /** The task gets a fresh retry budget. Returns warnings. */
 export function decideRetry(
@@ -180,148 +175,8 @@ export function planOfRetry(context: DecisionContext, id: TaskId, request: Retry
   });
 }
 
-/** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
-export function lackedByRetry(
-  task: Task,
-  { from, only, fresh, skip }: RetryRequest,
-): 'core' | DurableValue[] | null {
-  const { status, segments, durable, cold } = task;
-  const isRestart = (from ?? only) !== undefined || fresh === true || skip === true;
-  if (segments === undefined || !isRestart || (status !== 'failed' && status !== 'suspended')) return null;
-  if (cold !== undefined) return 'core';
-  if (durable === undefined) return null;
-  const dropped = skip === true ? [blameOf(task)?.message ?? 0] : [];
-  const forgotten =
-    fresh === true ? durable.saved : forgottenBy(durable.saved, { ...given({ from }), dropped });
-  const lacked = [...durable.saved.values()].filter(
-    ({ name, value, journal }) => needsRead(value) && journal?.message !== undefined && forgotten.has(name),
-  );
-  return lacked.length === 0 ? null : lacked;
-}
-
-/** A bulk retry leaves out tasks that it cannot retry, and children whose result nobody would take. */
-export function isRetriedInBulk(state: FleetState, task: Task): boolean {
-  return obstacleOf(state, task) === null && whyUnwanted(state, task) === null;
-}
-
-/** Null if nothing speaks against a plain retry of this failed task. */
-export function retryAdviceOf(state: FleetState, task: Task): RetryAdvice | null {
-  const obstacle = obstacleOf(state, task);
-  if (obstacle !== null) return obstacle;
-  const warnings = warningsOf(state, task, descendantsOf(state, task, {}).stuck);
-  return warnings.length === 0 ? null : { allows: 'any', text: warnings.join('; ') };
-}
-
 function isRetriedWithParent({ isRetriedWithParent: isSet, status }: Task): boolean {
   return isSet === true && status !== 'failed' && status !== 'cancelling' && status !== 'cancelled';
-}
-
-function blameOf(task: Task): Blame | undefined {
-  return currentAttempt(task)?.blame;
-}
-
-/** What stands in the way of a plain retry. */
-function obstacleOf(state: FleetState, task: Task): RetryAdvice | null {
-  const { id } = task.spec;
-  // A retry would bypass the vote.
-  if (wasNotApproved(task)) {
-    const text = `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`;
-    return { allows: 'none', text };
-  }
-  if (task.status === 'failed' && lacksItsName(state, task))
-    return {
-      allows: 'none',
-      text: `task ${id} no longer has its name, which went to another task; submit it again`,
-    };
-  if (task.status === 'failed' && task.durable?.cleanup !== undefined) {
-    const text = `task ${id} has expired and cleaned up, which may have undone its steps; retry it with from or fresh`;
-    return { allows: 'restart', text };
-  }
-  const { isStored, step } = blameOf(task) ?? {};
-  if (isStored !== true) return null;
-  const failure = step === undefined ? 'a stored failure' : `the stored failure of step ${step}`;
-  const alone =
-    task.error?.name === CHILD_FAILED
-      ? ''
-      : 'with `only` and that step to repeat nothing else, unless later steps have undone earlier ones; otherwise ';
-  const text = `task ${id} was ended by ${failure}, which every replay throws again; retry it ${alone}with \`from\` and the name of a step, or with \`fresh\`; a dry run lists what those repeat`;
-  return { allows: 'restart', text };
-}
-
-function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): Refusal | null {
-  const { status, spec } = task;
-  const { from, only, fresh, skip } = request;
-  if (lackedByRetry(task, request) !== null)
-    return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
-  if (only !== undefined && (from !== undefined || fresh === true || skip === true))
-    return wrongField('only', 'must not be given with from, fresh or skip');
-  if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
-  if (fresh === true && task.durable?.isActor === true)
-    return wrongField(
-      'fresh',
-      'would discard the state of this actor; use from to repeat steps of its call, or skip to drop that call',
-    );
-  if (status !== 'failed' && (status !== 'suspended' || from === undefined || skip === true))
-    return refused(
-      'CONFLICT',
-      `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}`,
-    );
-  const obstacle = obstacleOf(state, task);
-  const isRestart = from !== undefined || fresh === true;
-  const dropsCause =
-    (only !== undefined || (skip === true && (task.durable?.call ?? blameOf(task)?.message) !== undefined)) &&
-    task.durable?.cleanup === undefined;
-  if (obstacle !== null && (obstacle.allows === 'none' || !(isRestart || dropsCause)))
-    return refused('CONFLICT', obstacle.text);
-  if (only !== undefined) return refusalOfOnly(task, only);
-  if (from !== undefined) return refusalOfStep(task, from);
-  return skip === true && !isRestart ? refusalOfSkip(state, task) : null;
-}
-
-function refusalOfStep(task: Task, from: string): Refusal | null {
-  const names = task.durable === undefined ? new Set<string>() : stepNamesOf(task.durable.saved);
-  const { step } = blameOf(task) ?? {};
-  if (step !== undefined) names.add(step);
-  // Views list a stored failure as a step of its own.
-  if (names.has(from) || task.durable?.saved.get(from)?.kind === 'failure') return null;
-  const known =
-    names.size === 0 ? 'it has none' : `its steps are ${namesAndRest([...names], names.size, STEPS_LISTED)}`;
-  return wrongField('from', `must name a step of task ${task.spec.id}, not ${from}; ${known}`);
-}
-
-/** Later steps may depend on a result, so only a step that has none can run again by itself. */
-function refusalOfOnly(task: Task, only: string): Refusal | null {
-  const saved = task.durable?.saved ?? new Map<string, DurableValue>();
-  const stored = [...saved.values()].flatMap(({ kind, journal }) =>
-    kind === recordKinds.failure ? (journal?.of ?? []) : [],
-  );
-  const failed = [...new Set(stored.concat(blameOf(task)?.step ?? []))].filter(
-    (name) => !saved.has(name) || saved.get(name)?.kind === recordKinds.try,
-  );
-  if (failed.includes(only)) return null;
-  const known =
-    failed.length === 0
-      ? 'it has none'
-      : `these have failed: ${namesAndRest(failed, failed.length, STEPS_LISTED)}`;
-  return wrongField(
-    'only',
-    `must name a failed step of task ${task.spec.id}, not ${only} (a wait or a completed step needs from); ${known}`,
-  );
-}
-
-function wrongField(field: string, message: string): Refusal {
-  return { kind: 'refused', problem: invalid([{ field, message }]) };
-}
-
-/** A child that is submitted again starts from the beginning, so that is no remedy for one that has stored a failure. */
-function refusalOfSkip(state: FleetState, task: Task): Refusal | null {
-  for (const { id } of blamesChildren(task) ? unreadFailuresOf(state, task) : []) {
-    const child = state.tasks.get(id);
-    const obstacle = child?.status === 'failed' ? obstacleOf(state, child) : null;
-    if (obstacle?.allows === 'restart')
-      return refused('CONFLICT', `skip would repeat the completed steps of a child: ${obstacle.text}`);
-  }
-  return null;
 }
 
 /** Below format 4, a retry concerns the task alone, and `apply` chooses what `skip` drops. */
@@ -336,13 +191,6 @@ function retryInOlderFormat(
     task.durable === undefined ? {} : { ...(fresh === true && { fresh }), ...(skip === true && { skip }) };
   context.emit({ type: 'task.retried', id: task.spec.id, ...context.asked, ...discards });
   return accepted(warnings);
-}
-
-/** Whether the task failed with `ChildFailed`, or with another error that a `call` led to. */
-function blamesChildren(task: Task): boolean {
-  const { step, message } = blameOf(task) ?? {};
-  if (task.error?.name === CHILD_FAILED) return true;
-  return message === undefined && waitOf(task.durable?.saved.get(step ?? '')?.kind) === 'children';
 }
 
 /** The numbers of the messages that `skip` drops. A `call` submits a child again if its end is dropped. */
@@ -364,67 +212,4 @@ function skippedOf(state: FleetState, task: Task): number[] {
   // The end of a child that has been retried is not the one that the attempt failed on.
   const isNewEnd = message?.kind === 'child' && (number > shown || isOutdated(state, message));
   return isNewEnd ? [] : [number];
-}
-
-/** The child of this end, or why it cannot be retried in place. */
-function childToRetry(state: FleetState, { id }: ChildMessage): Task | { readonly why: string } {
-  const child = state.tasks.get(id);
-  const remedy = 'a retry of its parent with `skip` drops its end, and a `call` then submits it again';
-  if (child === undefined) return { why: `task ${id} is no longer kept; ${remedy}` };
-  if (child.status !== 'failed') return { why: `task ${id} is ${child.status}; ${remedy}` };
-  const obstacle = obstacleOf(state, child);
-  return obstacle === null ? child : { why: obstacle.text };
-}
-
-interface Descendants {
-  /** Each comes before its parent. */
-  readonly retried: Task[];
-  /** Why the others cannot be retried. */
-  readonly stuck: string[];
-}
-
-/** The descendants whose failures the task would meet again after this retry. */
-function descendantsOf(
-  state: FleetState,
-  task: Task,
-  discards: Discards,
-  found: Descendants = { retried: [], stuck: [] },
-): Descendants {
-  const { durable } = task;
-  if (durable === undefined || task.status !== 'failed' || discards.fresh === true) return found;
-  // The children of an actor's call go with it.
-  if (durable.call !== undefined && discards.skip === true) return found;
-  // The task failed on a message, and has yet to see what it makes of its children's failures.
-  if (!blamesChildren(task) && durable.mailbox.get(blameOf(task)?.message ?? 0)?.kind === 'sent')
-    return found;
-  const forgotten = forgottenBy(durable.saved, discards);
-  const dropped = new Set(discards.dropped);
-  for (const end of unreadFailuresOf(state, task)) {
-    if (dropped.has(end.number) || isForgottenKey(end.key, forgotten, durable.saved)) continue;
-    const child = childToRetry(state, end);
-    if ('spec' in child) descendantsOf(state, child, {}, found).retried.push(child);
-    else found.stuck.push(child.why);
-  }
-  return found;
-}
-
-function warningsOf(state: FleetState, task: Task, stuck: readonly string[]): string[] {
-  const unwanted = task.status === 'failed' ? whyUnwanted(state, task) : null;
-  const warnings = unwanted === null ? [] : [`the result of task ${task.spec.id} may go unused: ${unwanted}`];
-  const [first] = stuck;
-  if (first === undefined) return warnings;
-  const count = stuck.length === 1 ? 'a child' : `${stuck.length} children`;
-  return [
-    ...warnings,
-    `${count} cannot be retried with task ${task.spec.id}, so it may fail again: ${first}`,
-  ];
-}
-
-// A task can fail before its first attempt because it was not approved, or for a reason that a retry may overcome.
-
-/** For a failed task. One that needs approval and expired before it ran may have expired during its vote. */
-export function wasNotApproved({ attempt, error, spec }: Task): boolean {
-  return (
-    attempt === 0 && spec.proposal !== null && (error?.code === 'NOT_APPROVED' || error?.code === 'EXPIRED')
-  );
 }

@@ -2,7 +2,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type TaskInput, withLargeValues } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
-import type { RetryRequest } from '../../domain/tasks/decide-retry.ts';
+import type { RetryRequest } from '../../domain/tasks/retry-refusals.ts';
 import { RetryPlanSchema, CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
 import { given } from '../../domain/base/fields.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';

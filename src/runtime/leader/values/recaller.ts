@@ -11,7 +11,7 @@ import type { BaseTexts } from '../../../domain/cold/bases.ts';
 import type { Piece } from '../../../domain/cold/core.ts';
 import { decideRecall } from '../../../domain/cold/departures.ts';
 import { fail, takeBack } from '../../../domain/tasks/decide-attempts.ts';
-import { lackedByRetry, type RetryRequest } from '../../../domain/tasks/decide-retry.ts';
+import { lackedByRetry, type RetryRequest } from '../../../domain/tasks/retry-refusals.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { ColdReader, ColdOutcome } from '../../values/cold-reader.ts';
 import type { AttemptBases } from './attempt-bases.ts';

@@ -18,7 +18,7 @@ import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState, type Proposal, type Task } from '../../../domain/base/state.ts';
 import { bytesToRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
 import { NO_MESSAGE } from '../../../domain/base/workflow-bounds.ts';
-import { retryAdviceOf } from '../../../domain/tasks/decide-retry.ts';
+import { retryAdviceOf } from '../../../domain/tasks/retry-advice.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../../wire/views/views.ts';
 import type {

@@ -4,7 +4,7 @@
  *
  * The build replaces this file (`infra/lazy-modules.ts`), so that only an agent which runs a workflow loads the parser.
  */
-import { parse, type AnyNode, type CallExpression, type Program } from 'acorn';
+import { parse, type AnyNode, type CallExpression } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
 import { analyze, type Variable } from 'eslint-scope';
 
@@ -20,30 +20,28 @@ const arrayMutators = new Set(['push', 'pop', 'shift', 'unshift', 'splice', 'sor
 /** Clients of databases have methods of these names too, so they count only for a `Map` or `Set` that the handler has created. */
 const collectionMutators = new Set(['set', 'add', 'delete', 'clear']);
 
-/** `source` is the text of a function. One that cannot be parsed, such as a bound function, has no findings. */
+/** `source` is the text of a function. One that cannot be analysed, such as a bound function, has no findings. */
 export function stepAssignmentsIn(source: string): StepAssignment[] {
   // A method's text is valid only inside an object.
-  for (const text of [`(${source})`, `({${source}})`]) {
-    const program = parsed(text);
-    if (program !== null) return assignmentsIn(program, text);
-  }
-  return [];
+  return assignmentsOrNull(`(${source})`) ?? assignmentsOrNull(`({${source}})`) ?? [];
 }
 
-function parsed(text: string): Program | null {
+/** The findings serve only for a warning, so syntax that the parser or the analysis does not know must not fail an attempt. */
+function assignmentsOrNull(text: string): StepAssignment[] | null {
   try {
-    return parse(text, {
-      ecmaVersion: 'latest',
-      sourceType: 'module',
-      ranges: true,
-      checkPrivateFields: false,
-    });
+    return assignmentsIn(text);
   } catch {
     return null;
   }
 }
 
-function assignmentsIn(program: Program, text: string): StepAssignment[] {
+function assignmentsIn(text: string): StepAssignment[] {
+  const program = parse(text, {
+    ecmaVersion: 'latest',
+    sourceType: 'module',
+    ranges: true,
+    checkPrivateFields: false,
+  });
   const parents = new Map<AnyNode, AnyNode | undefined>();
   fullAncestor(program, (node, _, ancestors) => void parents.set(node, ancestors.at(-2)));
   const steps = stepsAmong([...parents.keys()]);

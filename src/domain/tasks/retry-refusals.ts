@@ -1,0 +1,110 @@
+/** Checks the options of a manual retry against the task. */
+import { namesAndRest } from '../../lib/name-list.ts';
+import type { DurableValue } from '../workflows/workflow-state.ts';
+import { unreadFailuresOf } from '../workflows/failed-children.ts';
+import { forgottenBy, stepNamesOf } from '../workflows/forgetting.ts';
+import { refused, type Refusal } from '../base/decision.ts';
+import { invalid } from '../base/errors.ts';
+import type { Discards } from '../base/events.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { recordKinds } from '../workflows/step-kinds.ts';
+import { given } from '../base/fields.ts';
+import { needsRead } from '../base/stored-value.ts';
+import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED } from './retry-advice.ts';
+
+export type RetryRequest = Omit<Discards, 'dropped'>;
+
+/** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
+export function lackedByRetry(
+  task: Task,
+  { from, only, fresh, skip }: RetryRequest,
+): 'core' | DurableValue[] | null {
+  const { status, segments, durable, cold } = task;
+  const isRestart = (from ?? only) !== undefined || fresh === true || skip === true;
+  if (segments === undefined || !isRestart || (status !== 'failed' && status !== 'suspended')) return null;
+  if (cold !== undefined) return 'core';
+  if (durable === undefined) return null;
+  const dropped = skip === true ? [blameOf(task)?.message ?? 0] : [];
+  const forgotten =
+    fresh === true ? durable.saved : forgottenBy(durable.saved, { ...given({ from }), dropped });
+  const lacked = [...durable.saved.values()].filter(
+    ({ name, value, journal }) => needsRead(value) && journal?.message !== undefined && forgotten.has(name),
+  );
+  return lacked.length === 0 ? null : lacked;
+}
+
+export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): Refusal | null {
+  const { status, spec } = task;
+  const { from, only, fresh, skip } = request;
+  if (lackedByRetry(task, request) !== null)
+    return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
+  if (only !== undefined && (from !== undefined || fresh === true || skip === true))
+    return wrongField('only', 'must not be given with from, fresh or skip');
+  if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
+  if (fresh === true && task.durable?.isActor === true)
+    return wrongField(
+      'fresh',
+      'would discard the state of this actor; use from to repeat steps of its call, or skip to drop that call',
+    );
+  if (status !== 'failed' && (status !== 'suspended' || from === undefined || skip === true))
+    return refused(
+      'CONFLICT',
+      `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}`,
+    );
+  const obstacle = obstacleOf(state, task);
+  const isRestart = from !== undefined || fresh === true;
+  const dropsCause =
+    (only !== undefined || (skip === true && (task.durable?.call ?? blameOf(task)?.message) !== undefined)) &&
+    task.durable?.cleanup === undefined;
+  if (obstacle !== null && (obstacle.allows === 'none' || !(isRestart || dropsCause)))
+    return refused('CONFLICT', obstacle.text);
+  if (only !== undefined) return refusalOfOnly(task, only);
+  if (from !== undefined) return refusalOfStep(task, from);
+  return skip === true && !isRestart ? refusalOfSkip(state, task) : null;
+}
+
+function refusalOfStep(task: Task, from: string): Refusal | null {
+  const names = task.durable === undefined ? new Set<string>() : stepNamesOf(task.durable.saved);
+  const { step } = blameOf(task) ?? {};
+  if (step !== undefined) names.add(step);
+  // Views list a stored failure as a step of its own.
+  if (names.has(from) || task.durable?.saved.get(from)?.kind === 'failure') return null;
+  const known =
+    names.size === 0 ? 'it has none' : `its steps are ${namesAndRest([...names], names.size, STEPS_LISTED)}`;
+  return wrongField('from', `must name a step of task ${task.spec.id}, not ${from}; ${known}`);
+}
+
+/** Later steps may depend on a result, so only a step that has none can run again by itself. */
+function refusalOfOnly(task: Task, only: string): Refusal | null {
+  const saved = task.durable?.saved ?? new Map<string, DurableValue>();
+  const stored = [...saved.values()].flatMap(({ kind, journal }) =>
+    kind === recordKinds.failure ? (journal?.of ?? []) : [],
+  );
+  const failed = [...new Set(stored.concat(blameOf(task)?.step ?? []))].filter(
+    (name) => !saved.has(name) || saved.get(name)?.kind === recordKinds.try,
+  );
+  if (failed.includes(only)) return null;
+  const known =
+    failed.length === 0
+      ? 'it has none'
+      : `these have failed: ${namesAndRest(failed, failed.length, STEPS_LISTED)}`;
+  return wrongField(
+    'only',
+    `must name a failed step of task ${task.spec.id}, not ${only} (a wait or a completed step needs from); ${known}`,
+  );
+}
+
+function wrongField(field: string, message: string): Refusal {
+  return { kind: 'refused', problem: invalid([{ field, message }]) };
+}
+
+/** A child that is submitted again starts from the beginning, so that is no remedy for one that has stored a failure. */
+function refusalOfSkip(state: FleetState, task: Task): Refusal | null {
+  for (const { id } of blamesChildren(task) ? unreadFailuresOf(state, task) : []) {
+    const child = state.tasks.get(id);
+    const obstacle = child?.status === 'failed' ? obstacleOf(state, child) : null;
+    if (obstacle?.allows === 'restart')
+      return refused('CONFLICT', `skip would repeat the completed steps of a child: ${obstacle.text}`);
+  }
+  return null;
+}
