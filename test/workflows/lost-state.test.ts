@@ -2,10 +2,11 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask } from '../../src/index.ts';
-import { stepAssignmentsIn } from '../../src/sdk/steps/warnings/step-assignments.ts';
+import { findingsIn } from '../../src/sdk/steps/syntax/handler-text.ts';
 import { stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
+const stepAssignmentsIn = (source) => findingsIn(source).assignments;
 const variablesIn = (source) => stepAssignmentsIn(source).map(({ variable }) => variable);
 const around = (body) => `async ({ payload }, { step }) => { ${body} }`;
 

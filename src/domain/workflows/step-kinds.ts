@@ -77,6 +77,11 @@ export function isWait(kind: string | null | undefined): boolean {
   return waitOf(kind) !== null;
 }
 
+/** Whether it does something, as a step, `call` or `send` does, and does not only wait. */
+export function hasEffect(kind: string | null | undefined): boolean {
+  return isStepKind(kind) && stepKinds[kind].atReturn !== 'withdrawn';
+}
+
 /** The kinds of the other values that the SDK saves. */
 export const recordKinds = {
   /** A step that has begun and not ended: its tries so far. */

@@ -1,3 +1,5 @@
+import { chainOf } from './error-chain.ts';
+
 /**
  * What a step or wait throws when a task with `cleanupMs` is cancelled or expires. `catch` and `finally` may then run further steps and
  * waits. The task ends as cancelled, or as expired, however its handler ends.
@@ -12,4 +14,9 @@ export class Cancelled extends Error {
     super(isExpiry ? 'the task has expired' : 'the task was cancelled');
     this.isExpiry = isExpiry;
   }
+}
+
+/** Whether this is a `Cancelled`, or has one among its causes. */
+export function isCancellation(error: unknown): boolean {
+  return [...chainOf(error)].some((each) => each instanceof Cancelled);
 }

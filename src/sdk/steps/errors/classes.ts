@@ -115,3 +115,49 @@ function guardConversions(error: Error, known: object): void {
     });
   }
 }
+
+const METHODS_MAX = 20;
+const METHOD_LENGTH_MAX = 100;
+
+/** The names of the methods that an error's classes add, apart from conversions. Returns nothing if there are none, and never throws. */
+export function methodsOf(thrown: unknown): string[] | undefined {
+  try {
+    if (!(thrown instanceof Error)) return undefined;
+    const names = prototypesFrom(Object.getPrototypeOf(thrown) as object)
+      .flatMap((each) => Object.entries(Object.getOwnPropertyDescriptors(each)))
+      .filter(([name, { value }]) => typeof value === 'function' && name.length <= METHOD_LENGTH_MAX)
+      .flatMap(([name]) => (name === 'constructor' || fallbacks.has(name) ? [] : name));
+    return names.length === 0 ? undefined : [...new Set(names)].slice(0, METHODS_MAX);
+  } catch {
+    // A proxy threw.
+    return undefined;
+  }
+}
+
+/**
+ * A restored error lacks its methods until its class is known, and its private fields for good. `error.isRetryable?.()`, or a `catch`
+ * around the call, would then decide otherwise than the first run did. So such a call throws what `refuse` returns.
+ */
+export function guardMethods(
+  error: unknown,
+  methods: readonly string[],
+  refuse: (method: string, remedy: string) => Error,
+): void {
+  if (!(error instanceof Error)) return;
+  for (const name of methods.filter((each) => !Object.hasOwn(error, each)))
+    defineHidden(error, name, (...args: unknown[]): unknown => {
+      const method: unknown = Reflect.get(Object.getPrototypeOf(error) as object, name, error);
+      if (typeof method !== 'function')
+        throw refuse(name, `give the step { errors: [${error.constructor.name}] }, or test instanceof first`);
+      try {
+        return Reflect.apply(method, error, args) as unknown;
+      } catch (thrown) {
+        if (!(
+          thrown instanceof TypeError &&
+          /private (?:member|field|method)|^Receiver must be/.test(thrown.message)
+        ))
+          throw thrown;
+        throw refuse(name, 'private fields are not stored, so decide by a getter or a public field');
+      }
+    });
+}

@@ -2,10 +2,10 @@
  * The graceful cancellation of a task with `cleanupMs`. Each branch of the handler gets `Cancelled` once, and what it begins after that is
  * its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the end that led to it.
  */
-import { isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
-import { Cancelled } from '../errors/cancelled.ts';
+import { Cancelled, isCancellation } from '../errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { OpenWait, Operation } from './operation.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
@@ -30,6 +30,8 @@ export class GracefulCancellation {
   #parallelWork: Set<string> | undefined;
   /** The patterns of the names that `prevented` has warned of. */
   #prevented: Set<string> | undefined;
+  /** The first step or the like that has followed a `Cancelled` without being marked as a cleanup. */
+  #firstUnmarked: Operation | undefined;
   #hasBegunCleanup = false;
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
   #isDirect = false;
@@ -119,6 +121,16 @@ export class GracefulCancellation {
       );
     this.#informed?.set(operation, this.#branchOf(cause) ?? operation);
     this.#hasBegunCleanup = true;
+    if (behaviour.cancellable !== false && hasEffect(kind)) this.#firstUnmarked ??= operation;
+  }
+
+  /** Call when the handler returns. If a `catch` for other errors has swallowed its `Cancelled`, it has gone on with its ordinary work. */
+  handlerReturned(): void {
+    if (this.#firstUnmarked === undefined) return;
+    const { kind, name } = this.#firstUnmarked;
+    this.#attempt.warn(
+      `the handler has caught Cancelled, gone on with ${kind} ${name}, and returned; if that is no cleanup, let every catch rethrow Cancelled, and if it is, give it { cancellable: false }`,
+    );
   }
 
   /** Call when an operation throws `Cancelled` instead of beginning. Nothing shows whether it was in a `finally`, and meant as a cleanup. */
@@ -153,6 +165,7 @@ export class GracefulCancellation {
 
   /** What is still open in the branch that has ended the handler has lost a race, and so does not count. */
   get hasOtherBranches(): boolean {
+    if (this.#informed === null) return false;
     return [...this.#open].some((each) => {
       const { scope, kind, behaviour } = each;
       const branch = this.#branchOf(each);
@@ -167,12 +180,17 @@ export class GracefulCancellation {
     return this.#informed?.has(operation) === true && operation.behaviour.cancellable !== false;
   }
 
-  /** Call for each new failure. A `Promise.all` that has already thrown `Cancelled` discards it, so only the log can show it. */
+  /**
+   * Call for each new failure, before `thrown`. A `Promise.all` that has already thrown `Cancelled` discards it, so only the log can show it.
+   * Nor does a `Cancelled` that leaves the handler count as an unfinished cleanup.
+   */
   failed(operation: Operation, error: unknown): void {
-    if (this.#informed !== null && this.timeFor(operation) === null)
-      this.#attempt.warn(
-        `${operation.kind} ${operation.name} failed during the cleanup: ${taskErrorOf(error).message}`,
-      );
+    const { kind, name } = operation;
+    if (this.#informed === null || this.timeFor(operation) !== null) return;
+    const advice = isCancellation(error)
+      ? "; it has used a signal from before the cancellation, so use the step's own, as in ({ signal }) => …"
+      : '';
+    this.#attempt.warn(`${kind} ${name} failed during the cleanup: ${taskErrorOf(error).message}${advice}`);
   }
 
   unhandled(error: unknown): void {

@@ -2,7 +2,7 @@
  * Notices that one branch of a replay decides again what the run has decided: whether a step has failed for good, and whether a message
  * has come. New work before recorded work is usually just an added step, so each check looks for a record that the new work contradicts.
  */
-import { failureName, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { failureName, hasEffect, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { AddedWork } from './added-work.ts';
 import { isClaimed, type Divergence } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
@@ -12,8 +12,8 @@ export class ChangedPaths {
   readonly #history: History;
   readonly #added: AddedWork;
   readonly #divergence: Divergence;
-  /** The first added step that has run in this attempt. */
-  #addedStep: string | undefined;
+  /** The added work that has run in this attempt. */
+  readonly #addedEffects: Operation[] = [];
 
   constructor(history: History, added: AddedWork, divergence: Divergence) {
     this.#history = history;
@@ -42,8 +42,8 @@ export class ChangedPaths {
 
   /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
   deliveredAdded(operation: Operation, position: number): void {
-    if (operation.running !== null) this.#addedStep ??= operation.name;
-    const replaced = this.#receiveReplacedBy(operation, position);
+    if (hasEffect(operation.kind) && operation.state !== 'replaying') this.#addedEffects.push(operation);
+    const replaced = operation.kind === 'receive' ? this.#replacedBy(operation, position) : undefined;
     if (replaced !== undefined) this.#divergence.overtook({ by: operation.name, rivals: [replaced] });
   }
 
@@ -53,25 +53,29 @@ export class ChangedPaths {
    */
   replacement(outer: string | undefined): string | null {
     for (const { operation, position } of this.#added.all) {
-      const replaced = this.#receiveReplacedBy(operation, position);
-      if (replaced !== undefined)
-        return `the new receive ${operation.name} waits for a message like the one that ${replaced.name} has already taken; if it was renamed, keep the old name for tasks that have begun, as with startVersion`;
+      const replaced = this.#replacedBy(operation, position)?.name;
+      if (replaced === undefined) continue;
+      const repeats =
+        operation.kind === 'receive'
+          ? `waits for a message like the one that ${replaced} has already taken`
+          : `submits tasks like those that ${replaced} has already submitted`;
+      return `the new ${operation.kind} ${operation.name} ${repeats}; if it was renamed, keep the old name for tasks that have begun, as with startVersion`;
     }
-    if (this.#history.unclaimed === 0 || (outer ?? this.#addedStep) === undefined || this.#added.hasWait)
-      return null;
-    const omitted = this.#history.entries.find((each) => !isClaimed(each) && each.saved.kind === 'step');
+    // An added step that has failed may only have kept the replay from getting further.
+    const added = this.#addedEffects.find(({ hasFailed }) => !hasFailed);
+    if (this.#history.unclaimed === 0 || (outer ?? added) === undefined || this.#added.hasWait) return null;
+    const omitted = this.#history.entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind));
     if (omitted === undefined) return null;
     return outer === undefined
-      ? `this replay ran the new step ${this.#addedStep}, and left out ${omitted.name}, which has run before; if that repeats or reverses an effect, guard the change with startVersion, and decide only by the results of steps and waits`
-      : `step ${outer} has succeeded without ${omitted.name}, which ran in an earlier try; if that undid other inner steps, they were not repeated: add the try's number to their names`;
+      ? `this replay ran the new ${added?.kind} ${added?.name}, and left out ${omitted.name}, which has run before; if that repeats or reverses an effect, guard the change with startVersion, and decide only by the results of steps and waits`
+      : `step ${outer} has succeeded without ${omitted.name}, which ran in an earlier try; if that undid other steps, they were not repeated: compensate outside the step, or add the try's number to the names of inner steps`;
   }
 
-  /** The next recorded work, if it has taken a message that this added `receive` would take. */
-  #receiveReplacedBy({ behaviour: { takes } }: Operation, position: number): RecordedWork | undefined {
-    if (takes === undefined) return undefined;
+  /** The next recorded work, if this added `receive` or `call` may be that work under a new name. */
+  #replacedBy({ behaviour: { resembles } }: Operation, position: number): RecordedWork | undefined {
+    if (resembles === undefined) return undefined;
     const next = this.#history.entries.find((each) => !isClaimed(each) && each.after >= position);
-    const message = next?.saved.journal?.message;
-    return message !== undefined && takes(message.type) ? next : undefined;
+    return next !== undefined && resembles(next.saved) ? next : undefined;
   }
 }
 

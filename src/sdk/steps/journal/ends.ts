@@ -2,9 +2,9 @@
 import { given } from '../../../domain/base/fields.ts';
 import { recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled } from '../errors/cancelled.ts';
+import { Cancelled, isCancellation } from '../errors/cancelled.ts';
+import { methodsOf } from '../errors/classes.ts';
 import { lossOf } from '../errors/losses.ts';
-import { chainOf } from '../errors/error-chain.ts';
 import type { FailureRecord } from './failures.ts';
 import type { End, Operation, StepOutcome } from './operation.ts';
 import { restored, storedError } from '../errors/stored-error.ts';
@@ -15,13 +15,12 @@ const ERROR_BYTES = 40_000;
 /** The end of a step, `start` or `send` that threw. */
 export function failedEnd(error: unknown, tries = 1): End {
   const stored = storedError(error);
-  const value: FailureRecord = { error: stored, ...given({ lacks: lossOf(error, stored) }) };
+  const value: FailureRecord = {
+    error: stored,
+    ...given({ lacks: lossOf(error, stored), methods: methodsOf(error) }),
+  };
   const record = { value, isFailure: true, ...(tries > 1 && { tries }) } as const;
   return { outcome: { error }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
-}
-
-export function isCancellation(error: unknown): boolean {
-  return [...chainOf(error)].some((each) => each instanceof Cancelled);
 }
 
 /** A failure that the cancellation caused tells the handler of it, so it is stored whatever the handler does. */

@@ -6,7 +6,8 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { watchConstructor } from '../errors/classes.ts';
+import { errorMessage } from '../../../lib/error-message.ts';
+import { guardMethods, watchConstructor } from '../errors/classes.ts';
 import { chainOf } from '../errors/error-chain.ts';
 import { IDENTITY } from '../errors/losses.ts';
 import { unmatchedClassOf } from '../errors/stored-error.ts';
@@ -20,6 +21,8 @@ export interface FailureRecord {
   readonly error?: unknown;
   /** See `lossOf`. */
   readonly lacks?: string;
+  /** See `methodsOf`. */
+  readonly methods?: readonly string[];
   /** The id of what the handler began next, if anything. */
   readonly next?: string;
   /** The step inside which it failed. */
@@ -73,7 +76,15 @@ export class Failures {
     this.hasReplayed = true;
     this.#stored.set(error, name);
     if (saved.kind !== recordKinds.failure || replay === null) return;
-    const { next: id = '', lacks } = saved.value as FailureRecord;
+    const { next: id = '', lacks, methods = [] } = saved.value as FailureRecord;
+    guardMethods(error, methods, (method, remedy) => {
+      const refusal = new ConclaveError(
+        'CONFLICT',
+        `the stored error of step ${name} cannot answer ${method}() as the thrown one did; ${remedy}`,
+      );
+      void this.#attempt.fail(refusal);
+      return refusal;
+    });
     const [, use, next] = /^(\d+):(.*)$/s.exec(id) ?? [];
     // Other code may rightly leave out later steps.
     const isSameCode = version === startVersion && !isLowered && scope === null;
@@ -115,7 +126,11 @@ export class Failures {
     for (const failure of this.#awaitedIn(scope)) {
       const { operation, error, store, next = null } = failure;
       this.#unstored.delete(failure);
-      if (store?.(next) === true) this.#stored.set(error, operation.name);
+      if (store === null && this.#attempt.interruption === null)
+        this.#attempt.warn(
+          `the input of one ${operation.kind} was refused, and the handler goes on as if that work had failed: ${errorMessage(error)}`,
+        );
+      else if (store?.(next) === true) this.#stored.set(error, operation.name);
     }
     return this.#attempt.isEnding === wasEnding;
   }

@@ -14,8 +14,9 @@ import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
-import { warnOfAssignments } from '../warnings/lost-state.ts';
+import { examineHandler } from '../warnings/lost-state.ts';
 import { GracefulCancellation } from './cancellation.ts';
+import { ChangedCatches } from './changed-catches.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -47,6 +48,8 @@ export class Journal implements JournalParts {
   /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
   intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
   readonly #definition: () => Definition;
+  /** Null if no `try` statement is known, or there is nothing to replay. */
+  readonly #catches: ChangedCatches | null;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
@@ -72,7 +75,10 @@ export class Journal implements JournalParts {
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
-    warnOfAssignments(attempt, code);
+    const { tryStatements } = examineHandler(attempt, code);
+    // A cancelled task cannot be retried, so its cleanup is never refused.
+    const isChecked = tryStatements.length > 0 && attempt.saved.size > 0 && attempt.cancellation === null;
+    this.#catches = isChecked ? new ChangedCatches(tryStatements) : null;
   }
 
   get mailbox(): Mailbox {
@@ -212,7 +218,7 @@ export class Journal implements JournalParts {
         : journal.order !== undefined;
     if (journal?.mark === 'dropped') sequencer.drop(operation);
     else if (saved !== undefined && hasEnded) sequencer.replayEnd(operation, recordName, saved);
-    else if (!this.lifecycle.dropIfUnmarked(operation)) {
+    else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
       operation.saved = saved;
       return this.#run(operation, sequencer);
     }
@@ -248,6 +254,8 @@ export class Journal implements JournalParts {
       this.#signals ??= new WaitSignals((each) => sequencer.withdrawIfAborted(each));
       operation.release = this.#signals.listen(behaviour.signal, operation);
     }
+    if (scope === null && operation.saved === undefined && sequencer.replay !== null)
+      this.#catches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
     return null;

@@ -1,17 +1,18 @@
 /** The handler's side of an attempt with steps, and how that ends: it suspends, returns or throws, or one of Conclave's own conditions stops it. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Continuation } from '../continuation.ts';
+import { isCancellation } from '../errors/cancelled.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
-import { warningOfUnawaited } from '../warnings/unawaited-work.ts';
-import { isCancellation } from './ends.ts';
+import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
 import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
+import { lost, PostponedEnd } from './postponed-end.ts';
 import { Saves } from './saves.ts';
 import { Scopes } from './scopes.ts';
 import type { Delivery, JournalParts, ScopeListener, ScopeSequencer } from './sequencer.ts';
@@ -26,10 +27,9 @@ import { noteBeginning, noteDelivery } from './withheld-output.ts';
  */
 type Phase = 'running' | 'returned' | 'finishing' | 'over';
 
-const lost = new Error('the handler has returned, and no longer waits for this step');
-
 export class Lifecycle implements Supervisor, ScopeListener {
   readonly scopes: Scopes;
+  readonly postponed: PostponedEnd;
   /** The handler has got an end that no earlier attempt had. */
   isLive = false;
   hasRunStep = false;
@@ -51,8 +51,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #saves: Saves | undefined;
   /** The sent message that the handler took last, until something has come of it. */
   #lastMessage: number | undefined;
-  /** Set while the handler's return or throw waits for the cleanup of other branches. */
-  #postponedEnd: (() => void) | null = null;
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
@@ -61,6 +59,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     this.#parts = parts;
     this.scopes = new Scopes(parts, this);
     this.#handler = this.scopes.handler;
+    this.postponed = new PostponedEnd(parts, this.scopes);
     parts.work.onProgress = () => this.#progressed();
   }
 
@@ -148,7 +147,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** The error of a step or wait has rejected a promise that nothing handles. After a cancellation, that only ends its branch. */
   unhandled(reason: unknown): void {
     if (isCancellation(reason)) this.#parts.cancellation.unhandled(reason);
-    else if (this.#isActive && !this.abandonFor(reason)) this.threw(reason);
+    else if (this.#isActive && !this.abandonFor(reason)) this.#afterOtherBranches(() => this.#fail(reason));
   }
 
   /**
@@ -166,13 +165,14 @@ export class Lifecycle implements Supervisor, ScopeListener {
   }
 
   returned(result: unknown): Promise<unknown> {
-    const { attempt, late } = this.#parts;
+    const { attempt, late, cancellation } = this.#parts;
     if (attempt.isEnding || this.#phase === 'over') {
       late.arrived('return');
       return forever();
     }
     if (this.#hasForgottenReturn(result)) return attempt.fail(misuse(NOT_RETURNED));
     if (result instanceof Continuation) this.#warnOfLosses();
+    cancellation.handlerReturned();
     late.stop();
     this.#result = result;
     this.#afterOtherBranches(() => {
@@ -184,46 +184,20 @@ export class Lifecycle implements Supervisor, ScopeListener {
 
   threw(thrown: unknown): 'postponed' | undefined {
     if (this.#parts.attempt.isEnding) this.#parts.late.arrived('throw');
-    else this.#afterOtherBranches(() => this.#fail(thrown));
-    return this.#postponedEnd === null ? undefined : 'postponed';
-  }
-
-  /** Once the handler has ended, only marked cleanups begin. Returns whether this operation was given up for that reason. */
-  dropIfUnmarked(operation: Operation): boolean {
-    const { attempt, cancellation } = this.#parts;
-    if (this.#postponedEnd === null || !cancellation.isUnmarked(operation)) return false;
-    attempt.warn(
-      `${operation.kind} ${operation.name} does not run, because the cancelled handler has ended; if it is a cleanup, give it { cancellable: false }`,
-    );
-    this.scopes.drop(operation, lost);
-    return true;
+    else {
+      this.postponed.noteUnawaited();
+      this.#afterOtherBranches(() => this.#fail(thrown));
+    }
+    return this.postponed.isPending ? 'postponed' : undefined;
   }
 
   #afterOtherBranches(end: () => void): void {
-    const { attempt, cancellation, work } = this.#parts;
-    if (
-      attempt.interruption !== null ||
-      this.#phase !== 'running' ||
-      !cancellation.handlerEnded(this.#cause)
-    ) {
-      end();
-      return;
-    }
-    this.#postponedEnd = end;
-    // A limiter begins its next job while the error is on its way out of the handler.
-    for (const each of work.operations)
-      if (
-        each.deliveries === this.#handler.deliveries &&
-        each.running === null &&
-        each.awaits > 0 &&
-        !each.hasRecordedEnd
-      )
-        this.dropIfUnmarked(each);
-    this.#handler.schedule();
+    if (this.#phase === 'running') this.postponed.request(end);
+    else end();
   }
 
   #fail(thrown: unknown): void {
-    const { attempt, failures, outbox } = this.#parts;
+    const { attempt, work, failures, outbox } = this.#parts;
     attempt.settleWithheld(true);
     const refusal = this.#refusalToEnd();
     if (refusal !== null) {
@@ -231,7 +205,17 @@ export class Lifecycle implements Supervisor, ScopeListener {
       return;
     }
     this.releaseSaves();
-    this.#startUnawaitedEffects();
+    this.#handler.warnOfReplacement();
+    const isOrdinary =
+      attempt.interruption === null && attempt.cancellation === null && deferralOf(thrown) === null;
+    const warning = warningOfCutOff([...work.operations].filter(({ scope }) => scope === null));
+    if (isOrdinary && warning !== null) attempt.warn(warning);
+    // A retry then runs that step again, instead of leaving the compensation undone.
+    const failed = failures.unawaited();
+    if (failed !== undefined && this.postponed.unawaited.includes(failed.operation)) {
+      void attempt.fail(failed.error, { step: failed.operation.name });
+      return;
+    }
     const { step, isStored = false } = failures.blame(thrown) ?? {};
     // The failure's record may still be in the outbox.
     if (isStored) void outbox.beforeEffect();
@@ -261,16 +245,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   }
 
   beforeTurn(): boolean {
-    const { attempt, work, outbox, failures, cancellation } = this.#parts;
-    const end = this.#postponedEnd;
-    if (
-      end !== null &&
-      !attempt.isEnding &&
-      (attempt.interruption !== null || (work.commits === 0 && !cancellation.hasOtherBranches))
-    ) {
-      this.#postponedEnd = null;
-      end();
-    }
+    const { attempt, work, outbox, failures } = this.#parts;
+    this.postponed.beforeTurn();
     if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
     if (attempt.isEnding) return false;
     this.releaseSaves();
@@ -292,10 +268,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (failures.hasAny) attempt.expectRejections();
     this.isLive ||= !isReplayed;
     noteDelivery(attempt, this.#handler, isReplayed ? order : null);
+    if ('error' in outcome && !isReplayed && (record?.mark === undefined || operation.kind === 'step'))
+      cancellation.failed(operation, outcome.error);
     if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
-    if ('error' in outcome && !isReplayed && record?.mark === undefined)
-      cancellation.failed(operation, outcome.error);
     const isOvertaken = operation.deliveries < this.#handler.deliveries - 1;
     if (isOvertaken && record?.message !== undefined && operation.behaviour.isBackground !== true)
       (this.#ignored ??= new IgnoredMessages()).add(operation);
@@ -313,8 +289,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   }
 
   get #cause(): Operation | null {
-    const { cause } = this.#handler;
-    return cause === 'start' ? null : cause;
+    return this.#handler.causingEnd;
   }
 
   get #isActive(): boolean {
@@ -351,17 +326,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (!this.abandonFor(unawaited.error))
       void attempt.fail(unawaited.error, { step: unawaited.operation.name });
     return false;
-  }
-
-  /** A `catch` block may begin a `start` or `send` and throw at once. A limiter would await it, so this one is meant to happen. */
-  #startUnawaitedEffects(): void {
-    const { work, failures } = this.#parts;
-    for (const each of work.operations) {
-      const isEffect = each.scope === null && stepKinds[each.kind].atReturn === 'finished';
-      if (!isEffect || each.state !== 'held' || each.awaits > 0 || !failures.storeHandled(null)) continue;
-      work.executing.add(each);
-      this.#handler.start(each);
-    }
   }
 
   /** The handler's end is a decision like a new step, and so is refused if the replay has diverged. */
@@ -450,7 +414,7 @@ const NOT_RETURNED =
 /** The step or call that nobody awaits, and whose `catch` or `finally` runs in reaction to this end. That is finished with it. */
 function unawaitedChainOf(cause: Operation | null): Operation | null {
   if (cause === null) return null;
-  if (cause.awaits === 0 && stepKinds[cause.kind].atReturn !== 'withdrawn') return cause;
+  if (cause.awaits === 0 && hasEffect(cause.kind)) return cause;
   return (cause.chainedTo?.callbacks ?? 0) > 0 ? cause.chainedTo : null;
 }
 

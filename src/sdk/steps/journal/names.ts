@@ -23,7 +23,7 @@ export function misuse(message: string, code: ErrorCode = 'INVALID', cause?: unk
 export function changed(what: string): ConclaveError {
   return new ConclaveError(
     'CONFLICT',
-    `${what}; give the changed step a new name, or retry the task with from or fresh`,
+    `${what}; keep the earlier code for tasks that have begun, as with startVersion; to do that work again, give the changed step a new name, or retry the task with from or fresh`,
   );
 }
 

@@ -78,8 +78,8 @@ export interface Behaviour {
   readonly run: (operation: Operation) => Promise<End>;
   /** The function of a step. Its text helps to recognise likely mistakes, and never decides that something runs. */
   readonly fn?: (...args: never[]) => unknown;
-  /** Whether a `receive` would take a message of this type. */
-  readonly takes?: (type: string | null) => boolean;
+  /** Whether this record of another name could be that of the same `receive` or `call`. */
+  readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;
   /** What about it needs ledger format 4, as in `the signal of sleep`. */
   readonly needsOrder?: string | undefined;

@@ -45,7 +45,8 @@ export class Scopes {
 
   /** Call when a try's function has returned. Returns the error that ends the attempt if its replay has diverged. */
   returned(scope: StepTry): Error | null {
-    if (scope.inner.length === 0) return null;
+    if (scope.inner.length === 0 && this.#parts.records.namesIn(scope.operation.name) === undefined)
+      return null;
     const sequencer = this.sequencerOf(scope);
     const { replay } = sequencer;
     sequencer.warnOfReplacement();

@@ -106,6 +106,11 @@ export class ScopeSequencer {
     this.#ends = new NewEnds(parts, () => this.schedule());
   }
 
+  /** Like `cause`, but null before the first turn. */
+  get causingEnd(): Operation | null {
+    return this.cause === 'start' ? null : this.cause;
+  }
+
   get isInDoubt(): boolean {
     return this.replay?.divergence.isInDoubt === true;
   }
@@ -123,7 +128,7 @@ export class ScopeSequencer {
     operation.isUnprompted = this.#unprompted?.isBesideWork === true;
     operation.startedAt = this.#unprompted?.at ?? now;
     operation.after = this.delivered;
-    operation.lagMs = this.cause === 'start' ? 0 : (this.cause?.lagMs ?? 0);
+    operation.lagMs = this.causingEnd?.lagMs ?? 0;
     operation.deliveries = this.deliveries;
     this.#openCount += 1;
     if (operation.behaviour.isBackground === true) this.#backgroundCount += 1;

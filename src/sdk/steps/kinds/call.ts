@@ -62,6 +62,7 @@ export function call(
       ...waitFields(options, 'call'),
       hasEnded: (value) =>
         new CallRecord(journal, name, value as SavedCall).outcomes.length === (value as SavedCall).count,
+      resembles: ({ kind, value }) => kind === 'call' && (value as SavedCall).digests === digestsOf(tasks),
       replay: (saved, operation) => replayed(described, saved, operation),
       run: (operation) => run(described, operation),
     };

@@ -14,7 +14,8 @@ import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { plain } from '../../../wire/encoding/plain.ts';
 import { received } from '../../tasks/standard-schema.ts';
 import { unstorable } from '../journal/lifecycle.ts';
-import { asCancelled, failedEnd, interruptedEnd, isCancellation } from '../journal/ends.ts';
+import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
+import { isCancellation } from '../errors/cancelled.ts';
 import type { Journal } from '../journal/journal.ts';
 import { forever, type End, type Operation, type StepOutcome, type StepTry } from '../journal/operation.ts';
 import { checkedStepOptions, waitMs } from './options.ts';
@@ -24,7 +25,7 @@ import type { StepOptions, TryInfo } from '../steps.ts';
 import { isError, restored, storedInResult, withoutClasses } from '../errors/stored-error.ts';
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
-import { warnOfGetters } from '../warnings/lost-state.ts';
+import { warnOfGetters, warnOfSavedInnerSteps } from '../warnings/lost-state.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;
@@ -122,6 +123,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
     else await journal.scopes.abandon(current, error);
     if (isDropped(operation)) return forever();
+    if (isLast && tries > 1) warnOfSavedInnerSteps(attempt, current);
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
       const end = { ...failedEnd(error, tries), writer: current };

@@ -208,7 +208,8 @@ export function receive(
       cancellable,
       needsOrder: acceptance === undefined ? needsOrder : 'accept',
       isBackground: inBackground in options,
-      takes: (given) => type === undefined || [type].flat().some((each) => each === given),
+      resembles: ({ journal: { message } = {} }) =>
+        message !== undefined && (type === undefined || [type].flat().some((each) => each === message.type)),
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         const found = messageIn(journal, saved);

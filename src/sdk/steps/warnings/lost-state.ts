@@ -5,21 +5,28 @@
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isPlainObject } from '../../../wire/encoding/plain.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
-import { stepAssignmentsIn } from './step-assignments.ts';
+import type { StepTry } from '../journal/operation.ts';
+import { findingsIn, type HandlerFindings } from '../syntax/handler-text.ts';
 
-/** The handlers and prototypes that have been examined. */
+const handlers = new WeakMap<UserFunction, HandlerFindings>();
+/** The prototypes that have been examined. */
 const examined = new WeakSet<object>();
 
-export function warnOfAssignments(attempt: WorkflowAttempt, handler: UserFunction): void {
-  if (examined.has(handler)) return;
-  examined.add(handler);
+/** The first call for a handler parses its text, and warns of its assignments. */
+export function examineHandler(attempt: WorkflowAttempt, handler: UserFunction): HandlerFindings {
+  const known = handlers.get(handler);
+  if (known !== undefined) return known;
   const source = String(handler);
-  if (!/\bstep\b/.test(source)) return;
-  for (const { step, variable } of stepAssignmentsIn(source))
+  const findings = /\b(?:step|call)\b/.test(source)
+    ? findingsIn(source)
+    : { assignments: [], tryStatements: [] };
+  handlers.set(handler, findings);
+  for (const { step, variable } of findings.assignments)
     attempt.warn(
       `step ${step} changes the variable ${variable}, which other code reads; a replay skips the step's function and loses that change, so return the value from the step instead`,
       { isAboutReplay: true },
     );
+  return findings;
 }
 
 /** Call for each object in a step's result. TypeScript cannot tell a getter from a field, so the result's type still has it. */
@@ -43,4 +50,13 @@ function gettersOf(prototype: object | null): string[] {
     .filter(([name, descriptor]) => descriptor.get !== undefined && name !== '__proto__')
     .map(([name]) => name);
   return [...own, ...gettersOf(Object.getPrototypeOf(prototype) as object | null)];
+}
+
+/** Call when the last of a step's tries has failed. If an inner step polls or reads, each try has had the answer of the first. */
+export function warnOfSavedInnerSteps(attempt: WorkflowAttempt, { step, inner }: StepTry): void {
+  const last = inner.at(-1);
+  if (last?.hasRecordedEnd === true && last.running === null)
+    attempt.warn(
+      `step ${step} has used its tries, which did not run its inner step ${last.name} again; if that must be repeated, call its function directly`,
+    );
 }

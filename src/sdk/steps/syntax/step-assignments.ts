@@ -1,12 +1,10 @@
 /**
  * Finds the variables of a handler that a step's function changes and other code reads. A replay skips that function, so the reader then
- * sees the old value. Nothing at run time can observe an assignment, which is why this parses the handler's text.
- *
- * The build replaces this file (`infra/lazy-modules.ts`), so that only an agent which runs a workflow loads the parser.
+ * sees the old value. Nothing at run time can observe an assignment, which is why this reads the handler's text.
  */
-import { parse, type AnyNode, type CallExpression } from 'acorn';
-import { fullAncestor } from 'acorn-walk';
+import type { AnyNode, CallExpression, Program } from 'acorn';
 import { analyze, type Variable } from 'eslint-scope';
+import { callsAmong, contains, nameOf } from './step-calls.ts';
 
 export interface StepAssignment {
   /** The text of the step's first argument, with its quotes. */
@@ -20,31 +18,10 @@ const arrayMutators = new Set(['push', 'pop', 'shift', 'unshift', 'splice', 'sor
 /** Clients of databases have methods of these names too, so they count only for a `Map` or `Set` that the handler has created. */
 const collectionMutators = new Set(['set', 'add', 'delete', 'clear']);
 
-/** `source` is the text of a function. One that cannot be analysed, such as a bound function, has no findings. */
-export function stepAssignmentsIn(source: string): StepAssignment[] {
-  // A method's text is valid only inside an object.
-  return assignmentsOrNull(`(${source})`) ?? assignmentsOrNull(`({${source}})`) ?? [];
-}
-
-/** The findings serve only for a warning, so syntax that the parser or the analysis does not know must not fail an attempt. */
-function assignmentsOrNull(text: string): StepAssignment[] | null {
-  try {
-    return assignmentsIn(text);
-  } catch {
-    return null;
-  }
-}
-
-function assignmentsIn(text: string): StepAssignment[] {
-  const program = parse(text, {
-    ecmaVersion: 'latest',
-    sourceType: 'module',
-    ranges: true,
-    checkPrivateFields: false,
-  });
-  const parents = new Map<AnyNode, AnyNode | undefined>();
-  fullAncestor(program, (node, _, ancestors) => void parents.set(node, ancestors.at(-2)));
-  const steps = stepsAmong([...parents.keys()]);
+export function stepAssignmentsIn(program: Program, parents: Parents, text: string): StepAssignment[] {
+  const steps = callsAmong([...parents.keys()], (name) => name === 'step').filter(
+    (call) => call.arguments[1]?.type.endsWith('FunctionExpression') === true,
+  );
   const { scopes } = analyze(program as Parameters<typeof analyze>[0], {
     ecmaVersion: 2022,
     sourceType: 'module',
@@ -57,25 +34,10 @@ function assignmentsIn(text: string): StepAssignment[] {
     });
 }
 
-/** The calls of `step` that have their function in place. A bundler may have renamed it, as in `{ step: step2 }`. */
-function stepsAmong(nodes: readonly AnyNode[]): CallExpression[] {
-  const aliases = nodes
-    .flatMap((node) => (node.type === 'ObjectPattern' ? node.properties : []))
-    .flatMap((each) => (each.type === 'Property' && nameOf(each.key) === 'step' ? nameOf(each.value) : []));
-  return nodes
-    .filter((node) => node.type === 'CallExpression')
-    .filter(({ callee }) =>
-      callee.type === 'MemberExpression'
-        ? nameOf(callee.property) === 'step'
-        : aliases.includes(nameOf(callee)),
-    )
-    .filter((call) => call.arguments[1]?.type.endsWith('FunctionExpression') === true);
-}
-
 /** Whether skipping this step's function changes what other code reads from the variable. */
 function isLostWith(step: CallExpression, variable: Variable, parents: Parents): boolean {
   const fn = step.arguments[1] ?? step;
-  const isInside = ({ start }: AnyNode): boolean => fn.start <= start && start < fn.end;
+  const isInside = (node: AnyNode): boolean => contains(fn, node);
   const uses = variable.references.map((reference) => {
     const node = reference.identifier as AnyNode;
     return { node, isWrite: reference.isWrite(), isRead: reference.isRead() };
@@ -118,8 +80,4 @@ function isCollection({ references }: Variable): boolean {
     ({ writeExpr }) =>
       writeExpr?.type === 'NewExpression' && ['Map', 'Set'].includes(nameOf(writeExpr.callee as AnyNode)),
   );
-}
-
-function nameOf(node: AnyNode): string {
-  return node.type === 'Identifier' ? node.name : '(no name)';
 }

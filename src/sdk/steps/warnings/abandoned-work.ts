@@ -1,0 +1,47 @@
+/** Warns of work that is given up when the handler returns or throws, although in plain code it would go on. */
+import { hasEffect, waitOf } from '../../../domain/workflows/step-kinds.ts';
+import { namesAndRest } from '../../../lib/name-list.ts';
+import type { Operation } from '../journal/operation.ts';
+
+const NAMED_MAX = 5;
+/** How code stops waiting for a promise on purpose: `Promise.race` or `any`, a helper such as p-timeout, or a promise of its own. */
+const racePattern = /\brace|Race|\.any\b|(?:[Tt]imeout|[Dd]eadline)(?!Ms)|new Promise/;
+
+/**
+ * Leaves out work that may have lost a race. `deliveries` is the number of ends that the handler has got, and `source` is its text. Returns
+ * null if there is nothing to warn of.
+ */
+export function warningOfUnawaited(
+  losers: readonly Operation[],
+  deliveries: number,
+  source: string,
+): string | null {
+  // A handler that mentions no step is a wrapper, whose text says nothing about the code inside.
+  const hasNoRace = /\bstep\b/.test(source) && !racePattern.test(source);
+  const isSuspect = hasNoRace || /\.forEach\(\s*async\b/.test(source);
+  // Work cannot have lost a race if no end was delivered since it began. An older wait may be a listener, which is meant to be left open.
+  const slips = losers.filter(
+    (each) =>
+      each.deliveries === deliveries || (isSuspect && (waitOf(each.kind) ?? 'children') === 'children'),
+  );
+  if (slips.length === 0) return null;
+  return (
+    `the handler returned without waiting for ${listOf(slips)}, so that work and what follows it is given up; ` +
+    'await it, for example with Promise.all and map instead of forEach'
+  );
+}
+
+/** `open` is the handler's work at the time of its error. A plain wait is left out, since it may never have ended anyway. */
+export function warningOfCutOff(open: readonly Operation[]): string | null {
+  const work = open.filter(({ kind }) => hasEffect(kind));
+  if (work.length === 0) return null;
+  return (
+    `the handler threw while ${listOf(work)} had not ended, so this attempt runs nothing that follows, not even a catch or finally; ` +
+    'to let every branch end, await them with Promise.allSettled'
+  );
+}
+
+function listOf(operations: readonly Operation[]): string {
+  const named = operations.map(({ kind, name }) => `${kind} ${name}`);
+  return namesAndRest(named, named.length, NAMED_MAX);
+}

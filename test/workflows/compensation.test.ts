@@ -1,0 +1,247 @@
+/** A `catch` or `finally` compensates when plain code would, and otherwise the task is refused or its log says what was left out. */
+import { describe, expect, test } from 'vitest';
+import { defineTask } from '../../src/index.ts';
+import { findingsIn } from '../../src/sdk/steps/syntax/handler-text.ts';
+import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
+
+const fails = () => Promise.reject(new Error('no stock'));
+
+/** After a minute, `isNew()` turns true, or the task is cancelled. `act(name)` is a step's function that has an effect. */
+async function run(handler, { cancelAfterMs = 0, ...options } = {}) {
+  const effects = [];
+  let isNew = false;
+  const type = defineTask('order', cancelAfterMs > 0 ? { cleanupMs: HOUR } : {});
+  const act =
+    (name, ms = 0) =>
+    () =>
+      simulation.sleep(ms).then(() => void effects.push(name));
+  const simulation = await stage(
+    [
+      type.handle(handler({ act, isNew: () => isNew, io: (ms) => simulation.sleep(ms) })),
+      defineTask('child').handle((_, { sleep }) => sleep('work', 2 * HOUR)),
+    ],
+    options,
+  );
+  const task = await simulation.fleet.submit(type, null, { maxRetries: 1 });
+  await simulation.pass(cancelAfterMs || MINUTE);
+  if (cancelAfterMs > 0) await task.cancel();
+  isNew = true;
+  const { status, error } = await task.outcome();
+  return { status, error: error?.message, effects, log: await logOf(task) };
+}
+
+describe('a handler that throws', () => {
+  test.each([0, 1])('first finishes a refund that it has not awaited (crashes: %i)', async (crashes) => {
+    let tries = 0;
+    const { status, error, effects } = await run(
+      ({ act }) =>
+        async (_, { step }) => {
+          await step('charge', act('charge'));
+          try {
+            await step('ship', fails);
+          } catch (thrown) {
+            const options = { retries: 1, backoff: { firstMs: MINUTE } };
+            void step('refund', () => ((tries += 1) === 1 ? fails() : act('refund')()), options);
+            throw thrown;
+          }
+        },
+      { crashes },
+    );
+    expect([status, error, effects]).toEqual(['failed', 'no stock', ['charge', 'refund']]);
+  });
+
+  test('is retried for such a refund if that fails, and never ships', async () => {
+    const calls = [];
+    const { status } = await run(() => async (_, { step }) => {
+      await step('ship', () => (calls.push('ship'), fails())).catch((error) => {
+        void step('refund', () => (calls.push('refund') === 2 ? fails() : null));
+        throw error;
+      });
+    });
+    expect([status, calls]).toEqual(['failed', ['ship', 'refund', 'refund']]);
+  });
+
+  test.each([
+    ['all', ['refund-1'], true],
+    ['allSettled', ['refund-1', 'refund-2'], false],
+  ])('under Promise.%s compensates %j, and names what it cuts off', async (combinator, refunds, isNamed) => {
+    const { effects, log } = await run(({ act, io }) => async (_, { step }) => {
+      const sell = (i) =>
+        step(`ship-${i}`, () => io(i * 1_000).then(fails)).catch(async (error) => {
+          await step(`refund-${i}`, act(`refund-${i}`));
+          throw error;
+        });
+      await Promise[combinator]([1, 2].map(sell));
+    });
+    expect([effects, log.includes('threw while step ship-2 had not ended')]).toEqual([refunds, isNamed]);
+  });
+});
+
+describe('changed code that throws before a step which has succeeded', () => {
+  test.each(['a missing field', 'an added step'])('is refused before its catch runs: %s', async (how) => {
+    const { error, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
+      try {
+        const paid = await step('charge', act('charge'));
+        if (isNew()) await (how === 'an added step' ? step('check', fails) : paid.card.number);
+        await step('ship', act('ship'));
+        await sleep('delivery', HOUR);
+      } catch (thrown) {
+        await step('refund', act('refund'));
+        throw thrown;
+      }
+    });
+    expect(effects).toEqual(['charge', 'ship']);
+    expect(error).toContain('begins step refund in a catch or finally without reaching ship');
+  });
+
+  test.each([
+    [1, ['ship-1', 'ship-2'], 'failed'],
+    [0, ['ship-1', 'ship-2', 'release-0'], 'completed'],
+  ])('is refused in a loop only if item %i has run', async (item, expected, outcome) => {
+    const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
+      for (const i of [0, 1, 2]) {
+        const isSkipped = i === 0 || (isNew() && i === item);
+        try {
+          if (!isSkipped) await step('ship-' + i, act(`ship-${i}`));
+        } finally {
+          if (isNew() && i === item) await step(`release-${i}`, act(`release-${i}`));
+        }
+      }
+      await sleep('delivery', HOUR);
+    });
+    expect([effects, status]).toEqual([expected, outcome]);
+  });
+
+  test('is reported if the catch is in a helper', async () => {
+    const saga = (work, undo) => work().catch((error) => undo().then(() => Promise.reject(error)));
+    const { log } = await run(({ act, isNew }) => (_, { step, sleep }) => {
+      const work = async () => {
+        if (isNew()) throw new TypeError('no card');
+        await step('ship', act('ship'));
+        await sleep('delivery', HOUR);
+      };
+      return saga(work, () => step('refund', act('refund')));
+    });
+    expect(log).toContain('ran the new step refund, and left out ship');
+  });
+
+  test('names are read from texts, templates and concatenations, and not from variables', () => {
+    const [{ guarded, recovering, others }] = findingsIn(
+      'async (_, c) => { c.sleep("a.b"); try { c.step("x" + i + "y" + j); c.step(name); log("z") } catch { c.call(`(${i})`) } }',
+    ).tryStatements;
+    expect([guarded, recovering, others].map(String)).toEqual([
+      '/^x(.*)y(.*)$/s',
+      String.raw`/^\((.*)\)$/s`,
+      String.raw`/^a\.b$/s,/^x(.*)y(.*)$/s`,
+    ]);
+  });
+});
+
+test.each([
+  ['child', true],
+  ['order', false],
+])('a new call of a %s in the place of an open one is reported: %s', async (type, isReported) => {
+  const { log } = await run(({ isNew }) => async ({ payload }, { call, sleep }) => {
+    if (payload !== null) return;
+    await Promise.all([
+      isNew() ? call('renamed', { type, payload: 1 }) : call('fulfil', { type: 'child' }),
+      sleep('wake', HOUR),
+    ]);
+  });
+  expect(log.includes('submits tasks like those that fulfil has already submitted')).toBe(isReported);
+});
+
+test.each([
+  ['name of step must be', ({ step }) => step('x'.repeat(201), () => null)],
+  ['task.payload', ({ call }) => call('ship', { type: 'child', payload: NaN })],
+])('a catch that takes bad input for a failure is reported: %s', async (problem, work) => {
+  const { log } = await run(({ act }) => async (_, context) => {
+    await work(context).catch(() => context.step('refund', act('refund')));
+  });
+  expect(log).toContain(`the handler goes on as if that work had failed: ${problem}`);
+});
+
+describe('a method of a stored error', () => {
+  class Declined extends Error {
+    readonly status = 503;
+    readonly #isSoft = true;
+    isRetryable() {
+      return this.status >= 500;
+    }
+    isSoft() {
+      return this.#isSoft;
+    }
+  }
+
+  test.each([
+    ['isRetryable', [Declined], ['again'], undefined],
+    ['isRetryable', [], [], 'give the step { errors: [Declined] }'],
+    ['isSoft', [Declined], [], 'private fields are not stored'],
+  ])('%s, with the errors %j, answers or refuses', async (method, errors, expected, advice) => {
+    const { effects, error } = await run(({ act }) => async (_, { step, sleep }) => {
+      const thrown = await step('charge', () => Promise.reject(new Declined()), { errors }).catch((e) => e);
+      await sleep('pause', HOUR);
+      const isSoft = await Promise.resolve()
+        .then(() => thrown[method]?.())
+        .catch(() => false);
+      await (isSoft ? step('again', act('again')) : step('cancel', act('cancel')));
+    });
+    expect([effects, error]).toEqual([expected, advice && expect.stringContaining(advice)]);
+  });
+});
+
+describe('the log reports', () => {
+  test('a cleanup that the old signal aborts', async () => {
+    const { log } = await run(
+      () =>
+        async (_, { step, receive, signal }) => {
+          await receive('paid').finally(() =>
+            step('release', () => signal.throwIfAborted(), { cancellable: false }),
+          );
+        },
+      { cancelAfterMs: MINUTE },
+    );
+    expect(log).toMatch(/step release failed during the cleanup: .*use the step's own/);
+  });
+
+  test.each([true, false])('unmarked work after a swallowed Cancelled: %s', async (cancellable) => {
+    const { log } = await run(
+      ({ act }) =>
+        async (_, { step, receive }) => {
+          await receive('paid').catch(() => null);
+          await step('ship', act('ship'), { cancellable });
+        },
+      { cancelAfterMs: MINUTE },
+    );
+    expect(log.includes('has caught Cancelled, gone on with step ship')).toBe(cancellable);
+  });
+
+  test('a step that succeeds after an inner step has compensated for its first try', async () => {
+    let tries = 0;
+    const { log } = await run(({ act }) => async (_, { step }) => {
+      await step('ship', async () => {
+        if ((tries += 1) > 1) return;
+        await step('refund', act('refund'));
+        await fails();
+      });
+    });
+    expect(log).toContain('step ship has succeeded without refund');
+  });
+
+  test('tries that all get the saved result of an inner step', async () => {
+    const { log } = await run(() => async (_, { step }) => {
+      await step('poll', () => step('status', () => 'pending').then(fails), { retries: 2 }).catch(() => null);
+    });
+    expect(log).toContain('did not run its inner step status again');
+  });
+
+  test('forEach with an async function, also after a race', async () => {
+    const { log } = await run(({ act }) => async (_, { step, sleep }) => {
+      await Promise.race([sleep('short', 1), sleep('long', HOUR)]);
+      ['a'].forEach(async (each) => void (await step(`charge-${each}`, act(each, 500))));
+      await step('done', act('done'));
+    });
+    expect(log).toContain('returned without waiting for step charge-a');
+  });
+});
