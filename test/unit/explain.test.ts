@@ -100,6 +100,22 @@ describe('a pending task', () => {
     expect(unable?.obstacles).toMatchObject([{ kind: 'handler' }, { kind: 'capability', text: 'lacks `y`' }]);
   });
 
+  it('leaves out agents that are gone and lack the handler, unless the task is for one of them', () => {
+    const fleet = new Harness();
+    fleet.emit({ type: 'format.raised', format: 3 });
+    for (const id of ['here', 'dead', 'left']) fleet.join(id, { handles: ['clean'] });
+    fleet.join('scanner', { handles: ['scan'] });
+    decideDeath(fleet, fleet.member('dead'), 'was silent');
+    for (const id of ['left', 'scanner'])
+      decideLeave(fleet, { id: agent(id), incarnation: fleet.member(id).incarnation });
+    const explanation = explained(fleet, fleet.submit());
+    expect(said(explanation)).toEqual(['here: handler', 'scanner: left']);
+    expect(explanation).toMatchObject({ agentsTotal: 2, agentsLeftOut: 0 });
+    expect(said(explained(fleet, fleet.submit({ options: { agent: agent('left') } })))).toEqual([
+      'left: handler, left',
+    ]);
+  });
+
   it('counts the tasks ahead of it that compete for the same agents', () => {
     const fleet = new Harness();
     fleet.join('a', { handles: ['scan'] });

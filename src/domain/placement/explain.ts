@@ -151,12 +151,19 @@ export function obstaclesOf(
   return found;
 }
 
-/** Each agent that the task is for, with its obstacles, the closest to taking the task first. */
+/**
+ * Each agent that the task is for, with its obstacles, the closest to taking the task first. An agent that is dead or has left counts
+ * only if it has the handler, since its return would not help otherwise.
+ */
 function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
   const { members } = fleet;
   const avoided = codesToAvoid(requirementOf(task), presentAbilities(fleet, sight));
   const only = task.spec.options?.agent;
-  const candidates = [...members.values()].filter(({ id }) => (only ?? id) === id);
+  const candidates = [...members.values()].filter((member) =>
+    only === undefined
+      ? isPresent(member) || canHandle(abilityOf(member.profile), task.spec.type)
+      : member.id === only,
+  );
   const chances = candidates.map((member) => {
     const state = sight.stateOf(member);
     const announced = announcedBy(member, sight);
