@@ -67,3 +67,26 @@ test('the command, the SDK and plain NATS create the same pause', async () => {
   await nc.close();
   await client.close();
 });
+
+test('the command says what is still paused after a resume', async () => {
+  const { fleet, servers } = await open({ agents });
+  const resume = async (...words: string[]) =>
+    (await conclave(['resume', ...words, '--servers', servers, '--fleet', fleet])).stdout;
+  const client = await connectFleet({ servers, fleet, log: silentLog });
+  for (const name of ['type:scan', 'capability:gpu', 'tenant:acme', '*']) await client.pause(name);
+  expect(await resume('tenant:acme')).toBe(
+    'the pause of tenant:acme is lifted; still paused: all work, type:scan, capability:gpu\n',
+  );
+  expect(await resume('*')).toBe(
+    'the pause of all work is lifted; still paused: type:scan, capability:gpu\n',
+  );
+  expect(JSON.parse(await resume('capability:gpu', '--json'))).toEqual({
+    id: 'capability:gpu',
+    state: 'alive',
+    stillPaused: ['type:scan'],
+  });
+  expect(await resume('type:scan')).toBe('type:scan is resumed\n');
+  await client.pause('*');
+  expect(await resume('*')).toBe('all work is resumed\n');
+  await client.close();
+});

@@ -1,5 +1,7 @@
 /** A command for each admin operation listed in `src/wire/admin-commands.ts`. */
 import type { Command } from 'commander';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { namesAndRest } from '../../lib/name-list.ts';
 import { adminCommands, adminCommandNames, type AdminCommand } from '../../wire/admin-commands.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name } from '../input/values.ts';
@@ -15,7 +17,9 @@ export function addAdminCommands(program: Command): void {
       { reason }: { readonly reason?: string },
     ) => {
       await fleet[operation](id, { reason });
-      print({ id, state }, () => `${id === '*' ? 'all work' : id} ${done}`);
+      const stillPaused = operation === 'resume' && isWork(id) ? await pausesOf(fleet) : [];
+      if (stillPaused?.length === 0) print({ id, state }, () => `${labelOf(id)} ${done}`);
+      else print({ id, state, ...(stillPaused && { stillPaused }) }, () => liftedText(id, stillPaused));
       if (operation === 'pause') await warnOfUnknown(choiceOfPause(id));
     };
     program
@@ -31,8 +35,35 @@ export function addAdminCommands(program: Command): void {
   }
 }
 
+/** The names of the active pauses, or null if the status cannot be read. The resume has succeeded either way. */
+async function pausesOf(fleet: Connected['fleet']): Promise<string[] | null> {
+  try {
+    return (await fleet.status()).pauses.map((pause) => pause.name);
+  } catch (error) {
+    if (error instanceof ConclaveError) return null;
+    throw error;
+  }
+}
+
+/** Each pause is lifted by its own name, so this does not claim that the work runs again. */
+function liftedText(id: string, stillPaused: readonly string[] | null): string {
+  const lifted = `the pause of ${labelOf(id)} is lifted`;
+  if (stillPaused === null) return `${lifted}; other pauses could not be read`;
+  // The pause of all work comes first, so that a shortened list has it.
+  const names = stillPaused.toSorted((a, b) => Number(b === '*') - Number(a === '*'));
+  return `${lifted}; still paused: ${namesAndRest(names.map(labelOf))}`;
+}
+
+function labelOf(id: string): string {
+  return id === '*' ? 'all work' : id;
+}
+
+function isWork(id: string): boolean {
+  return id === '*' || id.includes(':');
+}
+
 const nameOfAgent = name('id');
 
 function nameOfOrdered(text: string): string {
-  return text === '*' || text.includes(':') ? text : nameOfAgent(text);
+  return isWork(text) ? text : nameOfAgent(text);
 }
