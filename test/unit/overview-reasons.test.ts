@@ -76,8 +76,8 @@ test('counts the reasons of one cause that it does not list', () => {
   ]);
 });
 
-test('docs/guides/monitor.md has a row for each cause, with the health that it leads to', () => {
-  const guide = textOf('docs/guides/monitor.md');
+test('docs/reference/health.md has a row for each cause, with the health that it leads to', () => {
+  const guide = textOf('docs/reference/health.md');
   const [ofReaders = '', ofLeader = ''] = guide.slice(guide.indexOf('## Health')).split(/\n## /);
   const rowsIn = (section: string) => tableRows(section).filter(([cause]) => codeIn(cause) !== null);
   expect(rowsIn(ofReaders).map(([cause, health]) => [codeIn(cause), codeIn(health)])).toEqual(

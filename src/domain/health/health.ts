@@ -1,4 +1,4 @@
-/** Applies the table of reasons to the facts about a fleet. `docs/guides/monitor.md` describes the rules for operators. */
+/** Applies the table of reasons to the facts about a fleet. `docs/reference/health.md` describes the rules for operators. */
 import { present, type InTense } from '../../lib/tense.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { problemReason } from '../base/work-problems.ts';
