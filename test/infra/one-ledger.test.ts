@@ -57,10 +57,10 @@ async function doctor(servers: string) {
   return (await examine({ servers, listenMs: 1_500 })).find(({ check }) => check === 'one ledger');
 }
 
-/** Runs the program in the guide, as it is printed there. */
+/** Runs the program in the manual, as it is printed there. */
 async function recover({ onTestFinished }: TestContext, from: string, to: string): Promise<void> {
   const [program = ''] =
-    blocksByHeading(textOf('docs/guides/topologies.md'), 'js').get('Recovering from two ledgers') ?? [];
+    blocksByHeading(textOf('docs/reference/nats.md'), 'js').get('Recovering from two ledgers') ?? [];
   const folder = mkdtempSync(join(tmpdir(), 'conclave-recover-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'node_modules'));

@@ -80,13 +80,13 @@ test('a stream that is not described keeps its fault', () => {
 });
 
 test.each([
-  ['backup', 'backup'],
-  ['backup', 'rm -f'],
-  ['deploy', 'edit'],
-  ['operate', 'rm'],
-  ['topologies', 'rm'],
-])('the guide `%s` runs `stream %s` on every stream', (guide, verb) => {
-  const text = readFileSync(join(root, `docs/guides/${guide}.md`), 'utf8');
+  ['guides/backup', 'backup'],
+  ['guides/backup', 'rm -f'],
+  ['guides/deploy', 'edit'],
+  ['guides/operate', 'rm'],
+  ['reference/nats', 'rm'],
+])('the page `%s` runs `stream %s` on every stream', (page, verb) => {
+  const text = readFileSync(join(root, `docs/${page}.md`), 'utf8');
   const named = Array.from(
     text.matchAll(new RegExp(`stream ${verb} (CONCLAVE\\S+)`, 'g')),
     ([, name]) => name,
