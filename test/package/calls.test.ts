@@ -50,7 +50,7 @@ async function outputOf(program: string): Promise<string[]> {
 
 test('a counter takes a call, and shows its state', async () => {
   const program = examplesIn('actors', "defineActor('counter'", 'fleet.actor(counter');
-  expect(await outputOf(`${program}console.log(count satisfies number);`)).toEqual(['1']);
+  expect(await outputOf(`${program.replace(/^import .*$/m, '')}count satisfies number;`)).toEqual(['1']);
 });
 
 test('an account takes typed calls, and a throw rejects only its own', async () => {

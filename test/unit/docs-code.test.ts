@@ -12,7 +12,7 @@ const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding
 const toCopy = documents.filter(
   (path) =>
     !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service)))/.test(path) ||
-    /\/(sdk|machines)\.md$/.test(path),
+    /\/(sdk|machines|actors)\.md$/.test(path),
 );
 const program = programOf(false);
 

@@ -1,4 +1,4 @@
-/** docs/guides/other-languages.md matches the protocol. */
+/** docs/guides/other-languages.md and docs/reference/agent-features.md match the protocol. */
 import { expect, test } from 'vitest';
 import { errorKinds } from '../../src/domain/base/errors.ts';
 import { JoinReplySchema, ProblemSchema, ReportReplySchema } from '../../src/wire/messages/answers.ts';
@@ -12,7 +12,7 @@ import type { TSchema } from '../../src/wire/validation/schema.ts';
 import { blocksByHeading, tableRows, textOf } from '../support/docs.ts';
 
 const page = textOf('docs/guides/other-languages.md');
-const blocks = blocksByHeading(page, 'json');
+const blocks = blocksByHeading(page + textOf('docs/reference/agent-features.md'), 'json');
 
 /** What its examples are, in order. */
 const examples: Readonly<Record<string, readonly TSchema[]>> = {

@@ -5,7 +5,7 @@ import type { Trial, TrialType } from './trial.ts';
 export interface Check {
   /** The id shown to users, such as `K7`. */
   readonly id: string;
-  /** The rule, from docs/guides/other-languages.md. */
+  /** The rule, from docs/guides/other-languages.md or docs/reference/agent-features.md. */
   readonly rule: string;
   /** The check measures time, so a failure is retried in case the machine was busy. Default false. */
   readonly isTimed?: boolean;
