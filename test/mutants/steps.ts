@@ -218,4 +218,31 @@ export const steps: readonly Mutant[] = [
     replace: '',
     tests: of('workflows/cleanup', 'Cancelled reaches %s'),
   },
+  {
+    rule: 'workflows, failures',
+    breaks: 'a refund that a catch has not awaited is lost',
+    file: 'src/sdk/steps/journal/postponed-end.ts',
+    find: 'isOpen && awaits === 0',
+    replace: 'false',
+    tests: of('workflows/compensation', 'first finishes a refund that it has not awaited (crashes: %i)'),
+  },
+  {
+    rule: 'workflows, failures',
+    breaks: 'changed code refunds an order that has shipped',
+    file: 'src/sdk/steps/journal/changed-catches.ts',
+    find: '() => isClaimed(missed)',
+    replace: '() => true',
+    tests: of('workflows/compensation', 'is refused before its catch runs: %s'),
+  },
+  {
+    rule: 'A reminder comes once, unless it is taken back',
+    breaks: 'a workflow gets the due reminder that it has cancelled',
+    file: 'src/sdk/steps/journal/mailbox.ts',
+    find: 'if (!unread.has(each.number)) this.take(each);',
+    replace: ';',
+    tests: of(
+      'workflows/outages',
+      'after an outage, a workflow that %s the reminder of its %s task reads %j',
+    ),
+  },
 ];
