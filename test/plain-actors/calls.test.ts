@@ -179,3 +179,11 @@ test('a handle refuses another type, and an unknown option', async () => {
   expect(() => fleet.actor(defineTask('a'), 'one')).toThrow('type must be what defineActor returns');
   await expect(one.call('add', 1, { timeout: 5 })).rejects.toThrow('timeoutMs');
 });
+
+test('a full fleet gives its reason to a caller whose timeout outlasts its request key', async () => {
+  const settings = { tasksMax: 20, endedTasksMax: 1, failedTasksMax: 1, submitTasksMax: 20 };
+  const { counter, fleet, connectFleet } = await actorFleet({}, { settings });
+  await fleet.submitMany(Array.from({ length: 20 }, () => ({ type: 'unhandled' })));
+  const patient = await connectFleet({ timeoutMs: 600_000 });
+  await expect(patient.actor(counter, 'new').call('add')).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
+});

@@ -205,7 +205,8 @@ export class Caller {
    * - `INVALID` or `TOO_LARGE`, before sending;
    * - the problem passed to `close`, or the leader's refusal.
    *
-   * Whatever its timeout, a call with a key fails with `TIMEOUT` before the key can expire, since a later retry could run twice.
+   * Whatever its timeout, a call with a key fails before the key can expire, since a later retry could run twice. It then throws the
+   * latest refusal, or else `TIMEOUT`.
    */
   ask<V extends OperationName>(
     operation: V,
@@ -317,13 +318,13 @@ export class Caller {
     }
   }
 
-  /** Sends the request, and retries until a reply, a permanent refusal or the deadline. */
-  #try(call: Call, failures: number): void {
+  /** Sends the request, and retries until a reply, a permanent refusal or the deadline. `previous` is the outcome of the try before. */
+  #try(call: Call, failures: number, previous?: Unanswered): void {
     if (this.#end !== null || !this.#calls.has(call)) return;
     const { bus, clock, random } = this.#options.ports;
     const { operation } = call;
     if (!call.isKnown()) {
-      this.#fail(call, { kind: 'timeout' });
+      this.#fail(call, previous?.kind === 'refused' ? previous : { kind: 'timeout' });
       return;
     }
     const leftMs = Math.max(1, call.deadline - clock.now());
@@ -360,7 +361,7 @@ export class Caller {
         const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
         if (isFinal) this.#fail(call, outcome);
         else if (isOver) this.#giveUp(call, outcome, failures);
-        else clock.setTimeout(() => this.#try(call, failures + 1), delay);
+        else clock.setTimeout(() => this.#try(call, failures + 1, outcome), delay);
       },
     );
     const again = (): void => {
