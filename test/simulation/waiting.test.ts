@@ -186,6 +186,17 @@ describe('suspending', () => {
     expect((await fleet.status()).tasks.oldestWaitingMs).toSatisfy((ms: number) => ms >= 1_000 && ms < 2_000);
   });
 
+  test('an older task that has just woken does not hide a backlog', async () => {
+    const { fleet, pass } = await waitingFleet({ once });
+    const task = await fleet.submit({ type: 'once' });
+    await pass(1_000);
+    await fleet.pause('type:once');
+    await fleet.submit({ type: 'once' });
+    await pass(60_000);
+    await task.send(1);
+    expect((await fleet.status()).tasks.oldestWaitingMs).toBeGreaterThanOrEqual(60_000);
+  });
+
   test('eight levels of parents finish on one slot, and a ninth is refused', async () => {
     const { fleet } = await waitingFleet({ tree }, { slots: 1 });
     expect(await (await fleet.submit({ type: 'tree', payload: [2, 1, 1, 1, 1, 1, 1, 2] })).result()).toBe(19);

@@ -28,7 +28,7 @@ async function run(handler, { cancelAfterMs = 0, ...options } = {}) {
   if (cancelAfterMs > 0) await task.cancel();
   isNew = true;
   const { status, error } = await task.outcome();
-  return { status, error: error?.message, effects, log: await logOf(task) };
+  return { task, fleet: simulation.fleet, status, error: error?.message, effects, log: await logOf(task) };
 }
 
 describe('a handler that throws', () => {
@@ -49,6 +49,15 @@ describe('a handler that throws', () => {
       { crashes },
     );
     expect([status, error, effects]).toEqual(['failed', 'no stock', ['charge', 'refund']]);
+  });
+
+  test('stores the end of a child that has compensated, so that an operator does not repeat it', async () => {
+    const { task, fleet } = await run(() => async (_, { step, call }) => {
+      await step('ship', fails).finally(() => call('release', { type: 'child' }));
+    });
+    const { saved, messages } = await fleet.workflow(task.id);
+    expect(saved.find(({ name }) => name === 'release').endedAt).toEqual(expect.any(Number));
+    expect(messages).toEqual([]);
   });
 
   test('is retried for such a refund if that fails, and never ships', async () => {

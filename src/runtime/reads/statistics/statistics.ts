@@ -23,6 +23,7 @@ import {
 } from '../../../domain/base/state.ts';
 import { requirementOf, signatureOf, type Requirement } from '../../../domain/placement/pending-task.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
+import { KeyedHeap } from '../../../lib/heap.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { lastMinute, WindowedCounter } from '../../../lib/windowed-counter.ts';
 import { firstAttemptOf, waitedMsOf } from '../../../domain/tasks/durations.ts';
@@ -47,9 +48,13 @@ export class Statistics {
   readonly #state: FleetState;
   /** Each pending task, with the signature under which it is counted. */
   readonly #pending = new Map<TaskId, { readonly task: Task; readonly signature: string }>();
-  /** The pending tasks by ordinal, with a bitmap to find the oldest. */
+  /** The pending tasks that have waited since their submission, by ordinal, with a bitmap to find the oldest. */
   readonly #byOrdinal = new Map<number, Task>();
   readonly #ordinals = new Bitmap();
+  /** The other pending tasks, whose ordinals say nothing of when they woke. */
+  readonly #woken = new KeyedHeap<{ readonly key: TaskId; readonly since: number }>(
+    (a, b) => a.since < b.since,
+  );
   readonly #wanted = new Map<string, Wanted>();
   readonly #unjudged = new Set<Wanted>();
   readonly #unmet = new Set<Wanted>();
@@ -128,7 +133,8 @@ export class Statistics {
 
   #oldestWaitingMs(now: number): number | null {
     const oldest = this.#byOrdinal.get(this.#ordinals.first() ?? -1);
-    return oldest === undefined ? null : Math.max(0, Math.round(now - waitingSince(oldest)));
+    const since = Math.min(oldest?.submittedAt ?? Infinity, this.#woken.peek()?.since ?? Infinity);
+    return since === Infinity ? null : Math.max(0, Math.round(now - since));
   }
 
   #assigned({ id, attempt }: EventOf<'task.assigned'>): void {
@@ -151,11 +157,17 @@ export class Statistics {
       return;
     }
     const signature = signatureOf(task);
-    if (this.#pending.get(task.spec.id)?.signature === signature) return;
-    this.#unpend(task.spec.id);
-    this.#pending.set(task.spec.id, { task, signature });
-    this.#byOrdinal.set(task.ordinal, task);
-    this.#ordinals.set(task.ordinal);
+    const { id } = task.spec;
+    const since = waitingSince(task);
+    const isCurrent = (this.#woken.get(id)?.since ?? task.submittedAt) === since;
+    if (isCurrent && this.#pending.get(id)?.signature === signature) return;
+    this.#unpend(id);
+    this.#pending.set(id, { task, signature });
+    if (since > task.submittedAt) this.#woken.set({ key: id, since });
+    else {
+      this.#byOrdinal.set(task.ordinal, task);
+      this.#ordinals.set(task.ordinal);
+    }
     this.#want(signature, task);
   }
 
@@ -165,8 +177,8 @@ export class Statistics {
     if (pending === undefined) return;
     const { task, signature } = pending;
     this.#pending.delete(id);
-    this.#byOrdinal.delete(task.ordinal);
-    this.#ordinals.clear(task.ordinal);
+    if (this.#byOrdinal.delete(task.ordinal)) this.#ordinals.clear(task.ordinal);
+    else this.#woken.remove(id);
     this.#unwant(signature);
   }
 

@@ -217,8 +217,9 @@ export class Lifecycle implements Supervisor, ScopeListener {
       return;
     }
     const { step, isStored = false } = failures.blame(thrown) ?? {};
-    // The failure's record may still be in the outbox.
-    if (isStored) void outbox.beforeEffect();
+    // The failure's record may still be in the outbox. So may the end of a compensation, which no later attempt will come to store. But a
+    // message of which nothing has come stays unread.
+    if (isStored) void (this.#lastMessage === undefined ? outbox.flush() : outbox.beforeEffect());
     const isStuck = failures.hasReplayed && !this.hasRunStep && deferralOf(thrown) !== null;
     const blame = given({ step, message: this.#lastMessage, isStored: isStored || undefined } as const);
     void attempt.fail(isStuck ? stuck(thrown) : thrown, blame);
