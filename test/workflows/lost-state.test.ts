@@ -18,6 +18,7 @@ test.each([
   ['const x = {}', 'x[key]++'],
   ['const x = {}', 'delete x.debt'],
   ['const x = []', 'x.push(release)'],
+  ['const x = {}', 'Object.assign(x, { isPaid: true })'],
   ['const x = new Map()', 'rows.forEach((row) => x.set(row.id, row))'],
 ])('%s is lost by %s', (declaration, change) => {
   expect(
@@ -28,6 +29,8 @@ test.each([
 test.each([
   'async work(_, context) { let x; await context.step("a", function () { x = 1 }); return x }',
   'async function (_, { step: s }) { let x; await s("a", () => x = this.#id); await s("b", () => use(x, import.meta.url)) }',
+  'async (_, { step }) => { let x; const pay = () => { x = 1 }; await step("a", pay); return x }',
+  'async (_, { step }) => { let x; await step("a", pay); return x; function pay() { x = 1 } }',
   'async (x, context) => { const { step } = context; await step("a", () => { x.payload.paid = true }); return x }',
 ])('the assignment is found in %s', (source) => {
   expect(variablesIn(source)).toEqual(['x']);
@@ -45,6 +48,7 @@ test.each([
   'await step("a", () => { table[payload.id] = payload.name }); return payload',
   'let x; other("a", () => { x = 1 }); return x',
   'let i = 0; while (i < 3) await step("a" + i++, () => 1)',
+  'const x = {}; await step("a", () => Object.assign({}, x)); await step("b", step); return x',
   '[native code]',
 ])('nothing is lost in %s', (body) => {
   expect(variablesIn(around(body))).toEqual([]);

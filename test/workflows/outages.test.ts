@@ -70,6 +70,50 @@ test('after an outage, a new sleep until a past date ends before the messages th
   expect(await afterOutage(simulation)).toBe(3);
 });
 
+test('after an outage, a successor keeps a date ahead of the messages that came after it', async () => {
+  const simulation = await stage({
+    auction: async ({ id, payload }, { step, sleep, receive, continueAsNew }) => {
+      const { submittedAt, bids = 0 } = payload ?? (await step('look', () => simulation.fleet.task(id)));
+      const bid = await Promise.race([receive('bid'), sleep('closing', new Date(submittedAt + 3 * MINUTE))]);
+      return bid === undefined ? bids : continueAsNew({ submittedAt, bids: bids + 1 });
+    },
+  });
+  expect(await afterOutage(simulation)).toBe(3);
+});
+
+test.each([
+  [2_000, 3],
+  [5 * MINUTE, 1],
+])('after an outage, a loop that sleeps %i ms after each bid takes %i', async (ms, expected) => {
+  const simulation = await stage({
+    auction: async (_, { sleep, receive }) => {
+      const closing = sleep('closing', 3 * MINUTE);
+      let bids = 0;
+      while (await Promise.race([receive(`bid-${bids}`), closing])) await sleep(`rest-${(bids += 1)}`, ms);
+      return bids;
+    },
+  });
+  expect(await afterOutage(simulation)).toBe(expected);
+});
+
+test('a deadline that has passed while its task was failed is reported beside the retried step', async () => {
+  let isDown = true;
+  const simulation = await stage({
+    claim: (_, { step, sleep }) =>
+      Promise.race([
+        sleep('deadline', HOUR),
+        step('check', () => null).then(() =>
+          step('pay', () => (isDown ? Promise.reject(new Error('503')) : simulation.sleep(200))),
+        ),
+      ]),
+  });
+  const task = await simulation.fleet.submit({ type: 'claim', maxRetries: 0 });
+  await simulation.pass(2 * HOUR);
+  isDown = false;
+  await simulation.fleet.retry(task.id);
+  expect(await logOf(simulation.fleet.handle(task.id))).toContain('before step pay had ended');
+});
+
 test.each([
   [5 * MINUTE, 1],
   [2 * HOUR, 0],

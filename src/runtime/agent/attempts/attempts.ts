@@ -33,6 +33,7 @@ import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../../wire/messages/workflows.ts';
 import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload } from '../payloads/large-values.ts';
+import { warnIfAllOmitted } from '../workflows/omission.ts';
 import { thrownForParent } from '../errors/thrown-for-parent.ts';
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
@@ -294,6 +295,7 @@ export class Attempts {
       // Skip an attempt that was aborted before it began: a handler waiting for the abort event would wait forever.
       if (running.abort === null) {
         const result = await this.#handle(running);
+        if (running.durable !== null) warnIfAllOmitted(running.durable);
         const supervisor = running.durable?.supervisor ?? null;
         report = this.#completed(running, supervisor === null ? result : await supervisor.returned(result));
       }

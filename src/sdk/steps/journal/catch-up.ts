@@ -8,13 +8,14 @@
 import { isWait, waitOf, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { duration } from '../../../lib/duration.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Mailbox } from './mailbox.ts';
 import type { DueWait } from './open-waits.ts';
 import type { OpenWork } from './open-work.ts';
-import type { Operation } from './operation.ts';
+import type { OpenWait, Operation } from './operation.ts';
 
 /** Every waking is a little late. That much is no outage. */
 const LAG_MS_MIN = 1_000;
-/** The attempt keeps its slot while it holds a wait back, so it does that only during short pauses between a step's tries. */
+/** The attempt keeps its slot while it holds a wait back, so it does that only during short pauses: between a step's tries, or two messages. */
 const PAUSE_MS_MAX = 60_000;
 /** A busy fleet is often late by less than this. */
 const REPORTED_LAG_MS_MIN = 10_000;
@@ -28,6 +29,8 @@ export class LateWork {
   /** Ledger time until which the latest call of `notHeld` has held the waits back, or null if it has not. */
   heldUntil: number | null = null;
   readonly #parts: Parts;
+  /** The types that the latest `receive` took, and the ledger time until which sleeps after it count as pauses. */
+  #backlog: { readonly types: NonNullable<OpenWait['types']>; readonly until: number } | undefined;
   #unreadTypes: ReadonlySet<string | null> | undefined;
 
   constructor(parts: Parts) {
@@ -36,13 +39,17 @@ export class LateWork {
 
   /** Call when a wait ends. A message that was there before its wait began would have ended it at that beginning. */
   resumed({ operation, at, isCancelled }: DueWait): void {
-    const hasMessage = operation.kind === 'receive' && !isCancelled && operation.wait?.until !== at;
-    if (hasMessage && at <= this.#parts.attempt.at) this.#warnOfLateMessage(operation, at);
-    const lagMs = this.#parts.attempt.now() - Math.max(at, operation.startedAt - operation.lagMs);
-    const keptMs = operation.wait?.isPause === true ? operation.lagMs : 0;
+    const { attempt } = this.#parts;
+    const { kind, wait } = operation;
+    const hasOldMessage = kind === 'receive' && !isCancelled && wait?.until !== at && at <= attempt.at;
+    if (hasOldMessage) this.#warnOfLateMessage(operation, at);
+    const lagMs = attempt.now() - Math.max(at, operation.startedAt - operation.lagMs);
+    const keptMs = this.#isPause(operation) ? operation.lagMs : 0;
     operation.lagMs = keptMs + (lagMs < LAG_MS_MIN ? 0 : lagMs);
-    if (lagMs >= REPORTED_LAG_MS_MIN && operation.wait?.until === at && operation.kind !== 'step')
-      this.#warnOfOtherTask(operation, lagMs);
+    if (hasOldMessage && operation.lagMs > 0)
+      this.#backlog = { types: wait?.types ?? 'any', until: attempt.now() + PAUSE_MS_MAX };
+    if (lagMs >= REPORTED_LAG_MS_MIN && wait?.until === at && kind !== 'step')
+      this.#warnOfOvertaken(operation, lagMs);
   }
 
   /** Call for a recorded end. If more messages like its own are unread, a failure or a crash has interrupted the work on a backlog. */
@@ -63,25 +70,41 @@ export class LateWork {
   }
 
   /** No wait ends while the earliest must let late work catch up. The pauses of that work do. */
-  notHeld(due: DueWait[]): DueWait[] {
+  notHeld(due: DueWait[], mailbox: Mailbox | undefined): DueWait[] {
     const { attempt } = this.#parts;
+    const isPause = ({ operation }: DueWait): boolean => this.#isPause(operation);
     const first = due.find((each) => !isPause(each));
-    const until = first === undefined || attempt.cancellation !== null ? 0 : this.#earliestEndOf(first);
+    const until =
+      first === undefined || attempt.cancellation !== null ? 0 : this.#earliestEndOf(first, mailbox);
     this.heldUntil = until > 0 && until > attempt.now() ? until : null;
     return this.heldUntil === null ? due : due.filter(isPause);
   }
 
-  /** The same outage may have delayed a task that the handler waits for. This attempt cannot see that, and so cannot let it catch up. */
-  #warnOfOtherTask({ kind, name }: Operation, lagMs: number): void {
+  /** Whether it waits between two tries, or sleeps briefly after a late message, as a throttled loop does. */
+  #isPause({ kind, wait, lagMs }: Operation): boolean {
+    if (wait?.isPause === true) return true;
+    const isBrief = (wait?.until ?? Infinity) <= (this.#backlog?.until ?? 0);
+    return kind === 'sleep' && lagMs > 0 && wait?.isDate !== true && isBrief;
+  }
+
+  /**
+   * An outage may have delayed a task that the handler waits for, and a crash or failure a step that now runs again. This attempt cannot see
+   * how late they are, and so cannot let them catch up.
+   */
+  #warnOfOvertaken({ kind, name }: Operation, lagMs: number): void {
     const { attempt, work } = this.#parts;
     const other = [...work.operations].find((each) =>
-      ['children', 'answer'].includes(waitOf(each.kind) ?? ''),
+      each.kind === 'step' ? each.lagMs === 0 : ['children', 'answer'].includes(waitOf(each.kind) ?? ''),
     );
-    if (other !== undefined)
-      attempt.warn(
-        `the time of ${kind} ${name} was up ${duration(lagMs)} ago, before the task of ${other.kind} ${other.name} had answered; if an outage has delayed that task, it may still do its work after the timeout`,
-        { isAboutReplay: true },
-      );
+    if (other === undefined) return;
+    const what =
+      other.kind === 'step'
+        ? `step ${other.name} had ended; if a crash or failure has delayed that step`
+        : `the task of ${other.kind} ${other.name} had answered; if an outage has delayed that task`;
+    attempt.warn(
+      `the time of ${kind} ${name} was up ${duration(lagMs)} ago, before ${what}, it may still do its work after the timeout`,
+      { isAboutReplay: true },
+    );
   }
 
   /**
@@ -103,12 +126,18 @@ export class LateWork {
   }
 
   /** Ledger time before which this wait may not end, unless the late work ends first. */
-  #earliestEndOf({ operation, at }: DueWait): number {
+  #earliestEndOf({ operation, at }: DueWait, mailbox: Mailbox | undefined): number {
     const { attempt, work } = this.#parts;
     let until = 0;
     if (at > attempt.at || operation.behaviour.isBackground === true) return until;
-    for (const { lagMs, state, wait } of work.operations) {
-      const isPausing = wait?.isPause === true && (wait.until ?? 0) <= attempt.now() + PAUSE_MS_MAX;
+    // A sleep holds it back only for the sake of a message that came in time.
+    const hasBacklog = (mailbox?.oldest(this.#backlog?.types ?? [])?.at ?? Infinity) < at;
+    for (const each of work.operations) {
+      const { lagMs, state, wait } = each;
+      const isPausing =
+        wait?.isPause === true
+          ? (wait.until ?? 0) <= attempt.now() + PAUSE_MS_MAX
+          : hasBacklog && this.#isPause(each);
       if (lagMs > 0 && (state === 'running' || state === 'finished' || isPausing))
         until = Math.max(until, at + lagMs);
     }
@@ -116,8 +145,4 @@ export class LateWork {
     const isRecordedSleep = operation.kind === 'sleep' && operation.saved !== undefined;
     return isRecordedSleep ? Math.min(until, attempt.at + at - operation.startedAt) : until;
   }
-}
-
-function isPause({ operation }: DueWait): boolean {
-  return operation.wait?.isPause === true;
 }

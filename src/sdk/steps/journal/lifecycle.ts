@@ -369,7 +369,9 @@ export class Lifecycle implements Supervisor, ScopeListener {
     attempt.settleWithheld(true);
     attempt.isReplaying = false;
     const refusal = this.#refusalToEnd() ?? this.#refusalToContinue();
-    if (refusal === null) this.#handler.warnOfReplacement();
+    // An actor's driver checks its methods by itself, and a cancelled handler may end anywhere.
+    const isChecked = this.onMistake === null && attempt.cancellation === null;
+    if (refusal === null) this.#handler.warnOfReplacement(isChecked);
     else void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
     this.#handler.replay?.release();

@@ -5,6 +5,8 @@
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
+import { omittedStep } from '../warnings/omitted-work.ts';
 import { notBegun, type GracefulCancellation } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
@@ -257,10 +259,14 @@ export class ScopeSequencer {
     });
   }
 
-  /** Call when the scope's code has got as far as it will in this attempt. */
-  warnOfReplacement(): void {
-    const warning = this.replay?.paths.replacement(this.#scope?.operation.name) ?? null;
-    if (warning !== null) this.#parts.attempt.warn(warning, { isAboutReplay: true });
+  /** Call when the scope's code has got as far as it will in this attempt. `hasReturned`: the handler has, so it will get no further in any. */
+  warnOfReplacement(hasReturned = false): void {
+    const { replay } = this;
+    if (replay === null) return;
+    const { attempt } = this.#parts;
+    const warning = replay.paths.replacement(this.#scope?.operation.name);
+    if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
+    else if (hasReturned) warnOfOmission(attempt, omittedStep(this.#parts, replay.history));
   }
 
   stop(): void {
@@ -296,7 +302,7 @@ export class ScopeSequencer {
   /** Delivers the earliest new end that the replay allows, or else decides what to wait for. */
   #advance(): void {
     const { replay, waits } = this;
-    const due = this.#lateWork.notHeld(waits?.due(this.#isBusy) ?? []);
+    const due = this.#lateWork.notHeld(waits?.due(this.#isBusy) ?? [], waits?.mailbox);
     if (this.#lateWork.heldUntil !== null) this.#turnAt(this.#lateWork.heldUntil);
     const blocked =
       replay === null || (!replay.hasClaims && replay.history.unclaimed === 0)

@@ -55,7 +55,7 @@ export function sleep(
           until,
           ...(time instanceof Date && { ms: tookMs }),
         };
-        operation.startedAt = value.until - tookMs;
+        if (tookMs > 0 || !(time instanceof Date)) operation.startedAt = value.until - tookMs;
         await journal.park(operation, {
           until: value.until,
           isDate: time instanceof Date,
@@ -81,9 +81,9 @@ function sleepTimes(time: number | Date, now: number): (operation: Operation) =>
   const date = time.getTime();
   if (Number.isNaN(date) || date - now > WAIT_MS_MAX)
     throw invalidField('date', 'must be a valid date, at most 100 years from now');
-  return ({ saved, startedAt, lagMs }) => ({
-    // A date that has passed during an outage keeps its place among the messages of that time.
-    until: Math.max(date, startedAt - lagMs),
+  return ({ saved, startedAt }) => ({
+    // A date that has passed keeps its place among the stored messages, so one that came after it loses a race.
+    until: Math.max(0, date),
     ms: (saved?.value as SleepRecord | undefined)?.ms ?? Math.max(0, date - startedAt),
   });
 }

@@ -12,6 +12,11 @@ export interface StepAssignment {
   readonly variable: string;
 }
 
+interface Step {
+  readonly call: CallExpression;
+  readonly fn: AnyNode;
+}
+
 type Parents = ReadonlyMap<AnyNode, AnyNode | undefined>;
 
 const arrayMutators = new Set(['push', 'pop', 'shift', 'unshift', 'splice', 'sort', 'reverse']);
@@ -19,24 +24,32 @@ const arrayMutators = new Set(['push', 'pop', 'shift', 'unshift', 'splice', 'sor
 const collectionMutators = new Set(['set', 'add', 'delete', 'clear']);
 
 export function stepAssignmentsIn(program: Program, parents: Parents, text: string): StepAssignment[] {
-  const steps = callsAmong([...parents.keys()], (name) => name === 'step').filter(
-    (call) => call.arguments[1]?.type.endsWith('FunctionExpression') === true,
-  );
   const { scopes } = analyze(program as Parameters<typeof analyze>[0], {
     ecmaVersion: 2022,
     sourceType: 'module',
   });
-  return scopes
-    .flatMap(({ variables }) => variables)
-    .flatMap((variable) => {
-      const name = steps.find((step) => isLostWith(step, variable, parents))?.arguments[0];
-      return name === undefined ? [] : { step: text.slice(name.start, name.end), variable: variable.name };
-    });
+  const variables = scopes.flatMap((scope) => scope.variables);
+  const steps = callsAmong([...parents.keys()], (name) => name === 'step').flatMap((call) => {
+    const fn = functionOf(call.arguments[1], variables);
+    return fn === undefined ? [] : { call, fn };
+  });
+  return variables.flatMap((variable) => {
+    const name = steps.find((step) => isLostWith(step, variable, parents))?.call.arguments[0];
+    return name === undefined ? [] : { step: text.slice(name.start, name.end), variable: variable.name };
+  });
+}
+
+/** The function that this argument is, or names within the handler. */
+function functionOf(argument: AnyNode | undefined, variables: readonly Variable[]): AnyNode | undefined {
+  const named = variables.find(({ references }) => references.some((each) => each.identifier === argument));
+  const [definition] = named?.defs ?? [];
+  const declared = definition?.type === 'FunctionName' ? (definition.node as AnyNode) : undefined;
+  const assigned = named?.references.find((each) => each.isWrite())?.writeExpr as AnyNode | undefined;
+  return [argument, declared, assigned].find((node) => node?.type.includes('Function'));
 }
 
 /** Whether skipping this step's function changes what other code reads from the variable. */
-function isLostWith(step: CallExpression, variable: Variable, parents: Parents): boolean {
-  const fn = step.arguments[1] ?? step;
+function isLostWith({ call, fn }: Step, variable: Variable, parents: Parents): boolean {
   const isInside = (node: AnyNode): boolean => contains(fn, node);
   const uses = variable.references.map((reference) => {
     const node = reference.identifier as AnyNode;
@@ -49,7 +62,7 @@ function isLostWith(step: CallExpression, variable: Variable, parents: Parents):
     uses.some(({ node, isRead }) => isRead && !isInside(node)) &&
     // In `order = await step(…)`, the saved result replaces whatever the function has changed.
     !variable.references.some(
-      ({ writeExpr }) => writeExpr?.type === 'AwaitExpression' && (writeExpr.argument as AnyNode) === step,
+      ({ writeExpr }) => writeExpr?.type === 'AwaitExpression' && (writeExpr.argument as AnyNode) === call,
     )
   );
 }
@@ -65,6 +78,8 @@ function mutates(use: AnyNode, variable: Variable, parents: Parents): boolean {
   let parent = parents.get(use);
   while (parent?.type === 'MemberExpression' && parent.object === member)
     [member, parent] = [parent, parents.get(parent)];
+  if (parent?.type === 'CallExpression' && parent.arguments[0] === member)
+    return isObjectAssign(parent.callee);
   if (member.type !== 'MemberExpression' || parent === undefined) return false;
   if (parent.type === 'AssignmentExpression') return parent.left === member && !isLazyInitialisation(parent);
   if (parent.type === 'UnaryExpression') return parent.operator === 'delete';
@@ -73,6 +88,13 @@ function mutates(use: AnyNode, variable: Variable, parents: Parents): boolean {
   if (parent.callee !== member || parents.get(parent)?.type === 'AwaitExpression') return false;
   const method = nameOf(member.property);
   return arrayMutators.has(method) || (collectionMutators.has(method) && isCollection(variable));
+}
+
+function isObjectAssign(callee: AnyNode): boolean {
+  return (
+    callee.type === 'MemberExpression' &&
+    `${nameOf(callee.object)}.${nameOf(callee.property)}` === 'Object.assign'
+  );
 }
 
 function isCollection({ references }: Variable): boolean {

@@ -1,0 +1,48 @@
+/** A run that changed code leads past work which it has done says so when it returns, however many attempts that takes. */
+import { expect, test } from 'vitest';
+import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
+import { outcomeOf } from './support/deployed.ts';
+import { logOf } from './support/log.ts';
+
+const warning = 'the handler has returned without pay, which has run before';
+const pay = async ({ act, sleep }) => [await act('pay'), await sleep('settle', 1.5 * HOUR)];
+
+test.each([
+  ['an added wait that leads elsewhere', ({ sleep, act }) => sleep('ask', HOUR).then(() => act('reject'))],
+  ['a renamed step and wait', ({ sleep, act }) => act('charge').then(() => sleep('clear', HOUR))],
+])('%s is reported', async (_name, changed) => {
+  const { log } = await outcomeOf((context) => (context.isNew ? changed(context) : pay(context)));
+  expect(log).toContain(warning);
+});
+
+test('an added early return is reported', async () => {
+  let isNew = false;
+  const { fleet, pass } = await stage({
+    order: async (_, { step, sleep }) => {
+      if (isNew) return;
+      await step('pay', () => null);
+      await sleep('settle', HOUR);
+    },
+  });
+  const task = await fleet.submit({ type: 'order' });
+  await pass(HOUR / 2);
+  isNew = true;
+  expect(await logOf(task)).toContain(warning);
+});
+
+test('a step that was renamed between its tries is reported', async () => {
+  const { log } = await outcomeOf(({ step, isNew }) =>
+    isNew
+      ? step('charge', () => null)
+      : step('pay', () => Promise.reject(new Error('reset')), { retries: 9, backoff: { firstMs: HOUR / 2 } }),
+  );
+  expect(log).toContain(warning);
+});
+
+test.each([
+  ['a removed step', ({ sleep }) => sleep('settle', 1.5 * HOUR)],
+  ['an added wait', (context) => context.sleep('ask', HOUR).then(() => pay(context))],
+])('%s is not reported', async (_name, changed) => {
+  const { log, status } = await outcomeOf((context) => (context.isNew ? changed(context) : pay(context)));
+  expect([status, log]).toEqual(['completed', expect.not.stringContaining('has returned without')]);
+});
