@@ -229,7 +229,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'changed code refunds an order that has shipped',
-    file: 'src/sdk/steps/journal/changed-catches.ts',
+    file: 'src/sdk/steps/journal/changed-branches.ts',
     find: '() => isClaimed(missed)',
     replace: '() => true',
     tests: of('workflows/compensation', 'is refused before its catch runs: %s'),

@@ -122,6 +122,19 @@ describe('changed code that throws before a step which has succeeded', () => {
     expect([effects, status]).toEqual([expected, outcome]);
   });
 
+  test('is not suspected of a step that a later round of a loop has run', async () => {
+    const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
+      for (const round of [1, 2])
+        try {
+          if (round === 2) await step('ship', act('ship'));
+        } finally {
+          if (isNew()) await step(`log-${round}`, act('log'));
+        }
+      await sleep('delivery', HOUR);
+    });
+    expect([status, effects]).toEqual(['completed', ['ship', 'log', 'log']]);
+  });
+
   test('is reported if the catch is in a helper', async () => {
     const saga = (work, undo) => work().catch((error) => undo().then(() => Promise.reject(error)));
     const { log } = await run(({ act, isNew }) => (_, { step, sleep }) => {
@@ -136,14 +149,62 @@ describe('changed code that throws before a step which has succeeded', () => {
   });
 
   test('names are read from texts, templates and concatenations, and not from variables', () => {
-    const [{ guarded, recovering, others }] = findingsIn(
+    const [{ skipped, taken, others }] = findingsIn(
       'async (_, c) => { c.sleep("a.b"); try { c.step("x" + i + "y" + j); c.step(name); log("z") } catch { c.call(`(${i})`) } }',
-    ).tryStatements;
-    expect([guarded, recovering, others].map(String)).toEqual([
+    ).alternatives;
+    expect([skipped, taken, others].map(String)).toEqual([
       '/^x(.*)y(.*)$/s',
       String.raw`/^\((.*)\)$/s`,
       String.raw`/^a\.b$/s,/^x(.*)y(.*)$/s`,
     ]);
+  });
+});
+
+describe('a decision that is added before a payment which has been made', () => {
+  const handlers = {
+    'a wait, with an early return':
+      ({ act, isNew }, isApproved) =>
+      async (_, { step, sleep }) => {
+        if (isNew() && !(await sleep('approval', HOUR).then(() => isApproved)))
+          return step('reject', act('reject'));
+        await step('pay', act('pay'));
+        return sleep('settle', HOUR);
+      },
+    'a wait, with an else':
+      ({ act, isNew }, isApproved) =>
+      async (_, { step, sleep }) => {
+        if (isNew()) await sleep('approval', HOUR);
+        await (!isNew() || isApproved ? step('pay', act('pay')) : step('reject', act('reject')));
+        await sleep('settle', HOUR);
+      },
+    'a step, with an early return':
+      ({ act, isNew }, isApproved) =>
+      async (_, { step, sleep }) => {
+        if (isNew() && !(await step('approval', () => isApproved))) {
+          await step('reject', act('reject'));
+          return;
+        }
+        await step('pay', act('pay'));
+        await sleep('settle', HOUR);
+      },
+  };
+
+  test.each(Object.entries(handlers))('may confirm it, but not reverse it: %s', async (_name, handler) => {
+    const [approved, rejected] = [
+      await run((parts) => handler(parts, true)),
+      await run((parts) => handler(parts, false)),
+    ];
+    expect([approved.status, approved.effects, rejected.effects]).toEqual(['completed', ['pay'], ['pay']]);
+    expect(rejected.error).toContain('approval leads to step reject instead of pay, which has succeeded');
+  });
+
+  test('may be a switch between two steps', async () => {
+    const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
+      if (isNew() && (await step('switch', () => true))) await step('fetch', act('fetch'));
+      else await step('read', act('read'));
+      await sleep('settle', HOUR);
+    });
+    expect([status, effects]).toEqual(['completed', ['read', 'fetch']]);
   });
 });
 

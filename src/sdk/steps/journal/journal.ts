@@ -16,7 +16,7 @@ import type { Definition } from '../definition.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
 import { examineHandler } from '../warnings/lost-state.ts';
 import { GracefulCancellation } from './cancellation.ts';
-import { ChangedCatches } from './changed-catches.ts';
+import { ChangedBranches } from './changed-branches.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -48,8 +48,8 @@ export class Journal implements JournalParts {
   /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
   intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
   readonly #definition: () => Definition;
-  /** Null if no `try` statement is known, or there is nothing to replay. */
-  readonly #catches: ChangedCatches | null;
+  /** Null if the handler's text shows no alternatives, or there is nothing to replay. */
+  readonly #branches: ChangedBranches | null;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
@@ -75,10 +75,10 @@ export class Journal implements JournalParts {
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
-    const { tryStatements } = examineHandler(attempt, code);
+    const { alternatives } = examineHandler(attempt, code);
     // A cancelled task cannot be retried, so its cleanup is never refused.
-    const isChecked = tryStatements.length > 0 && attempt.saved.size > 0 && attempt.cancellation === null;
-    this.#catches = isChecked ? new ChangedCatches(tryStatements) : null;
+    const isChecked = alternatives.length > 0 && attempt.saved.size > 0 && attempt.cancellation === null;
+    this.#branches = isChecked ? new ChangedBranches(alternatives) : null;
   }
 
   get mailbox(): Mailbox {
@@ -255,7 +255,7 @@ export class Journal implements JournalParts {
       operation.release = this.#signals.listen(behaviour.signal, operation);
     }
     if (scope === null && operation.saved === undefined && sequencer.replay !== null)
-      this.#catches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
+      this.#branches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
     return null;

@@ -7,17 +7,17 @@
 import { parse, type AnyNode } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
 import { stepAssignmentsIn, type StepAssignment } from './step-assignments.ts';
-import { tryStatementsIn, type TryStatement } from './try-statements.ts';
+import { alternativesIn, type Alternative } from './alternatives.ts';
 
 export interface HandlerFindings {
   readonly assignments: readonly StepAssignment[];
-  readonly tryStatements: readonly TryStatement[];
+  readonly alternatives: readonly Alternative[];
 }
 
 /** `source` is the text of a function. One that cannot be analysed, such as a bound function, has no findings. */
 export function findingsIn(source: string): HandlerFindings {
   // A method's text is valid only inside an object.
-  return analysed(`(${source})`) ?? analysed(`({${source}})`) ?? { assignments: [], tryStatements: [] };
+  return analysed(`(${source})`) ?? analysed(`({${source}})`) ?? { assignments: [], alternatives: [] };
 }
 
 /** Syntax that the parser or the analysis does not know must not fail an attempt. */
@@ -33,7 +33,7 @@ function analysed(text: string): HandlerFindings | null {
     fullAncestor(program, (node, _, ancestors) => void parents.set(node, ancestors.at(-2)));
     return {
       assignments: stepAssignmentsIn(program, parents, text),
-      tryStatements: tryStatementsIn([...parents.keys()]),
+      alternatives: alternativesIn(parents),
     };
   } catch {
     return null;

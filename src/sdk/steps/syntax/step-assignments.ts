@@ -4,7 +4,7 @@
  */
 import type { AnyNode, CallExpression, Program } from 'acorn';
 import { analyze, type Variable } from 'eslint-scope';
-import { callsAmong, contains, nameOf } from './step-calls.ts';
+import { callsAmong, contains, nameOf, type Parents } from './step-calls.ts';
 
 export interface StepAssignment {
   /** The text of the step's first argument, with its quotes. */
@@ -16,8 +16,6 @@ interface Step {
   readonly call: CallExpression;
   readonly fn: AnyNode;
 }
-
-type Parents = ReadonlyMap<AnyNode, AnyNode | undefined>;
 
 const arrayMutators = new Set(['push', 'pop', 'shift', 'unshift', 'splice', 'sort', 'reverse']);
 /** Clients of databases have methods of these names too, so they count only for a `Map` or `Set` that the handler has created. */

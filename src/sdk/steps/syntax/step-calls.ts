@@ -1,6 +1,9 @@
 /** Finds the calls of `step`, `sleep` and the like in the syntax tree of a handler. */
 import type { AnyNode, CallExpression } from 'acorn';
 
+/** Every node of a tree, with its parent. */
+export type Parents = ReadonlyMap<AnyNode, AnyNode | undefined>;
+
 /** The calls of the context's functions that have these names. A bundler may have renamed one, as in `{ step: step2 }`. */
 export function callsAmong(nodes: readonly AnyNode[], isWanted: (name: string) => boolean): CallExpression[] {
   const aliases = nodes

@@ -19,7 +19,7 @@ export function examineHandler(attempt: WorkflowAttempt, handler: UserFunction):
   const source = String(handler);
   const findings = /\b(?:step|call)\b/.test(source)
     ? findingsIn(source)
-    : { assignments: [], tryStatements: [] };
+    : { assignments: [], alternatives: [] };
   handlers.set(handler, findings);
   for (const { step, variable } of findings.assignments)
     attempt.warn(
