@@ -136,7 +136,7 @@ describe('changed code that throws before a step which has succeeded', () => {
   });
 
   test('is reported if the catch is in a helper', async () => {
-    const saga = (work, undo) => work().catch((error) => undo().then(() => Promise.reject(error)));
+    const saga = (work, undo) => work().catch((error: Error) => undo().then(() => Promise.reject(error)));
     const { log } = await run(({ act, isNew }) => (_, { step, sleep }) => {
       const work = async () => {
         if (isNew()) throw new TypeError('no card');
@@ -234,7 +234,7 @@ test.each([
 
 describe('a method of a stored error', () => {
   class Declined extends Error {
-    readonly status = 503;
+    status = 503;
     readonly #isSoft = true;
     isRetryable() {
       return this.status >= 500;
@@ -307,9 +307,9 @@ describe('the log reports', () => {
   });
 
   test('forEach with an async function, also after a race', async () => {
-    const { log } = await run(({ act }) => async (_, { step, sleep }) => {
+    const { log } = await run(({ act }) => async ({ payload }, { step, sleep }) => {
       await Promise.race([sleep('short', 1), sleep('long', HOUR)]);
-      ['a'].forEach(async (each) => void (await step(`charge-${each}`, act(each, 500))));
+      (payload ?? ['a']).forEach(async (each) => await step(`charge-${each}`, act(each, 500)));
       await step('done', act('done'));
     });
     expect(log).toContain('returned without waiting for step charge-a');
