@@ -95,6 +95,13 @@ test.each([false, true])(
   },
 );
 
+test('a continueAsNew before the return of another value is reported', async () => {
+  const { fleet } = await stage({ work: (_, { continueAsNew }) => (continueAsNew(1), 'done') });
+  const task = await fleet.submit({ type: 'work' });
+  expect(await logOf(task)).toContain('called continueAsNew without returning its value');
+  expect(await task.result()).toBe('done');
+});
+
 test('a cancellation that comes too late for continueAsNew is reported', async () => {
   const simulation = await stage([
     defineTask('work', { cleanupMs: 60_000 }).handle(async (_, { step, continueAsNew }) => {

@@ -172,6 +172,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     }
     if (this.#hasForgottenReturn(result)) return attempt.fail(misuse(NOT_RETURNED));
     if (result instanceof Continuation) this.#warnOfLosses();
+    else if (this.#continued !== undefined) attempt.warn(NOT_RETURNED);
     cancellation.handlerReturned();
     late.stop();
     this.#result = result;
