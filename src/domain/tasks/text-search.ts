@@ -1,4 +1,5 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
+import { escapeRegExp } from '../../lib/escape-regexp.ts';
 import type { ErrorCause, TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { isLargeValue, segmentNeededBy, type Stub } from '../base/stored-value.ts';
@@ -10,7 +11,7 @@ let cached = { text: '', pattern: /(?:)/ };
 function patternOf(text: string): RegExp {
   if (text === cached.text) return cached.pattern;
   const forms = new Set([text, JSON.stringify(text).slice(1, -1)]);
-  const source = [...forms].map((form) => form.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)).join('|');
+  const source = [...forms].map(escapeRegExp).join('|');
   cached = { text, pattern: new RegExp(source, 'i') };
   return cached.pattern;
 }

@@ -1,4 +1,5 @@
 /** Answers requests that match no route: 404, or 405 with the methods that the path allows. */
+import { escapeRegExp } from '../../lib/escape-regexp.ts';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -34,5 +35,5 @@ function pathOf(request: FastifyRequest): string {
 
 /** Converts `/a/:b` to a regular expression. Wildcards are not supported: the API has none. */
 function patternOf(url: string): RegExp {
-  return new RegExp(`^${url.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(/:\w+/g, '[^/]+')}$`);
+  return new RegExp(`^${escapeRegExp(url).replaceAll(/:\w+/g, '[^/]+')}$`);
 }

@@ -1,4 +1,5 @@
 /** Finds the blocks of a handler that run instead of other steps, by the names of their steps and waits. A name that is not written out is unknown. */
+import { escapeRegExp } from '../../../lib/escape-regexp.ts';
 import type { AnyNode } from 'acorn';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import { callsAmong, contains, type Parents } from './step-calls.ts';
@@ -76,7 +77,7 @@ function isInLoop(node: AnyNode | undefined, parents: Parents): boolean {
 function patternFor(name: AnyNode): RegExp | null {
   const parts = partsOf(name);
   if (parts.join('') === '') return null;
-  const escaped = parts.map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`));
+  const escaped = parts.map(escapeRegExp);
   return new RegExp(`^${escaped.join('(.*)')}$`, 's');
 }
 
