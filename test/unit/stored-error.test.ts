@@ -13,6 +13,16 @@ import { plain } from '../../src/wire/encoding/plain.ts';
 
 const again = (error, listed = []) => restored(plain(storedError(error)), listed);
 
+class Reply {
+  readonly #status: number = 429;
+  url = 'a';
+  get status() {
+    return this.#status;
+  }
+  get authorization() {
+    return 'hunter2';
+  }
+}
 class HttpError extends Error {}
 class Busy extends HttpError {
   readonly #status: number = 503;
@@ -24,6 +34,7 @@ class Busy extends HttpError {
     byId: new Map([[1, new URL('http://localhost/')]]),
     max: Infinity,
   };
+  upstream = { replies: [new Reply()] };
   [Symbol.for('library.error')] = true;
   get isTemporary() {
     return this.#status >= 500;
@@ -57,6 +68,7 @@ test.each([
   (error) => [error.constructor.name, error.name, error.message, Object.keys(error)],
   (error) => [error.isTemporary, error[Symbol.for('library.error')], error.details],
   ({ response }) => [response instanceof Response, response.status, response.ok],
+  ({ upstream: { replies } }) => [replies[0].status, replies[0].url, Object.keys(replies[0])],
   ({ cause }) => [cause instanceof Busy, cause instanceof HttpError],
 ])('answers %s alike, also when it is stored twice', (ask) => {
   const thrown = new Busy('later', { cause: new HttpError('inner') });

@@ -262,6 +262,44 @@ describe('a method of a stored error', () => {
 });
 
 describe('the log reports', () => {
+  test.each([HOUR, 3 * HOUR])(
+    'a finally that the loser of a race does not reach (%i ms)',
+    async (limitMs) => {
+      const { log, effects } = await run(({ act }) => async (_, { step, sleep }) => {
+        const work = async () => {
+          try {
+            await sleep('job', 2 * HOUR);
+          } finally {
+            await step('stop', act('stop'));
+          }
+        };
+        await Promise.race([work(), sleep('limit', limitMs)]);
+      });
+      expect(log.includes('the finally around it does not run')).toBe(!effects.includes('stop'));
+    },
+  );
+
+  test('a sleep that nothing awaits', async () => {
+    const { log } = await run(({ act }) => async (_, { step, sleep }) => {
+      void sleep('later', HOUR).then(() => step('survey', act('survey')));
+      await step('ship', act('ship'));
+    });
+    expect(log).toContain('returned without waiting for sleep later');
+  });
+
+  test.each([0, MINUTE])(
+    'a cleanup step in a type without cleanupMs (cancelled at %i ms)',
+    async (cancelAfterMs) => {
+      const { log } = await run(
+        ({ act }) =>
+          (_, { step, sleep }) =>
+            sleep('hold', HOUR).finally(() => step('release', act('release'), { cancellable: false })),
+        { cancelAfterMs },
+      );
+      expect(log.includes('its task type has no cleanupMs')).toBe(cancelAfterMs === 0);
+    },
+  );
+
   test('a cleanup that the old signal aborts', async () => {
     const { log } = await run(
       () =>

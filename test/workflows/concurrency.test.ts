@@ -370,15 +370,17 @@ describe('a deployment', () => {
   });
 
   test('that removes a wait does not silence later output', async () => {
+    let isNew = false;
     const { fleet, pass } = await stage({
-      work: async ({ attempt }, { step, receive, write }) => {
+      work: async (_, { step, receive, write }) => {
         await step('a', () => write('in a'));
-        if (attempt === 1) await receive('removed');
+        if (!isNew) await receive('removed');
         write('last');
       },
     });
     const task = await fleet.submit({ type: 'work' });
     await pass(100);
+    isNew = true;
     await task.send('wake');
     const pieces: unknown[] = [];
     for await (const piece of task.output()) pieces.push(piece.kind === 'value' ? piece.value : piece.kind);

@@ -6,7 +6,11 @@ import { findingsIn } from '../../src/sdk/steps/syntax/handler-text.ts';
 import { stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
-const stepAssignmentsIn = (source) => findingsIn(source).assignments;
+const stepAssignmentsIn = (source) =>
+  (findingsIn(source)?.warnings ?? []).flatMap((text) => {
+    const [, step, variable] = /^step (.*) changes the variable (\w+)/.exec(text) ?? [];
+    return step === undefined ? [] : { step, variable };
+  });
 const variablesIn = (source) => stepAssignmentsIn(source).map(({ variable }) => variable);
 const around = (body) => `async ({ payload }, { step }) => { ${body} }`;
 
@@ -32,6 +36,13 @@ test.each([
   'async (_, { step }) => { let x; const pay = () => { x = 1 }; await step("a", pay); return x }',
   'async (_, { step }) => { let x; await step("a", pay); return x; function pay() { x = 1 } }',
   'async (x, context) => { const { step } = context; await step("a", () => { x.payload.paid = true }); return x }',
+  'async (_, { step }) => { let x = 0; const add = (n) => (x += n); await step("a", () => add(5)); return x }',
+  'async (_, { step }) => { let x = 0; const show = () => x; await step("a", () => show(x++)); return show() }',
+  'async ({ order }, { step }) => { for (const x of order.lines) await step(x0, () => { x.price = 5 }); return order }',
+  'async ({ order }, { step }) => { await step("a", () => { for (const x of order.lines) x.price = 5 }); return order }',
+  'async ({ lines }, { step }) => { await step("a", () => lines.forEach((x) => x.count++)); return lines }',
+  'async ({ lines }, { step }) => { const x = lines.find(isOpen); await step("a", () => x.count++); return lines }',
+  'async (_, { step }) => { let x; const id = () => (x ??= step("new", () => add())); for (const m of ms) await step(m, () => id()) }',
 ])('the assignment is found in %s', (source) => {
   expect(variablesIn(source)).toEqual(['x']);
 });
@@ -49,6 +60,10 @@ test.each([
   'let x; other("a", () => { x = 1 }); return x',
   'let i = 0; while (i < 3) await step("a" + i++, () => 1)',
   'const x = {}; await step("a", () => Object.assign({}, x)); await step("b", step); return x',
+  'const sum = () => { let x = 0; const add = () => x++; add(); return x }; await step("a", sum); return sum()',
+  'for (const x of payload) await step("a", () => { x.price = 5 })',
+  'await step("a", () => { const x = { ...payload }; x.price = 5; return x }); return payload',
+  'let x; const id = () => (x ??= step("new", () => 1)); await id(); await id()',
   '[native code]',
 ])('nothing is lost in %s', (body) => {
   expect(variablesIn(around(body))).toEqual([]);
@@ -88,12 +103,51 @@ test('a result that loses a getter is warned of, unless a schema rebuilds it', a
   const schema = z.object({ due: z.number() }).transform((fields) => Object.assign(new Invoice(), fields));
   const simulation = await stage({
     work: async (_, { step }) => {
-      await step('standard', () => [new Map(), new URL('nats://a'), Buffer.of(1), new Error('no')]);
+      await step('error', () => [new Error('no')]);
       await step('rebuilt', () => new Invoice(), { schema });
       await step('load', () => ({ rows: [new Reminder(), new Reminder()] }));
     },
   });
   expect(await warningsOf(simulation)).toEqual([expect.stringMatching(/step load .* undefined: isPaid$/)]);
+});
+
+test.each([
+  ['Date', () => new Date(0)],
+  ['Set', () => new Set([1])],
+  ['Map', () => new Map()],
+  ['Buffer', () => Buffer.of(1)],
+  ['URL', () => new URL('nats://a')],
+])('a result with a %s is warned of once, unless it has a schema', async (name, make) => {
+  const simulation = await stage({
+    work: async (_, { step }) => {
+      await step('checked', make, { schema: z.unknown() });
+      for (const i of [1, 2]) await step(`load-${i}`, () => ({ rows: [make(), make()] }));
+    },
+  });
+  expect(await warningsOf(simulation)).toEqual([
+    expect.stringContaining(`step load-1 holds a value of the class ${name}`),
+  ]);
+});
+
+class Rejected {
+  reason = 'no';
+}
+const bids = [{ id: 1 }];
+
+test.each([
+  ['compares by identity', async (_, { step }) => (await step('pick', () => bids[0])) === bids[0]],
+  ['compares by identity', async (_, { step }) => bids.indexOf(await step('pick', () => bids[0]))],
+  ['compares by identity', async (_, { step }) => (await step('pick', () => bids)).includes(bids[0])],
+  ['loses its class', async (_, { step }) => (await step('pick', () => new Rejected())) instanceof Rejected],
+  ['is null instead', async (_, { step }) => (await step('pick', () => bids[1])) === undefined],
+  [null, async (_, { step }) => (await step('pick', () => bids[0].id)) === bids[0].id],
+  [null, async (_, { step }) => (await step('pick', () => [1])).includes(bids[0].id)],
+  [null, async (_, { step }) => (await step('pick', () => new RangeError('no'))) instanceof RangeError],
+  [null, async (_, { step }) => (await step('pick', () => bids[1])) === null],
+])('a comparison that the copy of a result fails is warned of (%s): %s', async (text, work) => {
+  expect(await warningsOf(await stage({ work }))).toEqual(
+    text === null ? [] : [expect.stringContaining(text)],
+  );
 });
 
 test.each([

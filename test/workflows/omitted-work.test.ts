@@ -9,6 +9,7 @@ const pay = async ({ act, sleep }) => [await act('pay'), await sleep('settle', 1
 
 test.each([
   ['an added wait that leads elsewhere', ({ sleep, act }) => sleep('ask', HOUR).then(() => act('reject'))],
+  ['a removed step, whose counterpart may be gone too', ({ sleep }) => sleep('settle', 1.5 * HOUR)],
   ['a renamed step and wait', ({ sleep, act }) => act('charge').then(() => sleep('clear', HOUR))],
 ])('%s is reported', async (_name, changed) => {
   const { log } = await outcomeOf((context) => (context.isNew ? changed(context) : pay(context)));
@@ -39,10 +40,10 @@ test('a step that was renamed between its tries is reported', async () => {
   expect(log).toContain(warning);
 });
 
-test.each([
-  ['a removed step', ({ sleep }) => sleep('settle', 1.5 * HOUR)],
-  ['an added wait', (context) => context.sleep('ask', HOUR).then(() => pay(context))],
-])('%s is not reported', async (_name, changed) => {
-  const { log, status } = await outcomeOf((context) => (context.isNew ? changed(context) : pay(context)));
+test('an added wait is not reported', async () => {
+  const { log, status } = await outcomeOf(async (context) => {
+    if (context.isNew) await context.sleep('ask', HOUR);
+    return pay(context);
+  });
   expect([status, log]).toEqual(['completed', expect.not.stringContaining('has returned without')]);
 });

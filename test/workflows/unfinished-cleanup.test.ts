@@ -1,5 +1,5 @@
 /** A cleanup that does not finish is reported in the log and on its task. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Cancelled, defineTask } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
@@ -85,4 +85,34 @@ test.each([
   await task.cancel();
   const isReported = (await logOf(task)).includes(`${kind} release throws Cancelled instead of running`);
   expect([released, isReported]).toEqual([runs, runs === 0]);
+});
+
+test.each([
+  ['has no steps', {}, (_, ship) => ship(), 'its result is discarded'],
+  [
+    'has a step',
+    {},
+    ({ step }, ship) => step('ship', ship),
+    'step ship has succeeded after its attempt was stopped',
+  ],
+  [
+    'has a step and a cleanup',
+    { cleanupMs: DAY },
+    ({ step }, ship) => step('ship', ship),
+    'its result is discarded',
+  ],
+])('a child that %s, and ships through a cancellation, is reported', async (_name, options, work, text) => {
+  const simulation = await stage([
+    defineTask('order', { cleanupMs: DAY }).handle((_, { call }) => call('ship', { type: 'ship' })),
+  ]);
+  const warn = vi.fn();
+  const log = { ...silentLog, warn, child: () => log };
+  const ship = () => simulation.sleep(5_000);
+  const tasks = [defineTask('ship', options).handle((_, context) => work(context, ship))];
+  await simulation.joinFleet({ id: 'shipper', electable: false, tasks, log });
+  const task = await simulation.fleet.submit({ type: 'order' });
+  await simulation.pass(2_000);
+  await task.cancel();
+  await task.outcome();
+  expect(warn).toHaveBeenCalledWith(expect.objectContaining({ type: 'ship' }), expect.stringContaining(text));
 });

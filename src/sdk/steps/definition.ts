@@ -4,6 +4,7 @@ import type { AnswerSchemas } from '../tasks/answers.ts';
 
 export interface Definition {
   readonly cleanupMs?: number | undefined;
+  readonly hasPayloadSchema?: boolean;
   /** The default schema of `receive`. */
   readonly messages?: StandardSchema | undefined;
   /** What the keys of its steps begin with. Default: the task's id. */

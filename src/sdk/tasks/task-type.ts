@@ -15,6 +15,8 @@ import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts'
 import { asWrapperOf, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';
+import { warningOfSuccessor, warnOfUnstableDefaults } from '../steps/warnings/schema-effects.ts';
+import { warnIn } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, TaskContext } from './handler.ts';
@@ -143,6 +145,7 @@ export function defineTask<
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
   const { messages, answers, cleanupMs } = options;
   const forSteps = {
+    hasPayloadSchema: payload !== null,
     messages,
     answers,
     cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
@@ -171,10 +174,16 @@ export function defineTask<
           payload: await received(payload, task.payload, 'payload'),
         });
         define(context, forSteps);
+        if (payload !== null)
+          warnOfUnstableDefaults(payload, { input: task.payload, output: taken.payload }, (text) =>
+            warnIn(context, text),
+          );
         const returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
-        if (returned instanceof Continuation)
-          await received(payload, structuredClone(returned.payload), 'payload');
-        else if (result !== null) await checkResult(result, returned);
+        if (returned instanceof Continuation) {
+          const next = await received(payload, structuredClone(returned.payload), 'payload');
+          const warning = payload === null ? null : warningOfSuccessor(taken.payload, returned.payload, next);
+          if (warning !== null) warnIn(context, warning);
+        } else if (result !== null) await checkResult(result, returned);
         return returned;
       };
       return { type, handler: withCode(asWrapperOf(run, handler), { version }), version };

@@ -23,6 +23,7 @@ import {
   type RunningAttempt,
   runningAttemptOf,
   keyOf,
+  RESULT_DISCARDED,
   stop,
 } from './running-attempt.ts';
 import { DoNotRetry } from './do-not-retry.ts';
@@ -297,6 +298,7 @@ export class Attempts {
         const result = await this.#handle(running);
         if (running.durable !== null) warnIfAllOmitted(running.durable);
         const supervisor = running.durable?.supervisor ?? null;
+        if (supervisor === null) this.#warnIfDiscarded(running);
         report = this.#completed(running, supervisor === null ? result : await supervisor.returned(result));
       }
     } catch (thrown) {
@@ -305,6 +307,13 @@ export class Attempts {
     }
     if (running.durable === null) this.#end(report);
     else running.durable.handlerEnded(report);
+  }
+
+  /** The parent of a child that ignores its signal learns only of the cancellation, and may refund what the child has shipped. */
+  #warnIfDiscarded({ id, assignment, interruption }: RunningAttempt): void {
+    const { parent, actor, type } = assignment;
+    if (interruption?.isVisible === true && parent !== undefined && actor === undefined)
+      this.#options.log.warn({ task: id, type }, RESULT_DISCARDED);
   }
 
   #end(report: AgentReport): void {

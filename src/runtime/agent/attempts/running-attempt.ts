@@ -90,6 +90,9 @@ export function keyOf(id: string, attempt: number): string {
   return attempt === 1 ? id : attemptKey(id, attempt);
 }
 
+export const RESULT_DISCARDED =
+  'the handler has finished its work after its attempt was cancelled or stopped, so its result is discarded; its effects stay, so check for them before a parent compensates';
+
 export function stop(running: RunningAttempt, why: string, isVisible: boolean): void {
   const { reason } = (running.interruption ??= { reason: new Error(why), isVisible });
   (running.abort ??= new AbortController()).abort(reason);

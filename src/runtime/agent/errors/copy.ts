@@ -83,11 +83,8 @@ class Copy {
         .map((each, i) => this.of(each, [...path, i]) ?? null);
     if (value instanceof Date) return this.#converted('Date', path, value.toISOString());
     if (isError(value) || zodTraitsOf(value) !== null) return this.#error(value, path);
-    if (isPlainObject(value)) return this.#fields(value, Object.keys(value), path);
-    if (path.length === 0 && tagOf(value) !== 'Response') {
-      const own = Object.keys(value);
-      return { ...this.#fields(value, own, path), ...this.#hidden(value, own, path) };
-    }
+    if (isPlainObject(value) || (path.length === 0 && tagOf(value) !== 'Response'))
+      return this.#allFields(value, path);
     if (path.some((key) => confidential.test(String(key)))) return undefined;
     return this.#extra(() => this.#instance(value, path));
   }
@@ -107,7 +104,7 @@ class Copy {
       return 'statusCode' in value ? this.#fields(value, nodeResponseFields, path) : undefined;
     if (ArrayBuffer.isView(value)) return undefined;
     if ('toJSON' in value) return this.#json(value as { toJSON(): unknown }, path);
-    return tag === 'Object' ? this.#fields(value, Object.keys(value), path) : undefined;
+    return tag === 'Object' ? this.#allFields(value, path) : undefined;
   }
 
   /** A date or decimal of a library must still compare as it did. */
@@ -145,6 +142,11 @@ class Copy {
       ...(traits !== null && { _zod: { traits } }),
       [CLASSES]: classNamesFrom(Object.getPrototypeOf(error) as object | null),
     };
+  }
+
+  #allFields(value: object, path: FieldPath): object {
+    const own = Object.keys(value);
+    return { ...this.#fields(value, own, path), ...this.#hidden(value, own, path) };
   }
 
   /** Fields that are not enumerable, and the getters and constants of the classes. */

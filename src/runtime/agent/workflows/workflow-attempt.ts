@@ -169,6 +169,11 @@ export interface WorkflowAttempt {
 /** The same symbol in every copy of this package. */
 export const workflowKey: unique symbol = Symbol.for('conclave.durable');
 
+/** Like `WorkflowAttempt.warn`. Does nothing for a context that was built by hand. */
+export function warnIn(context: object, text: string): void {
+  if (workflowKey in context) workflowOf(context).warn(text, { isAboutReplay: true });
+}
+
 /** The attempt behind a handler's second argument. It is created on first use. */
 export function workflowOf(context: object): WorkflowAttempt {
   const open = (context as { readonly [workflowKey]?: () => WorkflowAttempt })[workflowKey];

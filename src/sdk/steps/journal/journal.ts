@@ -14,7 +14,8 @@ import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
-import { examineHandler } from '../warnings/lost-state.ts';
+import { ExaminedHandler } from '../warnings/examined-handler.ts';
+import { ChangedOrder } from '../warnings/changed-order.ts';
 import { GracefulCancellation } from './cancellation.ts';
 import { ChangedBranches } from './changed-branches.ts';
 import { Failures } from './failures.ts';
@@ -35,6 +36,7 @@ import type { NamedFormat } from '../../../domain/base/format-table.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
+  readonly handler: ExaminedHandler;
   readonly work: OpenWork;
   readonly records: StepRecords;
   readonly names: StepNames;
@@ -50,12 +52,15 @@ export class Journal implements JournalParts {
   readonly #definition: () => Definition;
   /** Null if the handler's text shows no alternatives, or there is nothing to replay. */
   readonly #branches: ChangedBranches | null;
+  /** Null if there is nothing to replay. */
+  readonly #order: ChangedOrder | null;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
   constructor(attempt: WorkflowAttempt, definition: () => Definition, code: UserFunction) {
     this.#definition = definition;
     this.attempt = attempt;
+    this.handler = ExaminedHandler.of(code, attempt, definition());
     this.work = new OpenWork(attempt);
     this.records = new StepRecords(attempt);
     this.names = new StepNames(attempt, this.records, workflowBoundsIn(attempt.reachableFormat));
@@ -69,16 +74,18 @@ export class Journal implements JournalParts {
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
     this.cancellation = new GracefulCancellation(attempt, this.work.operations);
     this.late = new LateBranches(attempt);
-    this.lifecycle = new Lifecycle(this, code);
+    this.lifecycle = new Lifecycle(this, this.handler);
     this.scopes = this.lifecycle.scopes;
     attempt.supervisor = this.lifecycle;
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
-    const { alternatives } = examineHandler(attempt, code);
+    const { alternatives } = this.handler.findings;
     // A cancelled task cannot be retried, so its cleanup is never refused.
     const isChecked = alternatives.length > 0 && attempt.saved.size > 0 && attempt.cancellation === null;
     this.#branches = isChecked ? new ChangedBranches(alternatives) : null;
+    const { replay } = this.scopes.handler;
+    this.#order = replay && new ChangedOrder(attempt, replay.history);
   }
 
   get mailbox(): Mailbox {
@@ -208,8 +215,10 @@ export class Journal implements JournalParts {
     this.failures.begun(operation, saved === undefined);
     sequencer.open(operation);
     if (saved !== undefined) this.#restore(operation, recordName, saved);
-    if (scope === null) this.lifecycle.begun(operation, saved);
-    else this.#openInner(operation, scope, recordName);
+    if (scope === null) {
+      this.#order?.begun(operation, sequencer.causingEnd);
+      this.lifecycle.begun(operation, saved);
+    } else this.#openInner(operation, scope, recordName);
     const { journal } = saved ?? {};
     const hasEnded =
       journal === undefined

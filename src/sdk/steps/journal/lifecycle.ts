@@ -4,11 +4,12 @@ import { given } from '../../../domain/base/fields.ts';
 import { hasEffect, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { RESULT_DISCARDED } from '../../../runtime/agent/attempts/running-attempt.ts';
 import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../errors/cancelled.ts';
-import type { UserFunction } from '../../tasks/handler-version.ts';
+import type { ExaminedHandler } from '../warnings/examined-handler.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
-import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
+import { warningOfCutOff, warningOfSkippedFinally, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
 import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
@@ -37,8 +38,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   onMistake: ((error: unknown) => void) | null = null;
   #isAbandoned = false;
   readonly #parts: JournalParts;
-  /** The handler as the user wrote it. Its text serves only for warnings. */
-  readonly #code: UserFunction;
+  /** It serves only for warnings. */
+  readonly #code: ExaminedHandler;
   readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
   readonly #readLast: number[] = [];
@@ -54,7 +55,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
-  constructor(parts: JournalParts, code: UserFunction) {
+  constructor(parts: JournalParts, code: ExaminedHandler) {
     this.#code = code;
     this.#parts = parts;
     this.scopes = new Scopes(parts, this);
@@ -173,6 +174,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (this.#hasForgottenReturn(result)) return attempt.fail(misuse(NOT_RETURNED));
     if (result instanceof Continuation) this.#warnOfLosses();
     else if (this.#continued !== undefined) attempt.warn(NOT_RETURNED);
+    else if (attempt.cancellation !== null && !cancellation.hasThrown) attempt.warn(RESULT_DISCARDED);
     cancellation.handlerReturned();
     late.stop();
     this.#result = result;
@@ -356,7 +358,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #warnOfLosses(): void {
     const { attempt, cancellation } = this.#parts;
     this.#ignored?.actedOn(this.#cause);
-    const warning = this.#ignored?.warning(String(this.#code)) ?? null;
+    const warning = this.#ignored?.warning(this.#code.source) ?? null;
     if (warning !== null) attempt.warn(warning);
     if (attempt.cancellation !== null && !cancellation.hasThrown)
       attempt.warn(
@@ -381,7 +383,9 @@ export class Lifecycle implements Supervisor, ScopeListener {
     const own = [...work.operations].filter(({ scope }) => scope === null);
     const losers = own.filter(isLoser);
     const maySuspend = losers.length < own.length;
-    const warning = warningOfUnawaited(losers, this.#handler.deliveries, String(this.#code));
+    const warning =
+      warningOfUnawaited(losers, this.#handler.deliveries, this.#code.source) ??
+      warningOfSkippedFinally(losers, this.#code.findings.alternatives, this.#parts.names);
     if (warning !== null) attempt.warn(warning);
     // What is stored from here on follows from the return, and so from the failures that led to it.
     if (maySuspend) failures.storeHandled(null);

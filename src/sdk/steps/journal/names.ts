@@ -6,6 +6,7 @@ import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
+import { warnOfSharedKey } from '../warnings/repeated-steps.ts';
 import type { Operation, StepTry } from './operation.ts';
 import type { StepRecords } from './records.ts';
 
@@ -125,6 +126,7 @@ export class StepNames {
       const isFree = used !== 'save' && used.hasFailed && used.isObserved && !isWait(used.kind);
       if (!isFree) return usedTwice(name);
       operation.use = used.use + 1;
+      warnOfSharedKey(this.#attempt, used, operation);
     }
     this.#used.set(name, operation);
     return this.#mismatch(name, kind);

@@ -4,6 +4,7 @@ import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { noteOf } from '../../../domain/workflows/wait-notes.ts';
 import type { Wake } from '../../../wire/messages/workflows.ts';
+import { warnOfRestartedTime } from '../warnings/changed-order.ts';
 import type { OpenWait, Value } from './operation.ts';
 import { MISSED_NAME } from './replay.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
@@ -34,11 +35,12 @@ export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: rea
 function findingsOf({ attempt, names, records }: JournalParts, handler: ScopeSequencer): Value[] {
   const { replay } = handler;
   if (replay === null || replay.addedWorkUntil > attempt.now() || handler.isInDoubt) return [];
-  const dormant = replay
-    .giveUpBeside(handler.openWaits().operations)
-    .map(({ name, saved: { kind = '', value, journal } }): Value => {
-      return { name, kind, value, journal: { after: 0, ...journal, mark: 'dormant' } };
-    });
+  const { operations } = handler.openWaits();
+  const givenUp = replay.giveUpBeside(operations);
+  warnOfRestartedTime(attempt, operations, givenUp);
+  const dormant = givenUp.map(({ name, saved: { kind = '', value, journal } }): Value => {
+    return { name, kind, value, journal: { after: 0, ...journal, mark: 'dormant' } };
+  });
   const { missed } = replay;
   if (missed === null || !names.reserveSpare(MISSED_NAME)) return dormant;
   return [

@@ -6,6 +6,7 @@ import { checkNames } from '../../../wire/validation/unknown-name.ts';
 import { asSent, received } from '../../tasks/standard-schema.ts';
 import { asStart, isTaskType, versionFieldsOf } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
+import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { Continuation } from '../continuation.ts';
 import { failedEnd } from '../journal/ends.ts';
 import { checkPayload, messageOf } from './input.ts';
@@ -140,7 +141,11 @@ function effect(
 export function continueAsNew(journal: Journal, payload: unknown): Continuation {
   const problem = journal.recorder.require('continueAsNew');
   if (problem !== null) void journal.fail(problem);
-  const continuation = new Continuation(asSent(payload, 'payload'));
+  const noteObject = (value: object): undefined => {
+    if (journal.definition.hasPayloadSchema !== true)
+      journal.handler.storingObject(journal.attempt, 'payload of continueAsNew', value);
+  };
+  const continuation = new Continuation(asSent(payload, 'payload', VALUE_DEPTH_MAX, noteObject));
   journal.lifecycle.continuing(continuation);
   return continuation;
 }

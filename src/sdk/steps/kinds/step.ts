@@ -25,7 +25,8 @@ import type { StepOptions, TryInfo } from '../steps.ts';
 import { isError, restored, storedInResult, withoutClasses } from '../errors/stored-error.ts';
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
-import { warnOfGetters, warnOfSavedInnerSteps } from '../warnings/lost-state.ts';
+import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
+import { warnOfSavedInnerSteps } from '../warnings/repeated-steps.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;
@@ -71,9 +72,9 @@ function replayed(
     : saved.journal?.hasErrors === true
       ? restored(saved.value, errors)
       : structuredClone(saved.value);
-  return schema === undefined
-    ? { value }
-    : replayedThrough(journal, operation, received(schema, value, 'result'));
+  if (schema !== undefined) return replayedThrough(journal, operation, received(schema, value, 'result'));
+  journal.handler.replayedResult(journal.attempt, operation.name, value);
+  return { value };
 }
 
 async function run(step: Step, operation: Operation): Promise<End> {
@@ -194,10 +195,15 @@ async function succeeded(
 ): Promise<End> {
   const { operation } = current;
   if (isDropped(operation)) return forever();
+  if (journal.attempt.interruption?.isVisible === true)
+    journal.attempt.warn(
+      `step ${operation.name} has succeeded after its attempt was stopped (${journal.attempt.interruption.reason.message}); its effect stays, but its result is not saved`,
+    );
+  const field = `result of step ${operation.name}`;
   const found = { hasErrors: false };
   const convert = (value: object): unknown => {
     if (!isError(value)) {
-      if (schema === undefined) warnOfGetters(journal.attempt, operation.name, value);
+      if (schema === undefined) journal.handler.storingObject(journal.attempt, field, value);
       return undefined;
     }
     if (!journal.recorder.prefer()) return withoutClasses(storedInResult(value));
@@ -207,7 +213,7 @@ async function succeeded(
   let stored: unknown;
   try {
     stored = plain(result ?? null, {
-      field: `result of step ${operation.name}`,
+      field,
       bytesMax: VALUE_BYTES_MAX,
       convert,
     });
@@ -219,6 +225,8 @@ async function succeeded(
     schema === undefined
       ? copy
       : await received(schema, found.hasErrors ? copy : structuredClone(copy), 'result');
+  if (schema === undefined) journal.handler.newResult(journal.attempt, operation.name, result, value);
+  else warnOfUnstableDefaults(schema, { input: stored, output: value }, (text) => journal.attempt.warn(text));
   const divergence = journal.scopes.returned(current);
   if (divergence !== null) return journal.fail(divergence, operation);
   const record = {

@@ -17,6 +17,7 @@ import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
 import { warnOfImpossibleTypes } from '../warnings/impossible-types.ts';
+import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
@@ -199,6 +200,13 @@ export function receive(
     const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
     const check: Check = (message, number) => {
       const checked = received(schema ?? null, message, 'message');
+      if (schema !== undefined)
+        checked.then(
+          (output) =>
+            warnOfUnstableDefaults(schema, { input: message, output }, (text) => journal.attempt.warn(text)),
+          // The caller gets the refusal from `checked` itself.
+          () => undefined,
+        );
       return acceptance === undefined ? checked : checked.then((value) => acceptance.valueFor(value, number));
     };
     // A spread with added fields would be most of the cost of a replay.

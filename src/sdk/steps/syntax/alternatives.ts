@@ -1,8 +1,9 @@
 /** Finds the blocks of a handler that run instead of other steps, by the names of their steps and waits. A name that is not written out is unknown. */
-import { escapeRegExp } from '../../../lib/escape-regexp.ts';
 import type { AnyNode } from 'acorn';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
-import { callsAmong, contains, type Parents } from './step-calls.ts';
+import type { HandlerTree } from './handler-tree.ts';
+import { patternFor } from './name-patterns.ts';
+import { callsAmong, contains, isLoop } from './step-calls.ts';
 
 /**
  * - `catch`: the `catch` and `finally` of a statement, against its `try` block.
@@ -21,16 +22,19 @@ export interface Alternative {
   readonly skipped: readonly RegExp[];
   /** The names anywhere outside the block. */
   readonly others: readonly RegExp[];
+  /** The names in a `finally` that is never reached if the handler returns while work of its `try` block is open. */
+  readonly final: readonly RegExp[];
 }
 
 interface Block {
   readonly kind: AlternativeKind;
   readonly taken: readonly AnyNode[];
   readonly skipped: readonly AnyNode[];
+  readonly final?: readonly AnyNode[];
 }
 
-export function alternativesIn(parents: Parents): Alternative[] {
-  const nodes = [...parents.keys()];
+export function alternativesIn(tree: HandlerTree): Alternative[] {
+  const { nodes, parents } = tree;
   const names = callsAmong(nodes, isStepKind).flatMap(({ arguments: [node] }) => {
     const pattern = node === undefined ? null : patternFor(node);
     return node === undefined || pattern === null ? [] : { node, pattern };
@@ -40,10 +44,11 @@ export function alternativesIn(parents: Parents): Alternative[] {
       .filter(({ node }) => blocks.some((block) => contains(block, node)) === isInside)
       .map(({ pattern }) => pattern);
   return nodes
-    .flatMap((node) => blocksOf(node, parents.get(node)))
-    .map(({ kind, taken, skipped }) => ({
+    .flatMap((node) => blocksOf(node, parents.get(node), tree))
+    .map(({ kind, taken, skipped, final = [] }) => ({
       kind,
-      isInLoop: isInLoop(taken[0], parents),
+      isInLoop: taken.some((each) => [each, ...tree.ancestorsOf(each)].some(isLoop)),
+      final: patternsOf(final),
       taken: patternsOf(taken),
       skipped: patternsOf(skipped),
       others: patternsOf(taken, false),
@@ -51,10 +56,14 @@ export function alternativesIn(parents: Parents): Alternative[] {
     .filter(({ taken, skipped }) => taken.length > 0 && skipped.length > 0);
 }
 
-function blocksOf(node: AnyNode, parent: AnyNode | undefined): Block[] {
+function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree): Block[] {
   if (node.type === 'TryStatement') {
     const taken = [node.handler, node.finalizer].flatMap((each) => each ?? []);
-    return [{ kind: 'catch', taken, skipped: [node.block] }];
+    // Work that is left open by the handler's own `try` block, or by a race within the block, keeps no `finally` from running.
+    const mayStayOpen =
+      tree.functionAround(node) !== tree.handler && !/\.(?:race|any)\b/.test(tree.textOf(node.block));
+    const final = mayStayOpen && node.finalizer ? [node.finalizer] : [];
+    return [{ kind: 'catch', taken, skipped: [node.block], final }];
   }
   if (node.type !== 'IfStatement' && node.type !== 'ConditionalExpression') return [];
   const branches = [node.consequent, node.alternate].flatMap((each) => each ?? []);
@@ -66,26 +75,4 @@ function blocksOf(node: AnyNode, parent: AnyNode | undefined): Block[] {
       ? { kind: 'exit', taken: [branch], skipped: [...other, ...rest] }
       : { kind: 'branch', taken: [branch], skipped: other };
   });
-}
-
-function isInLoop(node: AnyNode | undefined, parents: Parents): boolean {
-  return (
-    node !== undefined && (/^(?:For|While|DoWhile)/.test(node.type) || isInLoop(parents.get(node), parents))
-  );
-}
-
-function patternFor(name: AnyNode): RegExp | null {
-  const parts = partsOf(name);
-  if (parts.join('') === '') return null;
-  const escaped = parts.map(escapeRegExp);
-  return new RegExp(`^${escaped.join('(.*)')}$`, 's');
-}
-
-/** The fixed texts around the placeholders of a template, or around the variables of a concatenation such as `'ship-' + id`. */
-function partsOf(node: AnyNode): string[] {
-  if (node.type === 'Literal' && typeof node.value === 'string') return [node.value];
-  if (node.type === 'TemplateLiteral') return node.quasis.map(({ value }) => value.cooked ?? '');
-  if (node.type !== 'BinaryExpression' || node.operator !== '+') return ['', ''];
-  const [left, [first = '', ...right]] = [partsOf(node.left), partsOf(node.right)];
-  return [...left.slice(0, -1), `${left.at(-1) ?? ''}${first}`, ...right];
 }

@@ -4,20 +4,30 @@
  *
  * The build replaces this file (`infra/lazy-modules.ts`), so that only an agent which runs a workflow loads the parser.
  */
-import { parse, type AnyNode } from 'acorn';
-import { fullAncestor } from 'acorn-walk';
-import { stepAssignmentsIn, type StepAssignment } from './step-assignments.ts';
+import { parse } from 'acorn';
 import { alternativesIn, type Alternative } from './alternatives.ts';
+import { HandlerTree } from './handler-tree.ts';
+import { lateReadsIn } from './mistakes/late-reads.ts';
+import { loopNamesIn } from './mistakes/loop-names.ts';
+import { stepAssignmentsIn } from './mistakes/step-assignments.ts';
+import { attemptComparisonsIn, unstableValuesIn } from './mistakes/unstable-values.ts';
+import { resultUsesIn, type ResultUse } from './result-uses.ts';
 
 export interface HandlerFindings {
-  readonly assignments: readonly StepAssignment[];
+  /** Of the mistakes that the text alone shows. */
+  readonly warnings: readonly string[];
   readonly alternatives: readonly Alternative[];
+  readonly resultUses: readonly ResultUse[];
+  /** Whether a step has the option `cancellable: false`. */
+  readonly hasCleanup: boolean;
 }
 
-/** `source` is the text of a function. One that cannot be analysed, such as a bound function, has no findings. */
-export function findingsIn(source: string): HandlerFindings {
+const checks = [stepAssignmentsIn, lateReadsIn, loopNamesIn, unstableValuesIn, attemptComparisonsIn];
+
+/** `source` is the text of a function. Returns null if that cannot be analysed, as with a bound function. */
+export function findingsIn(source: string): HandlerFindings | null {
   // A method's text is valid only inside an object.
-  return analysed(`(${source})`) ?? analysed(`({${source}})`) ?? { assignments: [], alternatives: [] };
+  return analysed(`(${source})`) ?? analysed(`({${source}})`);
 }
 
 /** Syntax that the parser or the analysis does not know must not fail an attempt. */
@@ -29,11 +39,14 @@ function analysed(text: string): HandlerFindings | null {
       ranges: true,
       checkPrivateFields: false,
     });
-    const parents = new Map<AnyNode, AnyNode | undefined>();
-    fullAncestor(program, (node, _, ancestors) => void parents.set(node, ancestors.at(-2)));
+    const tree = new HandlerTree(program, text);
     return {
-      assignments: stepAssignmentsIn(program, parents, text),
-      alternatives: alternativesIn(parents),
+      warnings: checks.flatMap((check) => check(tree)),
+      alternatives: alternativesIn(tree),
+      resultUses: resultUsesIn(tree),
+      hasCleanup: tree.stepCalls
+        .flatMap((call) => call.arguments[2] ?? [])
+        .some((options) => /\bcancellable: ?(?:false|!1)/.test(tree.textOf(options))),
     };
   } catch {
     return null;

@@ -22,6 +22,10 @@ export function nameOf(node: AnyNode): string {
   return node.type === 'Identifier' ? node.name : '(no name)';
 }
 
+export function isLoop({ type }: AnyNode): boolean {
+  return /^(?:For|While|DoWhile)/.test(type);
+}
+
 export function contains(outer: AnyNode, { start }: AnyNode): boolean {
   return outer.start <= start && start < outer.end;
 }

@@ -1,6 +1,8 @@
 /** Warns of work that is given up when the handler returns or throws, although in plain code it would go on. */
 import { hasEffect, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
+import { isSameItem, type StepNames } from '../journal/names.ts';
+import type { Alternative } from '../syntax/alternatives.ts';
 import type { Operation } from '../journal/operation.ts';
 
 const NAMED_MAX = 5;
@@ -19,15 +21,40 @@ export function warningOfUnawaited(
   // A handler that mentions no step is a wrapper, whose text says nothing about the code inside.
   const hasNoRace = /\bstep\b/.test(source) && !racePattern.test(source);
   const isSuspect = hasNoRace || /\.forEach\(\s*async\b/.test(source);
-  // Work cannot have lost a race if no end was delivered since it began. An older wait may be a listener, which is meant to be left open.
+  // Work cannot have lost a race if no end was delivered since it began. An older wait for a message may be a listener, which is meant to be
+  // left open.
   const slips = losers.filter(
     (each) =>
-      each.deliveries === deliveries || (isSuspect && (waitOf(each.kind) ?? 'children') === 'children'),
+      each.deliveries === deliveries ||
+      (each.kind === 'sleep' ? hasNoRace : isSuspect && (waitOf(each.kind) ?? 'children') === 'children'),
   );
   if (slips.length === 0) return null;
   return (
     `the handler returned without waiting for ${listOf(slips)}, so that work and what follows it is given up; ` +
     'await it, for example with Promise.all and map instead of forEach'
+  );
+}
+
+/** In plain code, the loser of a race goes on to its `finally`. `names` shows which of those have run. */
+export function warningOfSkippedFinally(
+  losers: readonly Operation[],
+  alternatives: readonly Alternative[],
+  names: StepNames,
+): string | null {
+  const matches = (patterns: readonly RegExp[], name: string): boolean =>
+    patterns.some((each) => each.test(name));
+  const blocks = alternatives.filter(({ final }) => final.length > 0);
+  const skipping = losers.filter(({ name }) =>
+    blocks.some(
+      ({ skipped, final }) =>
+        matches(skipped, name) &&
+        ![...names.used].some((each) => matches(final, each) && isSameItem(each, name)),
+    ),
+  );
+  if (skipping.length === 0) return null;
+  return (
+    `the handler returned while ${listOf(skipping)} had not ended, so the finally around it does not run; ` +
+    'put the try around the race, or end the loser with a signal and await it'
   );
 }
 

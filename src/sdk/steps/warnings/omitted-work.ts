@@ -1,6 +1,6 @@
 /**
- * Finds work of earlier attempts without which a handler has returned. A deployment may have removed that work on purpose, and then
- * the run goes on with what had followed it. So this looks for a run that has taken another path instead, which may have taken many attempts.
+ * Finds work of earlier attempts without which a handler has returned. A deployment may have removed it on purpose. But even then its effect
+ * stays, and the code that would have completed or undone that effect may be gone too.
  */
 import { hasEffect, recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { isClaimed } from '../journal/divergence.ts';
@@ -14,18 +14,8 @@ interface Parts {
 }
 
 export function omittedStep(parts: Parts, history: History): string | undefined {
-  return omittedEffect(parts, history) ?? omittedTry(parts);
-}
-
-function omittedEffect({ records }: Parts, history: History): string | undefined {
-  if (history.unclaimed === 0) return undefined;
-  const { entries } = history;
-  const reached = entries.filter(isClaimed);
-  const hasAdded = reached.some(({ name }) => records.supplemented(name).isAdded === true);
-  const furthest = reached.reduce((highest, { order }) => Math.max(highest, order), -Infinity);
-  return entries.find(
-    (each) => !isClaimed(each) && hasEffect(each.saved.kind) && (hasAdded || each.order > furthest),
-  )?.name;
+  const entries = history.unclaimed === 0 ? [] : history.entries;
+  return entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind))?.name ?? omittedTry(parts);
 }
 
 /** A step that was between two tries has no entry in the history, although a try may have had its effect. */

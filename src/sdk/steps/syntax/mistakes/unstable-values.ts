@@ -1,0 +1,58 @@
+/** Finds the values that differ in a replay, such as the time, and on which a decision of the handler or the work of a step depends. */
+import type { AnyNode } from 'acorn';
+import { isStepKind, isWait } from '../../../../domain/workflows/step-kinds.ts';
+import type { HandlerTree } from '../handler-tree.ts';
+import { callsAmong, contains, nameOf } from '../step-calls.ts';
+
+/** The parentheses are for a bundler's `(0, module.randomUUID)()`. */
+const unstableCall = /(?:\bDate(?:Time)?\.now|\bMath\.random|\brandomUUID\)?|^new Date)(?:\(\))?$/;
+
+export function unstableValuesIn(tree: HandlerTree): string[] {
+  const calls = callsAmong(tree.nodes, isStepKind);
+  /** The end of a wait is fixed when it begins, and a child or message is sent once, so only the name of such work must stay the same. */
+  const isUsedOnce = (node: AnyNode): boolean =>
+    calls.some(({ arguments: [, ...rest] }) => rest.some((each) => contains(each, node)));
+  const matters = (node: AnyNode, seen: Set<AnyNode>): boolean => {
+    if (seen.has(node)) return false;
+    seen.add(node);
+    if (tree.isInStep(node)) return true;
+    if (isUsedOnce(node)) return false;
+    const parent = tree.parents.get(node);
+    if (parent === undefined) return false;
+    if (('test' in parent && parent.test === node) || calls.includes(parent as never)) return true;
+    const target =
+      parent.type === 'VariableDeclarator'
+        ? parent.id
+        : parent.type === 'AssignmentExpression' && parent.left;
+    if (target !== false) return tree.readsOf(target).some((read) => matters(read, seen));
+    return !parent.type.endsWith('Statement') && matters(parent, seen);
+  };
+  const texts = tree.nodes
+    .filter((node) => node.type === 'CallExpression' || node.type === 'NewExpression')
+    .filter((node) => unstableCall.test(tree.textOf(node)))
+    .filter((node) => calls.length > 0 && !tree.isInStep(node) && matters(node, new Set()))
+    .map((node) => tree.textOf(node));
+  return [...new Set(texts)].map(
+    (text) =>
+      `the handler uses ${text} outside a step, so a replay gets another value; return the value from a step`,
+  );
+}
+
+/** Each waking is an attempt, so `attempt > 1` is no sign of a failure in a handler that waits. */
+export function attemptComparisonsIn(tree: HandlerTree): string[] {
+  const [task] = tree.handler.params;
+  const isAttempt = (node: AnyNode): boolean => {
+    const isField = node.type === 'MemberExpression';
+    const declaration = tree.variableOf(isField ? node.object : node)?.identifiers[0] as AnyNode | undefined;
+    const name = nameOf(isField ? node.property : node);
+    return /^attempt\d*$/.test(name) && task !== undefined && contains(task, declaration ?? node);
+  };
+  const isCompared = tree.nodes.some(
+    (node) => node.type === 'BinaryExpression' && /[<=>]/.test(node.operator) && isAttempt(node.left),
+  );
+  return isCompared && callsAmong(tree.nodes, isWait).length > 0
+    ? [
+        "the handler decides by the task's attempt, which also grows after each wait; to count the tries of a step, use the attempt that its function gets",
+      ]
+    : [];
+}

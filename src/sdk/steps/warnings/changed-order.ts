@@ -1,0 +1,71 @@
+/**
+ * Warns when a deployment has put a task's work into an order that neither the old nor the new code has. The replay goes on, since steps
+ * match by name. But a step that follows a wait is meant to act after it, and a step that precedes other work is meant to act before that.
+ */
+import { isRecord } from '../../../domain/base/fields.ts';
+import { hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { History, RecordedWork } from '../journal/history.ts';
+import type { Operation } from '../journal/operation.ts';
+
+export class ChangedOrder {
+  readonly #attempt: WorkflowAttempt;
+  readonly #history: History;
+  /** For each operation, the latest recorded wait of its branch, which may be its own record. */
+  readonly #waits = new Map<Operation | null, RecordedWork>();
+  #hasWarned = false;
+
+  constructor(attempt: WorkflowAttempt, history: History) {
+    this.#attempt = attempt;
+    this.#history = history;
+  }
+
+  /** Call when the handler begins an operation, in reaction to the end `cause`. */
+  begun(operation: Operation, cause: Operation | null): void {
+    if (this.#history.unclaimed === 0 || this.#hasWarned) return;
+    const { kind, name, isAdded } = operation;
+    const entry = this.#history.get(name);
+    const wait = this.#waits.get(cause);
+    // The records of added work, and those of release 0.3.0, do not show where it began.
+    const latest = isWait(kind) && !isAdded && entry?.saved.journal !== undefined ? entry : wait;
+    if (latest !== undefined) this.#waits.set(operation, latest);
+    if (entry === undefined || isAdded) return;
+    // A step that a failure or crash has cut off has no record either. But it has led to nothing, except by freeing its place in a pool.
+    if (cause?.isAdded === true && cause.running !== null && !this.#history.ranInSeveralBranches(name))
+      this.#warn(
+        `the new step ${cause.name} has run although the task had already reached ${name}; if that repeats an effect or comes too late, guard it with startVersion`,
+      );
+    // A smaller pool begins its later items after the waits of the earlier ones.
+    else if (
+      wait !== undefined &&
+      entry.order <= wait.after &&
+      hasEffect(entry.saved.kind) &&
+      !this.#history.ranInSeveralBranches(wait.name)
+    )
+      this.#warn(
+        `${kind} ${name} now follows ${wait.name}, but has run before it, and gives the result that it had then; guard such a move with startVersion`,
+      );
+  }
+
+  #warn(text: string): void {
+    this.#hasWarned = true;
+    this.#attempt.warn(text, { isAboutReplay: true });
+  }
+}
+
+/** Call when a task suspends for the `open` waits, and its code no longer begins the `dormant` ones. */
+export function warnOfRestartedTime(
+  attempt: WorkflowAttempt,
+  open: readonly Operation[],
+  dormant: readonly RecordedWork[],
+): void {
+  const before = dormant.find(({ saved: { value } }) => isRecord(value) && 'until' in value);
+  const now = open.find(
+    ({ saved, wait }) => saved === undefined && wait?.until !== undefined && !wait.isDate,
+  );
+  if (before !== undefined && now !== undefined)
+    attempt.warn(
+      `the new ${now.kind} ${now.name} takes its whole time from now, although the task has already waited in ${before.name}; if it replaces that wait, guard it with startVersion`,
+      { isAboutReplay: true },
+    );
+}

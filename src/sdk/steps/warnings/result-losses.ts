@@ -1,0 +1,41 @@
+/** What a value loses without an error when a step returns it. Each text completes "the result of the step …". */
+import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
+import { isError } from '../../../runtime/agent/errors/copy.ts';
+import { isPlainObject } from '../../../wire/encoding/plain.ts';
+import type { Comparison } from '../syntax/result-uses.ts';
+
+/** For an instance of a class. Its methods are lost too, but a call of one throws. */
+export function lossInResult(value: object): string | null {
+  const prototypes = prototypesFrom(Object.getPrototypeOf(value) as object | null);
+  // A date that has become a string is neither earlier nor later than another date, and a set that has become a list has no size.
+  if ('toJSON' in value || Object.prototype.toString.call(value) !== '[object Object]')
+    return `holds a value of the class ${prototypes[0]?.constructor.name}, which the handler gets as plain JSON; return plain data, or give it a schema that restores it`;
+  // TypeScript cannot tell a getter from a field, so the result's type still has it.
+  const getters = prototypes
+    .flatMap((each) => Object.entries(Object.getOwnPropertyDescriptors(each)))
+    .filter(([name, descriptor]) => descriptor.get !== undefined && !Object.hasOwn(value, name))
+    .map(([name]) => name);
+  return getters.length === 0
+    ? null
+    : `is stored without the getters of its class, so these are undefined: ${getters.join(', ')}; return plain data`;
+}
+
+/** Returns null if the stored copy of this result compares as the result itself does. */
+export function lossInComparison(comparison: Comparison, result: unknown): string | null {
+  const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+  const copied = 'is a copy, which the handler compares by identity; compare ids instead';
+  switch (comparison) {
+    case 'identity':
+      return isObject(result) ? copied : null;
+    case 'items':
+      return Array.isArray(result) && result.some(isObject) ? copied : null;
+    case 'class':
+      return isObject(result) && !isPlainObject(result) && !Array.isArray(result) && !isError(result)
+        ? 'loses its class, which the handler tests with instanceof; test a field instead'
+        : null;
+    case 'undefined':
+      return result === undefined
+        ? 'is null instead of undefined, with which the handler compares it; compare it with null'
+        : null;
+  }
+}
