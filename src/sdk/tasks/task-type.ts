@@ -16,7 +16,7 @@ import { asWrapperOf, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';
 import { warningOfSuccessor, warnOfUnstableDefaults } from '../steps/warnings/schema-effects.ts';
-import { warnIn } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { warnerFor } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, TaskContext } from './handler.ts';
@@ -175,14 +175,12 @@ export function defineTask<
         });
         define(context, forSteps);
         if (payload !== null)
-          warnOfUnstableDefaults(payload, { input: task.payload, output: taken.payload }, (text) =>
-            warnIn(context, text),
-          );
+          warnOfUnstableDefaults(payload, { input: task.payload, output: taken.payload }, warnerFor(context));
         const returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
         if (returned instanceof Continuation) {
           const next = await received(payload, structuredClone(returned.payload), 'payload');
           const warning = payload === null ? null : warningOfSuccessor(taken.payload, returned.payload, next);
-          if (warning !== null) warnIn(context, warning);
+          if (warning !== null) warnerFor(context).warn(warning);
         } else if (result !== null) await checkResult(result, returned);
         return returned;
       };

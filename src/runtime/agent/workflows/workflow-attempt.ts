@@ -169,9 +169,13 @@ export interface WorkflowAttempt {
 /** The same symbol in every copy of this package. */
 export const workflowKey: unique symbol = Symbol.for('conclave.durable');
 
-/** Like `WorkflowAttempt.warn`. Does nothing for a context that was built by hand. */
-export function warnIn(context: object, text: string): void {
-  if (workflowKey in context) workflowOf(context).warn(text, { isAboutReplay: true });
+/** Warns through the attempt behind a context, which is created only if there is a warning. A context that was built by hand has none. */
+export function warnerFor(context: object): Pick<WorkflowAttempt, 'warn'> {
+  return {
+    warn: (text, options) => {
+      if (workflowKey in context) workflowOf(context).warn(text, options);
+    },
+  };
 }
 
 /** The attempt behind a handler's second argument. It is created on first use. */

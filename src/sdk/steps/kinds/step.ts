@@ -226,7 +226,7 @@ async function succeeded(
       ? copy
       : await received(schema, found.hasErrors ? copy : structuredClone(copy), 'result');
   if (schema === undefined) journal.handler.newResult(journal.attempt, operation.name, result, value);
-  else warnOfUnstableDefaults(schema, { input: stored, output: value }, (text) => journal.attempt.warn(text));
+  else warnOfUnstableDefaults(schema, { input: stored, output: value }, journal.attempt);
   const divergence = journal.scopes.returned(current);
   if (divergence !== null) return journal.fail(divergence, operation);
   const record = {

@@ -202,8 +202,7 @@ export function receive(
       const checked = received(schema ?? null, message, 'message');
       if (schema !== undefined)
         checked.then(
-          (output) =>
-            warnOfUnstableDefaults(schema, { input: message, output }, (text) => journal.attempt.warn(text)),
+          (output) => warnOfUnstableDefaults(schema, { input: message, output }, journal.attempt),
           // The caller gets the refusal from `checked` itself.
           () => undefined,
         );

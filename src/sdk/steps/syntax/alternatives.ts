@@ -61,7 +61,7 @@ function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree)
     const taken = [node.handler, node.finalizer].flatMap((each) => each ?? []);
     // Work that is left open by the handler's own `try` block, or by a race within the block, keeps no `finally` from running.
     const mayStayOpen =
-      tree.functionAround(node) !== tree.handler && !/\.(?:race|any)\b/.test(tree.textOf(node.block));
+      tree.functionAround(node) !== tree.handler && !/\.race\b|\.any\b/.test(tree.textOf(node.block));
     const final = mayStayOpen && node.finalizer ? [node.finalizer] : [];
     return [{ kind: 'catch', taken, skipped: [node.block], final }];
   }

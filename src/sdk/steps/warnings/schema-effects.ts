@@ -1,5 +1,6 @@
 /** Warns of schemas that do more than check. Only their input is stored, and they run again in every attempt and in every successor. */
 import { isRecord } from '../../../domain/base/fields.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { StandardSchema } from '../../tasks/standard-schema.ts';
 
 interface Sample {
@@ -19,7 +20,7 @@ const samples = new WeakMap<StandardSchema, Sample | null>();
 export function warnOfUnstableDefaults(
   schema: StandardSchema,
   { input, output }: { readonly input: unknown; readonly output: unknown },
-  warn: (text: string) => void,
+  attempt: Pick<WorkflowAttempt, 'warn'>,
 ): void {
   const known = samples.get(schema);
   if (known === null || !isRecord(input) || !isRecord(output)) return;
@@ -33,8 +34,9 @@ export function warnOfUnstableDefaults(
       : undefined;
   samples.set(schema, known === undefined && field === undefined ? sample : null);
   if (field !== undefined)
-    warn(
+    attempt.warn(
       `a schema fills in ${field} with another value each time, and runs again in every attempt; have the sender or a step give that value`,
+      { isAboutReplay: true },
     );
 }
 
