@@ -219,6 +219,14 @@ export const steps: readonly Mutant[] = [
     tests: of('workflows/cleanup', 'Cancelled reaches %s'),
   },
   {
+    rule: 'workflows, cleanup',
+    breaks: 'a replay passes the test of the signal that began the cleanup',
+    file: 'src/sdk/steps/journal/signal-timing.ts',
+    find: "outbox.add({ values: [part] }, 'lazily');",
+    replace: 'void [outbox, part];',
+    tests: of('workflows/cleanup', 'a replay finds the signal aborted where the run did: %s'),
+  },
+  {
     rule: 'workflows, failures',
     breaks: 'a refund that a catch has not awaited is lost',
     file: 'src/sdk/steps/journal/postponed-end.ts',

@@ -118,6 +118,33 @@ test('keeps no credentials that were hidden, and lets nothing hidden displace a 
   ]);
 });
 
+test("keeps the headers of axios, and a document's id", () => {
+  class Headers {
+    'retry-after' = '7';
+    'set-cookie' = 'hunter2';
+    get [Symbol.toStringTag]() {
+      return 'AxiosHeaders';
+    }
+  }
+  class Document {
+    _id = 5;
+    _session = 'hunter2';
+  }
+  const thrown = Object.assign(new Error(), {
+    response: { headers: new Headers() },
+    existing: new Document(),
+  });
+  for (const { response, existing } of [again(thrown), again(again(thrown))]) {
+    const { headers } = response;
+    expect([headers.get('Retry-After'), headers.has('age'), { ...headers }, existing]).toEqual([
+      '7',
+      false,
+      { 'retry-after': '7' },
+      { _id: 5 },
+    ]);
+  }
+});
+
 test('may be a thrown Response', () => {
   expect(again(new Response(null, { status: 404 })).status).toBe(404);
 });

@@ -63,6 +63,10 @@ describe('a value that differs in a replay', () => {
       'Date.now()',
       'const end = Date.now() + 5; await sleep("a", 1); while (payload.at < end) await step("b", b)',
     ],
+    ['DateTime.utc()', 'if (DateTime.utc() > payload.due) await step("a", () => a())'],
+    ['diffNow', 'if (payload.due.diffNow("days").days > 1) await step("a", () => a())'],
+    ['timers of pTimeout', 'await pTimeout(step("a", () => a()), { milliseconds: 5 })'],
+    ['timers of pRetry', 'await Promise.race([pRetry(() => step("a", () => a())), sleep("limit", 5)])'],
     ['new Date()', 'await step(`mail-${new Date().getDay()}`, () => mail())'],
     ["the task's attempt", 'await sleep("a", 1); await step("b", () => (attempt > 1 ? backup() : main()))'],
   ])('%s is found in %s', (text, body) => {
@@ -75,6 +79,9 @@ describe('a value that differs in a replay', () => {
     'const ms = payload.at - Date.now(); await sleep("a", ms > 0 ? ms : Math.random())',
     'await call("a", { type: "b", payload: Date.now() })',
     'const began = Date.now(); await step("a", () => a()); log(Date.now() - began)',
+    'await pRetry(() => step("a", () => a()))',
+    'await step("a", () => pTimeout(a(), { milliseconds: 5 }))',
+    'if (DateTime.utc(2030, 1) > payload.due) await step("a", () => a())',
     'if (new Date(payload.at) < payload.end) await step("a", () => a())',
     'await step("a", () => a()); if (attempt > 1) log("again")',
     'await sleep("a", 1); await step("b", ({ attempt }) => (attempt > 1 ? backup() : main()))',
@@ -122,3 +129,32 @@ test.each([
   );
   expect(warnings).toEqual(text === null ? [] : [expect.stringContaining(text)]);
 });
+
+test.each([
+  [
+    undefined,
+    ['warning: the payload of child holds a value of the class Date, which the handler gets as plain JSON'],
+  ],
+  [z.coerce.date(), []],
+])('a date in the payload of a child is reported unless a schema restores it', async (payload, expected) => {
+  const child = defineTask('child', { payload });
+  expect(await warningsOf({}, (_, { start }) => start('dun', child.task(new Date(0))))).toEqual(expected);
+});
+
+test('a sleep for a timestamp is reported', async () => {
+  const warnings = await warningsOf({}, (_, { sleep, receive }) =>
+    Promise.race([sleep('due', Date.UTC(2030, 0)), receive('stop')]),
+  );
+  expect(warnings).toEqual([expect.stringContaining('sleep due lasts')]);
+});
+
+test.each([HOUR, undefined])(
+  'a test of context.signal is reported if cleanupMs is set: %s',
+  async (cleanupMs) => {
+    const warnings = await warningsOf({ cleanupMs }, async (_, context) => {
+      await context.step('pay', () => null);
+      return context.signal.aborted;
+    });
+    expect(warnings).toEqual(cleanupMs ? [expect.stringContaining("tests its context's signal")] : []);
+  },
+);

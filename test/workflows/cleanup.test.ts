@@ -275,3 +275,33 @@ test('the log has the failure of a cleanup that Promise.all discards', async () 
   for await (const piece of task.output()) pieces.push(piece);
   expect(JSON.stringify(pieces)).toContain('step refund failed during the cleanup: 503');
 });
+
+test.each([
+  ['in a later step', 1_500, ['pay a', 'pay b', 'undo a', 'undo b']],
+  ['in the first step', 500, ['pay a', 'undo a']],
+])('a replay finds the signal aborted where the run did: %s', async (_name, cancelAfterMs, expected) => {
+  const effects = [];
+  const act = (text) => () => simulation.sleep(1_000).then(() => void effects.push(text));
+  const simulation = await stage([
+    defineTask('payout', { cleanupMs: DAY }).handle(async (_, { step, sleep, signal }) => {
+      const paid = [];
+      try {
+        for (const id of ['a', 'b', 'c']) {
+          signal.throwIfAborted();
+          await step(`pay-${id}`, act(`pay ${id}`));
+          paid.push(id);
+        }
+      } finally {
+        for (const id of paid) {
+          await step(`undo-${id}`, act(`undo ${id}`), { cancellable: false });
+          await sleep(`pause-${id}`, HOUR, { cancellable: false });
+        }
+      }
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'payout' });
+  await simulation.pass(cancelAfterMs);
+  await task.cancel();
+  await task.outcome();
+  expect(effects).toEqual(expected);
+});

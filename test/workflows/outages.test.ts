@@ -1,5 +1,6 @@
 /** Messages and timers that fall due while no agent has the handler. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { defineTask } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
@@ -55,6 +56,53 @@ test.each([true, false])(
     expect(log.includes('before the task of call ship had answered')).toBe(hasOutage);
   },
 );
+
+describe.each([true, false])('the log names what an outage (%s) has let happen first:', (hasOutage) => {
+  test.each([
+    [
+      'a deadline, before a branch that sleeps twice',
+      'before sleep second had ended',
+      ({ sleep }) =>
+        Promise.race([
+          sleep('first', 2 * MINUTE).then(() => sleep('second', 2 * MINUTE)),
+          sleep('limit', HOUR),
+        ]),
+    ],
+    [
+      'a message, before a child',
+      'the message of receive stop came',
+      ({ call, receive }) => Promise.race([call('ship', { type: 'child' }), receive('stop')]),
+    ],
+    [
+      'a timeout, before a task that it has started',
+      'before the task of ship had sent anything',
+      ({ start, receive }) =>
+        start('ship', { type: 'child' }).then(() =>
+          receive('shipped', { type: 'shipped', timeoutMs: 5 * MINUTE }),
+        ),
+    ],
+    [
+      'a cancellation, before a message',
+      'receive second throws Cancelled, although it would have begun before',
+      ({ receive }) => receive('first').then(() => receive('second')),
+    ],
+  ])('%s', async (name, text, work) => {
+    const simulation = await stage([
+      defineTask('child').handle((_, { sleep }) => sleep('work', 2 * MINUTE)),
+      defineTask('work', { cleanupMs: 9 * HOUR }).handle((_, context) => work(context)),
+    ]);
+    const task = await simulation.fleet.submit({ type: 'work' });
+    await simulation.pass(MINUTE);
+    if (hasOutage) simulation.hostOf('ada').crash();
+    await simulation.pass(10 * MINUTE);
+    if (hasOutage || name.includes('cancellation')) await task.send({ type: 'stop' });
+    await simulation.pass(MINUTE);
+    if (name.includes('cancellation')) await task.cancel();
+    await simulation.pass(2 * HOUR);
+    await simulation.worker('bob');
+    expect((await logOf(task)).includes(text)).toBe(hasOutage);
+  });
+});
 
 test('after an outage, a new sleep until a past date ends before the messages that came after it', async () => {
   const simulation = await stage({

@@ -99,3 +99,27 @@ test.each(['step', 'failure'])(
     expect(errors.every(({ at }, i) => at > (errors[i - 1]?.at ?? startedAt))).toBe(true);
   },
 );
+
+test("the error of a settled child is the child's error in every attempt, and plain in a result", async () => {
+  class Declined extends Error {
+    response = { status: 402 };
+  }
+  const seen = [];
+  const { outcome } = await stage({
+    charge: () => Promise.reject(new Declined('no funds')),
+    order: async (_, { call, sleep, step }) => {
+      const outcomes = await call('charge', [{ type: 'charge', maxRetries: 0 }], { settled: true });
+      const [{ error }] = outcomes;
+      seen.push([error instanceof Declined, error.response.status]);
+      await sleep('later', HOUR);
+      return [outcomes, JSON.stringify(await step('copy', () => error))];
+    },
+  });
+  const error = { name: 'Declined', message: 'no funds' };
+  const [outcomes, text] = (await outcome('order')).result;
+  expect([outcomes, JSON.parse(text)]).toEqual([
+    [{ id: expect.any(String), status: 'failed', error }],
+    error,
+  ]);
+  expect(seen).toEqual(Array(2).fill([true, 402]));
+});

@@ -16,7 +16,7 @@ const VALUE_LENGTH = 8;
 
 /** Libraries keep credentials out of logs by putting them in hidden fields and class instances. They stay out of the ledger too. */
 const confidential =
-  /^(_.*|req|request|config|options|client|auth)$|authorization|cookie|password|secret|credential|api.?key|token$/i;
+  /^(_(?!id$).*|req|request|config|options|client|auth)$|authorization|cookie|password|secret|credential|api.?key|token$/i;
 const fetchResponseFields = ['status', 'statusText', 'ok', 'url', 'redirected', 'headers'];
 const nodeResponseFields = ['statusCode', 'statusMessage', 'status', 'ok', 'url', 'headers', 'body'];
 const zodMethods: readonly unknown[] = ['flatten', 'format'];
@@ -83,7 +83,8 @@ class Copy {
         .map((each, i) => this.of(each, [...path, i]) ?? null);
     if (value instanceof Date) return this.#converted('Date', path, value.toISOString());
     if (isError(value) || zodTraitsOf(value) !== null) return this.#error(value, path);
-    if (isPlainObject(value) || (path.length === 0 && tagOf(value) !== 'Response'))
+    const tag = tagOf(value);
+    if ((isPlainObject(value) && tag !== 'AxiosHeaders') || (path.length === 0 && tag !== 'Response'))
       return this.#allFields(value, path);
     if (path.some((key) => confidential.test(String(key)))) return undefined;
     return this.#extra(() => this.#instance(value, path));
@@ -94,6 +95,7 @@ class Copy {
     const entries = value as Iterable<[string, unknown]>;
     if (tag === 'Response') return this.#marked(tag, path, this.#fields(value, fetchResponseFields, path));
     if (tag === 'Headers') return this.#marked(tag, path, this.of(Object.fromEntries(entries), path));
+    if (tag === 'AxiosHeaders') return this.#marked(tag, path, this.of({ ...value }, path));
     if (tag === 'URL') return this.#converted(tag, path, (value as URL).href);
     if (tag === 'Map' && this.#isResult) return this.of(Object.fromEntries(entries), path);
     if (tag === 'Set' || tag === 'Map') return this.#converted(tag, path, [...entries]);

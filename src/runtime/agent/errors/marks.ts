@@ -20,6 +20,7 @@ const revivers = {
   Set: (items: unknown[]) => new Set(items),
   Map: (entries: [unknown, unknown][]) => new Map(entries),
   Headers: (fields: Record<string, string>) => new Headers(fields),
+  AxiosHeaders: withLookup,
   Response: responseWith,
   method: methodReturning,
   comparable: ([json, text, primitive]: unknown[]): unknown =>
@@ -31,6 +32,16 @@ function responseWith(fields: ResponseInit): Response {
   const response = new Response(null);
   for (const [key, value] of Object.entries(fields)) defineHidden(response, key, value);
   return response;
+}
+
+/** Users of axios read a header as a field, or with `get` and `has`, which ignore the case. */
+function withLookup(headers: Record<string, unknown>): object {
+  const get = (name: string): unknown =>
+    Object.entries(headers).find(([each]) => each.toLowerCase() === name.toLowerCase())?.[1];
+  defineHidden(headers, 'get', get);
+  defineHidden(headers, 'has', (name: string) => get(name) !== undefined);
+  defineHidden(headers, Symbol.toStringTag, 'AxiosHeaders');
+  return headers;
 }
 
 const storedMethods = new WeakSet<object>();

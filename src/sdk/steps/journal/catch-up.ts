@@ -5,9 +5,14 @@
  * The deadline must not end during the step for the first bid, because without the outage that step would have ended long before. So
  * each operation knows how late it is, and an overdue wait ends no sooner than it would have, counted from the work that is running.
  */
-import { isWait, waitOf, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
-import { duration } from '../../../lib/duration.ts';
+import { isWait, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import {
+  REPORTED_LAG_MS_MIN,
+  warningOfOvertaken,
+  warnOfLateCancellation,
+  warnOfLateMessage,
+} from '../warnings/outages.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { DueWait } from './open-waits.ts';
 import type { OpenWork } from './open-work.ts';
@@ -17,8 +22,6 @@ import type { OpenWait, Operation } from './operation.ts';
 const LAG_MS_MIN = 1_000;
 /** The attempt keeps its slot while it holds a wait back, so it does that only during short pauses: between a step's tries, or two messages. */
 const PAUSE_MS_MAX = 60_000;
-/** A busy fleet is often late by less than this. */
-const REPORTED_LAG_MS_MIN = 10_000;
 
 interface Parts {
   readonly attempt: WorkflowAttempt;
@@ -42,14 +45,16 @@ export class LateWork {
     const { attempt } = this.#parts;
     const { kind, wait } = operation;
     const hasOldMessage = kind === 'receive' && !isCancelled && wait?.until !== at && at <= attempt.at;
-    if (hasOldMessage) this.#warnOfLateMessage(operation, at);
+    if (hasOldMessage) warnOfLateMessage(this.#parts, operation, at);
+    if (isCancelled) warnOfLateCancellation(attempt, operation);
     const lagMs = attempt.now() - Math.max(at, operation.startedAt - operation.lagMs);
     const keptMs = this.#isPause(operation) ? operation.lagMs : 0;
     operation.lagMs = keptMs + (lagMs < LAG_MS_MIN ? 0 : lagMs);
     if (hasOldMessage && operation.lagMs > 0)
       this.#backlog = { types: wait?.types ?? 'any', until: attempt.now() + PAUSE_MS_MAX };
-    if (lagMs >= REPORTED_LAG_MS_MIN && wait?.until === at && kind !== 'step')
-      this.#warnOfOvertaken(operation, lagMs);
+    if (lagMs < REPORTED_LAG_MS_MIN || kind === 'step') return;
+    const warning = isCancelled ? null : warningOfOvertaken(this.#parts, { operation, at, lagMs });
+    if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
   }
 
   /** Call for a recorded end. If more messages like its own are unread, a failure or a crash has interrupted the work on a backlog. */
@@ -85,44 +90,6 @@ export class LateWork {
     if (wait?.isPause === true) return true;
     const isBrief = (wait?.until ?? Infinity) <= (this.#backlog?.until ?? 0);
     return kind === 'sleep' && lagMs > 0 && wait?.isDate !== true && isBrief;
-  }
-
-  /**
-   * An outage may have delayed a task that the handler waits for, and a crash or failure a step that now runs again. This attempt cannot see
-   * how late they are, and so cannot let them catch up.
-   */
-  #warnOfOvertaken({ kind, name }: Operation, lagMs: number): void {
-    const { attempt, work } = this.#parts;
-    const other = [...work.operations].find((each) =>
-      each.kind === 'step' ? each.lagMs === 0 : ['children', 'answer'].includes(waitOf(each.kind) ?? ''),
-    );
-    if (other === undefined) return;
-    const what =
-      other.kind === 'step'
-        ? `step ${other.name} had ended; if a crash or failure has delayed that step`
-        : `the task of ${other.kind} ${other.name} had answered; if an outage has delayed that task`;
-    attempt.warn(
-      `the time of ${kind} ${name} was up ${duration(lagMs)} ago, before ${what}, it may still do its work after the timeout`,
-      { isAboutReplay: true },
-    );
-  }
-
-  /**
-   * A timeout that begins after an outage has its full length, because the step before it may only now have asked someone for an answer. So
-   * it cannot refuse a message that was stored during the outage, although it would have ended before that message came.
-   */
-  #warnOfLateMessage({ name }: Operation, sentAt: number): void {
-    const { attempt, work } = this.#parts;
-    for (const { wait, lagMs, name: timer } of work.operations) {
-      if (wait?.until === undefined || wait.isPause === true || wait.isDate === true) continue;
-      const lateMs = sentAt - (wait.until - lagMs);
-      if (lateMs <= 0 || lagMs < REPORTED_LAG_MS_MIN) continue;
-      attempt.warn(
-        `receive ${name} takes a message that would have been ${duration(lateMs)} too late for the timeout of ${timer}, had no outage delayed its beginning; for a fixed deadline, sleep until a date`,
-        { isAboutReplay: true },
-      );
-      return;
-    }
   }
 
   /** Ledger time before which this wait may not end, unless the late work ends first. */

@@ -183,6 +183,11 @@ export class Journal implements JournalParts {
     );
   }
 
+  /** A conversion that changes nothing, and warns of the instances in a value that no schema restores. */
+  noteLosses(field: string): (value: object) => undefined {
+    return (value) => void this.handler.storingObject(this.attempt, field, value);
+  }
+
   cancelledAt(operation: Operation): number | null {
     return this.cancellation.timeFor(operation);
   }
@@ -274,7 +279,7 @@ export class Journal implements JournalParts {
     if (this.attempt.isEnding) return;
     for (const operation of this.work.executing)
       if (this.cancelledAt(operation) !== null) operation.running?.abort(this.cancellation.error());
-    this.cancellation.signal();
+    this.lifecycle.signalTiming.abortNow();
     this.scopes.handler.schedule();
   }
 }

@@ -17,6 +17,7 @@ import { lost, PostponedEnd } from './postponed-end.ts';
 import { Saves } from './saves.ts';
 import { Scopes } from './scopes.ts';
 import type { Delivery, JournalParts, ScopeListener, ScopeSequencer } from './sequencer.ts';
+import { SignalTiming } from './signal-timing.ts';
 import { suspend } from './suspension.ts';
 import { noteBeginning, noteDelivery } from './withheld-output.ts';
 
@@ -31,6 +32,7 @@ type Phase = 'running' | 'returned' | 'finishing' | 'over';
 export class Lifecycle implements Supervisor, ScopeListener {
   readonly scopes: Scopes;
   readonly postponed: PostponedEnd;
+  readonly signalTiming: SignalTiming;
   /** The handler has got an end that no earlier attempt had. */
   isLive = false;
   hasRunStep = false;
@@ -61,6 +63,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     this.scopes = new Scopes(parts, this);
     this.#handler = this.scopes.handler;
     this.postponed = new PostponedEnd(parts, this.scopes);
+    this.signalTiming = new SignalTiming(parts);
     parts.work.onProgress = () => this.#progressed();
   }
 
@@ -250,6 +253,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
 
   beforeTurn(): boolean {
     const { attempt, work, outbox, failures } = this.#parts;
+    if (this.signalTiming.abortIfDue()) {
+      this.#handler.schedule();
+      return false;
+    }
     this.postponed.beforeTurn();
     if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
     if (attempt.isEnding) return false;
@@ -271,6 +278,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     // An earlier error may pass through a `finally` that has waited for this end.
     if (failures.hasAny) attempt.expectRejections();
     this.isLive ||= !isReplayed;
+    this.signalTiming.delivered(operation);
     noteDelivery(attempt, this.#handler, isReplayed ? order : null);
     if ('error' in outcome && !isReplayed && (record?.mark === undefined || operation.kind === 'step'))
       cancellation.failed(operation, outcome.error);

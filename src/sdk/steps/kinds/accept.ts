@@ -2,6 +2,7 @@
 import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
+import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { asSent, received } from '../../tasks/standard-schema.ts';
 import { rejection } from '../errors/stored-error.ts';
 import { failedEnd } from '../journal/ends.ts';
@@ -35,7 +36,12 @@ function acceptedRequest(
     message,
     reply: (given) =>
       answer(journal, `${name} (reply)`, async () => {
-        const value = asSent(given, 'answer');
+        const value = asSent(
+          given,
+          'answer',
+          VALUE_DEPTH_MAX,
+          schema === null ? journal.noteLosses(`answer of ${name}`) : undefined,
+        );
         if (schema !== null) await received(schema, structuredClone(value), 'answer');
         return number === undefined ? null : { number, value };
       }),

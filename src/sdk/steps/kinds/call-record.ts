@@ -15,9 +15,11 @@ export type ChildFailure = Exclude<ChildOutcome, { status: 'completed' }> & {
   readonly thrown?: string;
 };
 
+export type SavedOutcome = Extract<ChildOutcome, { status: 'completed' }> | ChildFailure;
+
 /** A large result is in a part of its own, which follows the part that lists its outcome. */
 type Listed =
-  | ChildOutcome
+  | SavedOutcome
   | { readonly id: string; readonly status: 'completed'; readonly isInNextPart: true };
 
 export interface SavedCall {
@@ -26,7 +28,7 @@ export interface SavedCall {
   readonly submitted: number;
   readonly parts?: number;
   /** The outcomes after those in the parts. */
-  readonly outcomes?: readonly ChildOutcome[];
+  readonly outcomes?: readonly SavedOutcome[];
   /** Instead of the outcomes, if the call threw. */
   readonly failure?: ChildFailure;
   /** See `call.ts`. */
@@ -37,6 +39,8 @@ export interface SavedCall {
 
 /** Below the limit of one value, however large an entry may be. */
 const PART_BYTES_MAX = 131_072;
+/** The room for the whole errors of all children of one call. */
+const THROWN_LENGTH_MAX = 1_048_576;
 
 export class CallRecord {
   readonly count: number;
@@ -44,7 +48,7 @@ export class CallRecord {
   submitted: number;
   digests: string | undefined;
   /** The outcomes that are saved. */
-  readonly outcomes: ChildOutcome[] = [];
+  readonly outcomes: SavedOutcome[] = [];
   readonly #journal: Journal;
   readonly #name: string;
   readonly #since: number;
@@ -74,9 +78,16 @@ export class CallRecord {
     return { since: this.#since, count, submitted, ...parts, ...more, ...given({ digests, awaitsChildren }) };
   }
 
+  /** Every attempt must derive the same outcome from an end, so each child has a fixed share of the room for whole errors. */
+  readonly outcomeOf = ({ id, status, result, error }: ChildEnd): SavedOutcome => {
+    if (status === 'completed') return { id, status, result };
+    const fits = typeof result === 'string' && result.length <= THROWN_LENGTH_MAX / this.count;
+    return { id, status, ...given({ error }), ...(fits && { thrown: result }) };
+  };
+
   /** Whether these outcomes fit into the record itself. Returns their size, or null. */
   inlineBytesOf(ends: readonly ChildEnd[]): number | null {
-    const bytes = this.#runsOf(ends).length <= 1 ? bytesOf(ends.map(outcomeOf)) : Infinity;
+    const bytes = this.#runsOf(ends).length <= 1 ? bytesOf(ends.map(this.outcomeOf)) : Infinity;
     return isLarge(bytes + (this.digests?.length ?? 0)) ? null : bytes;
   }
 
@@ -84,7 +95,7 @@ export class CallRecord {
   async store(operation: Operation, ends: readonly ChildEnd[]): Promise<void> {
     const journal = this.#journal;
     for (const run of this.#runsOf(ends)) {
-      const outcomes = run.map(outcomeOf);
+      const outcomes = run.map(this.outcomeOf);
       const [first] = outcomes;
       const isSeparate = first?.status === 'completed' && isLarge(bytesOf(first));
       const contents = isSeparate
@@ -109,7 +120,7 @@ export class CallRecord {
     const runs: ChildEnd[][] = [];
     let bytes = Infinity;
     for (const end of ends) {
-      const size = bytesOf(outcomeOf(end)) + 1;
+      const size = bytesOf(this.outcomeOf(end)) + 1;
       bytes += size;
       if (bytes > bytesMax) {
         runs.push([]);
@@ -119,10 +130,6 @@ export class CallRecord {
     }
     return runs;
   }
-}
-
-export function outcomeOf({ id, status, result, error }: ChildEnd): ChildOutcome {
-  return status === 'completed' ? { id, status, result } : { id, status, ...given({ error }) };
 }
 
 export function numbersOf(ends: readonly ChildEnd[]): number[] {

@@ -13,10 +13,10 @@ import type { TaskInput } from '../../tasks/task.ts';
 import {
   CallRecord,
   numbersOf,
-  outcomeOf,
   type ChildEnd,
   type ChildFailure,
   type SavedCall,
+  type SavedOutcome,
 } from './call-record.ts';
 import { ChildFailed } from '../errors/child-failed.ts';
 import { checkPayload, messageOf } from './input.ts';
@@ -81,7 +81,7 @@ async function replayed(call: Call, saved: SavedValue, operation: Operation): Pr
   }
   const unread = endsOf(call, record);
   journal.lifecycle.readAtCompletion(numbersOf(unread));
-  const outcomes = [...record.outcomes, ...unread.map(outcomeOf)];
+  const outcomes = [...record.outcomes, ...unread.map(record.outcomeOf)];
   const failure = failureIn(call, outcomes, unread);
   if (failure !== undefined) return { error: childFailed(name, failure) };
   return schemas.replayedInput(journal, operation, saved, answerOf(call, outcomes));
@@ -235,7 +235,7 @@ async function finished(
 ): Promise<End> {
   const { journal, name } = call;
   // The handler may change its results before the record is stored.
-  const outcomes = structuredClone([...record.outcomes, ...ends.map(outcomeOf)]);
+  const outcomes = structuredClone([...record.outcomes, ...ends.map(record.outcomeOf)]);
   const failure = failureIn(call, outcomes, ends);
   const changes = { read: numbersOf(ends) };
   if (failure !== undefined && journal.isOrdered) {
@@ -262,7 +262,7 @@ async function finished(
   if (bytes !== null)
     return {
       outcome,
-      record: { value: record.value({ outcomes: ends.map(outcomeOf) }), ...marks },
+      record: { value: record.value({ outcomes: ends.map(record.outcomeOf) }), ...marks },
       changes,
       bytes,
       stored,
@@ -289,7 +289,7 @@ async function storeOrLeaveUnread(
 
 function failureIn(
   { settled }: Call,
-  outcomes: readonly ChildOutcome[],
+  outcomes: readonly SavedOutcome[],
   ends: readonly ChildEnd[],
 ): ChildFailure | undefined {
   const failure = settled === true ? undefined : outcomes.find((each) => each.status !== 'completed');
@@ -305,23 +305,36 @@ function childFailed(name: string, failure: ChildFailure): ChildFailed {
 /** What the handler gets. Throws `INVALID`. */
 async function answerOf(
   { tasks, isList, settled }: Call,
-  outcomes: readonly ChildOutcome[],
+  outcomes: readonly SavedOutcome[],
 ): Promise<unknown> {
   const answers: unknown[] = [];
   for (const [i, outcome] of outcomes.entries()) {
     const schema = outcome.status === 'completed' ? (typeOf(tasks[i])?.result ?? null) : null;
     const field = isList ? `results.${i}` : 'result';
     const checked =
-      schema === null ? outcome : { ...outcome, result: await received(schema, outcome.result, field) };
+      schema === null
+        ? withRestoredError(outcome)
+        : { ...outcome, result: await received(schema, outcome.result, field) };
     answers.push(settled === true ? checked : checked.result);
   }
   return isList ? answers : answers[0];
 }
 
+function withRestoredError(outcome: SavedOutcome): ChildOutcome {
+  if (outcome.status === 'completed') return outcome;
+  const { id, status, error, thrown } = outcome;
+  return error === undefined
+    ? { id, status }
+    : { id, status, error: childErrorOf(error, thrown) as Error & typeof error };
+}
+
 /** Copies all tasks first, because the handler may change them while a schema is awaited. Throws `INVALID`. */
 async function childrenOf(call: Call, record: CallRecord, places: readonly number[]): Promise<Child[]> {
   const fieldOf = (i: number): string => (call.isList ? `tasks.${i}` : 'task');
-  const copies = places.map((i) => ({ i, task: messageOf(call.tasks[i] as TaskInput, fieldOf(i)) }));
+  const copies = places.map((i) => ({
+    i,
+    task: messageOf(call.tasks[i] as TaskInput, fieldOf(i), call.journal),
+  }));
   for (const { i, task } of copies) await checkPayload(call.tasks[i], task, fieldOf(i));
   const exempt =
     call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};

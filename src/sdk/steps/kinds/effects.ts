@@ -36,7 +36,7 @@ export function start(
   const { mailbox } = journal;
   const run = async (operation: Operation): Promise<End> => {
     if (operation.saved === undefined) {
-      const task = messageOf(given, 'task');
+      const task = messageOf(given, 'task', journal);
       await checkPayload(given, task, 'task');
       // A retry with `from` may have left the answer to an earlier start.
       const earlier = mailbox.starts.get(name);
@@ -141,11 +141,9 @@ function effect(
 export function continueAsNew(journal: Journal, payload: unknown): Continuation {
   const problem = journal.recorder.require('continueAsNew');
   if (problem !== null) void journal.fail(problem);
-  const noteObject = (value: object): undefined => {
-    if (journal.definition.hasPayloadSchema !== true)
-      journal.handler.storingObject(journal.attempt, 'payload of continueAsNew', value);
-  };
-  const continuation = new Continuation(asSent(payload, 'payload', VALUE_DEPTH_MAX, noteObject));
+  const convert =
+    journal.definition.hasPayloadSchema === true ? undefined : journal.noteLosses('payload of continueAsNew');
+  const continuation = new Continuation(asSent(payload, 'payload', VALUE_DEPTH_MAX, convert));
   journal.lifecycle.continuing(continuation);
   return continuation;
 }

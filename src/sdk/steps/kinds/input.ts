@@ -1,21 +1,26 @@
 /** Checks the tasks and proposals that a handler passes to a wait, so that the error names the argument. */
 import { errorOf, invalidField, renamed } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
-import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
+import { VALUE_DEPTH_MAX, type PlainOptions } from '../../../wire/encoding/plain.ts';
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
 import { TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
 import { asSent } from '../../tasks/standard-schema.ts';
 import { isTaskType, typeOf, untyped } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
-import { checkSentPayload } from '../../tasks/marked-values.ts';
+import { checkSentPayload, markingKey } from '../../tasks/marked-values.ts';
+import type { Journal } from '../journal/journal.ts';
 
 const taskValidator = validatorFor(TaskSchema);
 
 /** Throws `INVALID` or `TOO_LARGE`. */
-export function copyOfInput(given: unknown, field: string): Record<string, unknown> {
+export function copyOfInput(
+  given: unknown,
+  field: string,
+  convert?: PlainOptions['convert'],
+): Record<string, unknown> {
   if (!isRecord(given)) throw invalidField(field, 'must be an object with a type');
-  return asSent(given, field, VALUE_DEPTH_MAX + 1) as Record<string, unknown>;
+  return asSent(given, field, VALUE_DEPTH_MAX + 1, convert) as Record<string, unknown>;
 }
 
 /** Throws `INVALID`. */
@@ -25,11 +30,18 @@ export function checkedInput<T>(validator: MessageValidator<T>, copy: unknown, f
   throw renamed(errorOf(admitted.problem), (inner) => `${field}.${inner}`);
 }
 
-/** A copy of the task as the leader gets it. Throws `INVALID` or `TOO_LARGE`. */
-export function messageOf(task: TaskInput, field: string): TaskMessage {
+/** A copy of the task as the leader gets it. `journal` warns of what the payload loses. Throws `INVALID` or `TOO_LARGE`. */
+export function messageOf(task: TaskInput, field: string, journal?: Journal): TaskMessage {
   if (isTaskType(task))
     throw invalidField(field, `must be a task, not its type: pass ${task.type}.task(payload)`);
-  const copy = copyOfInput(untyped(task), field);
+  const type = typeOf(task);
+  // Only a known type shows that nothing restores the payload. That of a machine does so without a schema.
+  const staysJson = type?.payload === null && !(markingKey in type);
+  const copy = copyOfInput(
+    untyped(task),
+    field,
+    staysJson ? journal?.noteLosses(`payload of ${type.type}`) : undefined,
+  );
   roundTaskDurations(copy);
   return checkedInput(taskValidator, copy, field);
 }

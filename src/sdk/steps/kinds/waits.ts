@@ -20,11 +20,15 @@ import { warnOfImpossibleTypes } from '../warnings/impossible-types.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
+import { duration } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { rejection } from '../errors/stored-error.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
 
 const proposalValidator = validatorFor(ProposeSchema);
+
+/** About 30 years. A longer sleep was most likely given a timestamp. */
+const TIMESTAMP_MS_MIN = 1e12;
 
 interface SleepRecord {
   readonly until: number;
@@ -52,6 +56,8 @@ export function sleep(
       replay: () => ({ value: undefined }),
       run: async (operation) => {
         const { until, ms: tookMs } = timesOf(operation);
+        if (operation.saved === undefined && typeof time === 'number' && time > TIMESTAMP_MS_MIN)
+          journal.attempt.warn(`sleep ${name} lasts ${duration(tookMs)}; to sleep until a time, pass a Date`);
         const value = (operation.saved?.value as SleepRecord | undefined) ?? {
           until,
           ...(time instanceof Date && { ms: tookMs }),

@@ -7,10 +7,11 @@
 import { parse } from 'acorn';
 import { alternativesIn, type Alternative } from './alternatives.ts';
 import { HandlerTree } from './handler-tree.ts';
+import { testsContextSignal } from './mistakes/context-signal.ts';
 import { lateReadsIn } from './mistakes/late-reads.ts';
 import { loopNamesIn } from './mistakes/loop-names.ts';
 import { stepAssignmentsIn } from './mistakes/step-assignments.ts';
-import { attemptComparisonsIn, unstableValuesIn } from './mistakes/unstable-values.ts';
+import { attemptComparisonsIn, plainTimersIn, unstableValuesIn } from './mistakes/unstable-values.ts';
 import { resultUsesIn, type ResultUse } from './result-uses.ts';
 
 export interface HandlerFindings {
@@ -20,9 +21,17 @@ export interface HandlerFindings {
   readonly resultUses: readonly ResultUse[];
   /** Whether a step has the option `cancellable: false`. */
   readonly hasCleanup: boolean;
+  readonly testsContextSignal: boolean;
 }
 
-const checks = [stepAssignmentsIn, lateReadsIn, loopNamesIn, unstableValuesIn, attemptComparisonsIn];
+const checks = [
+  stepAssignmentsIn,
+  lateReadsIn,
+  loopNamesIn,
+  unstableValuesIn,
+  attemptComparisonsIn,
+  plainTimersIn,
+];
 
 /** `source` is the text of a function. Returns null if that cannot be analysed, as with a bound function. */
 export function findingsIn(source: string): HandlerFindings | null {
@@ -44,6 +53,7 @@ function analysed(text: string): HandlerFindings | null {
       warnings: checks.flatMap((check) => check(tree)),
       alternatives: alternativesIn(tree),
       resultUses: resultUsesIn(tree),
+      testsContextSignal: testsContextSignal(tree),
       hasCleanup: tree.stepCalls
         .flatMap((call) => call.arguments[2] ?? [])
         .some((options) => /\bcancellable: ?(?:false|!1)/.test(tree.textOf(options))),

@@ -11,9 +11,17 @@ import type { ResultUse } from '../syntax/result-uses.ts';
 import type { Definition } from '../definition.ts';
 import { lossInComparison, lossInResult } from './result-losses.ts';
 
-const NO_FINDINGS: HandlerFindings = { warnings: [], alternatives: [], resultUses: [], hasCleanup: false };
+const NO_FINDINGS: HandlerFindings = {
+  warnings: [],
+  alternatives: [],
+  resultUses: [],
+  hasCleanup: false,
+  testsContextSignal: false,
+};
 const NO_CLEANUP_TIME =
   'a step has { cancellable: false }, but its task type has no cleanupMs, so a cancellation or an expiry runs no further step; give defineTask a cleanupMs';
+const RENEWED_SIGNAL =
+  "the handler tests its context's signal, which a cancellation replaces with a new one; take the signal from the context at the start, or test the error for Cancelled";
 /** Names may be computed, so a handler's results lead to at most this many warnings. */
 const SETTLED_MAX = 100;
 
@@ -37,9 +45,10 @@ export class ExaminedHandler {
     if (known !== undefined) return known;
     const handler = new ExaminedHandler(String(code));
     handlers.set(code, handler);
-    const { warnings, hasCleanup } = handler.findings;
+    const { warnings, hasCleanup, testsContextSignal } = handler.findings;
     for (const text of warnings) attempt.warn(text, { isAboutReplay: true });
     if (hasCleanup && cleanupMs === undefined) attempt.warn(NO_CLEANUP_TIME, { isAboutReplay: true });
+    if (testsContextSignal && cleanupMs !== undefined) attempt.warn(RENEWED_SIGNAL, { isAboutReplay: true });
     return handler;
   }
 

@@ -4,8 +4,9 @@ import { isStepKind, isWait } from '../../../../domain/workflows/step-kinds.ts';
 import type { HandlerTree } from '../handler-tree.ts';
 import { callsAmong, contains, nameOf } from '../step-calls.ts';
 
-/** The parentheses are for a bundler's `(0, module.randomUUID)()`. */
-const unstableCall = /(?:\bDate(?:Time)?\.now|\bMath\.random|\brandomUUID\)?|^new Date)(?:\(\))?$/;
+/** Clocks, also those of Luxon, Day.js and Moment, and sources of randomness. `\)?` is for a bundler's `(0, module.randomUUID)()`. */
+const unstableCall =
+  /(?:\bDate\.now|\bDateTime\.(?:now|utc|local)|\b(?:dayjs|moment|Math\.random|randomUUID|uuidv?4?|nanoid)\)?|^new Date)\(\)$|\.diffNow\([^()]*\)$|^new Date$/;
 
 export function unstableValuesIn(tree: HandlerTree): string[] {
   const calls = callsAmong(tree.nodes, isStepKind);
@@ -55,4 +56,18 @@ export function attemptComparisonsIn(tree: HandlerTree): string[] {
         "the handler decides by the task's attempt, which also grows after each wait; to count the tries of a step, use the attempt that its function gets",
       ]
     : [];
+}
+
+/** p-retry alone only takes longer in a replay. Beside a wait, or as a timeout, a timer decides which branch wins. */
+export function plainTimersIn(tree: HandlerTree): string[] {
+  const calls = callsAmong(tree.nodes, isStepKind);
+  const timers = callsAmong(tree.nodes, isWait).length > 0 ? /\bp(?:Timeout|Retry)\d*$/ : /\bpTimeout\d*$/;
+  const timer = tree.nodes
+    .filter((node) => node.type === 'CallExpression')
+    .find((node) => timers.test(tree.textOf(node.callee)) && !tree.isInStep(node));
+  return timer === undefined || calls.length === 0
+    ? []
+    : [
+        `the timers of ${tree.textOf(timer.callee)} start again in each attempt, so a replay may decide otherwise; use it inside a step, or use sleep, timeoutMs and retries`,
+      ];
 }
