@@ -104,6 +104,18 @@ describe.each([true, false])('the log names what an outage (%s) has let happen f
   });
 });
 
+test('after an outage, a message that has met its own timeout is not reported', async () => {
+  const simulation = await stage({
+    auction: async (_, { receive }) => [
+      await receive('first'),
+      await receive('second', { timeoutMs: MINUTE }),
+    ],
+  });
+  await afterOutage(simulation);
+  const [task] = (await simulation.fleet.tasks({ type: 'auction' })).tasks;
+  expect(await logOf(simulation.fleet.handle(task.id))).toBe('');
+});
+
 test('after an outage, a new sleep until a past date ends before the messages that came after it', async () => {
   const simulation = await stage({
     auction: async ({ id }, { step, sleep, receive }) => {

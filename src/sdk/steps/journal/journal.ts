@@ -184,8 +184,8 @@ export class Journal implements JournalParts {
   }
 
   /** A conversion that changes nothing, and warns of the instances in a value that no schema restores. */
-  noteLosses(field: string): (value: object) => undefined {
-    return (value) => void this.handler.storingObject(this.attempt, field, value);
+  noteLosses(field: string): (value: object) => void {
+    return (value) => this.handler.storingObject(this.attempt, field, value);
   }
 
   cancelledAt(operation: Operation): number | null {

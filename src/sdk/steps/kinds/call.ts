@@ -323,9 +323,7 @@ async function answerOf(
 function withRestoredError(outcome: SavedOutcome): ChildOutcome {
   if (outcome.status === 'completed') return outcome;
   const { id, status, error, thrown } = outcome;
-  return error === undefined
-    ? { id, status }
-    : { id, status, error: childErrorOf(error, thrown) as Error & typeof error };
+  return error === undefined ? { id, status } : { id, status, error: childErrorOf(error, thrown) };
 }
 
 /** Copies all tasks first, because the handler may change them while a schema is awaited. Throws `INVALID`. */

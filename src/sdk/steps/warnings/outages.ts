@@ -24,7 +24,10 @@ export function warningOfOvertaken(parts: Parts, { operation, at, lagMs }: LateE
   const { kind, name, wait } = operation;
   const isTimeout = wait?.until === at;
   if (!isTimeout && kind !== 'receive') return null;
-  const rival = [...parts.work.operations].map((each) => delayOf(each, at)).find((each) => each !== null);
+  const others = [...parts.work.operations].filter((each) => each !== operation);
+  // `warnOfLateMessage` covers a message that passes a late timer.
+  const delays = others.map((each) => delayOf(each) ?? (isTimeout ? delayOfTimer(each, at) : null));
+  const rival = delays.find((each) => each !== null);
   const delay = rival ?? (isTimeout && kind === 'receive' ? delayOfSender(parts.attempt) : null);
   if (delay === null) return null;
   return isTimeout
@@ -32,15 +35,17 @@ export function warningOfOvertaken(parts: Parts, { operation, at, lagMs }: LateE
     : `the message of ${kind} ${name} came ${duration(lagMs)} ago, before ${delay}, it may still do its work afterwards`;
 }
 
-/**
- * An outage may have delayed a task that the handler waits for, and a crash or failure a step that now runs again. This attempt cannot see
- * how late they are. A wait that has begun late takes its full time, which may be days, so it cannot catch up either.
- */
-function delayOf({ kind, name, lagMs, wait }: Operation, at: number): string | null {
+/** An outage may have delayed a task that the handler waits for, and a crash or failure a step that now runs again. This attempt cannot see how late they are. */
+function delayOf({ kind, name, lagMs }: Operation): string | null {
   if (kind === 'step' && lagMs === 0)
     return `step ${name} had ended; if a crash or failure has delayed that step`;
-  if (['children', 'answer'].includes(waitOf(kind) ?? ''))
-    return `the task of ${kind} ${name} had answered; if an outage has delayed that task`;
+  return ['children', 'answer'].includes(waitOf(kind) ?? '')
+    ? `the task of ${kind} ${name} had answered; if an outage has delayed that task`
+    : null;
+}
+
+/** A wait that has begun late takes its full time, which may be days, so the end that was due at `at` cannot wait for it. */
+function delayOfTimer({ kind, name, lagMs, wait }: Operation, at: number): string | null {
   const { until = Infinity } = wait ?? {};
   const wasDue = lagMs >= REPORTED_LAG_MS_MIN && wait?.isDate !== true && until > at && until - lagMs < at;
   return wasDue ? `${kind} ${name} had ended; since an outage has delayed that branch` : null;
