@@ -227,6 +227,28 @@ export const steps: readonly Mutant[] = [
     tests: of('workflows/cleanup', 'a replay finds the signal aborted where the run did: %s'),
   },
   {
+    rule: 'workflows, cleanup',
+    breaks: 'a cleanup overtakes a running step',
+    file: 'src/sdk/steps/journal/cancellation.ts',
+    find: '?? 0, stepEndsAt);',
+    replace: '?? 0, stepEndsAt * 0);',
+    tests: of(
+      'workflows/interrupted-work',
+      'a wait that began %s lets a running step end before the cleanup',
+    ),
+  },
+  {
+    rule: 'workflows, failures',
+    breaks: 'held work sends what its payload has become',
+    file: 'src/sdk/steps/journal/journal.ts',
+    find: 'behaviour.readAhead?.();',
+    replace: ';',
+    tests: of(
+      'workflows/changing-values',
+      'work that follows a caught failure gets its arguments as they were when it began',
+    ),
+  },
+  {
     rule: 'workflows, failures',
     breaks: 'a refund that a catch has not awaited is lost',
     file: 'src/sdk/steps/journal/postponed-end.ts',

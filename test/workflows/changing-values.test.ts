@@ -158,3 +158,33 @@ test.each([HOUR, undefined])(
     expect(warnings).toEqual(cleanupMs ? [expect.stringContaining("tests its context's signal")] : []);
   },
 );
+
+test('work that follows a caught failure gets its arguments as they were when it began', async () => {
+  const seen = [];
+  const { outcome, pass } = await stage({
+    child: ({ payload }) => void seen.push(payload),
+    peer: async (_, { accept, step }) => {
+      for (const name of ['first', 'second']) {
+        const request = await accept(name);
+        await step(`note-${name}`, () => seen.push(request.message));
+        await request.reply(null);
+      }
+    },
+    work: async (_, { step, call, start, send, request }) => {
+      const peer = await start('peer', { type: 'peer' });
+      await step('optional', () => Promise.reject(new Error('503'))).catch(() => null);
+      const batch = ['a'];
+      const begun = [
+        call('call', { type: 'child', payload: batch }),
+        start('start', { type: 'child', payload: batch }),
+        send('send', peer, batch),
+        request('request', peer, batch),
+      ];
+      batch.length = 0;
+      await Promise.all(begun);
+    },
+  });
+  await outcome('work');
+  await pass(HOUR);
+  expect(seen).toEqual(Array(4).fill(['a']));
+});

@@ -72,6 +72,7 @@ describe('the fields of a result', () => {
     [[], 'const q = await step("q", () => { if (a) return { error: 1 }; return {} }); if (q.error) no()'],
     [[], 'const q = await step("q", () => ({ a, b, c })); pay(q.a ?? 0, q.b?.id, q.c === undefined)'],
     [[], 'const q = await step("q", () => get()); q.total = 1; pay(q.total)'],
+    [[], 'const q = await step("q", () => get()); pay(startVersion > 1 ? q.cents : q.amount)'],
     [[], 'let q = await step("q", () => get()); q = other(); pay(q.cents)'],
   ])('%j are expected by %s', (expected, body) => {
     expect(findingsOf(body).resultUses.flatMap(({ fields }) => fields)).toEqual(expected);

@@ -7,6 +7,8 @@ import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { Cancelled, isCancellation } from '../errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
+import { warningOfHiddenEffects } from '../warnings/hidden-effects.ts';
+import type { Mailbox } from './mailbox.ts';
 import type { OpenWait, Operation } from './operation.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
@@ -57,24 +59,21 @@ export class GracefulCancellation {
   }
 
   /**
-   * Returns the function that gives the ledger time at which a waiting operation throws `Cancelled`. That goes from the inside out:
+   * The ledger time at which the waiting operations throw `Cancelled`. That goes from the inside out:
    *
    * - Nothing throws before all cancelled children have ended. Until then the time is infinite.
-   * - A wait that is older than a running step may be the loser of an earlier race, whose `Cancelled` nobody would see. So it waits until
-   *   that step's branch has come to its next operation. So does an operation that began after the cancellation, for the other branches.
+   * - Nothing throws while a step is running, for a limited time. A cleanup could otherwise overtake the effect that it is to undo. And if the
+   *   wait has lost a race, nobody would see its `Cancelled`.
    */
-  throwTimes(): (operation: Operation) => number {
+  throwTime(): number {
     const { at = Infinity } = this.#attempt.cancellation ?? {};
-    let [stoppedAt, latestStep] = [at, -1];
+    let stoppedAt = at;
     for (const each of this.#open) {
       if (each.scope !== null || this.#informed?.has(each) === true) continue;
-      stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0);
-      if (each.kind === 'step' && (each.state === 'running' || each.state === 'finished'))
-        latestStep = Math.max(latestStep, each.deliveries);
+      const stepEndsAt = isRunningStep(each) ? at + Math.min(STEP_DELAY_MS_MAX, this.cleanupMs / 2) : 0;
+      stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0, stepEndsAt);
     }
-    const delayedUntil = Math.max(stoppedAt, at + Math.min(STEP_DELAY_MS_MAX, this.cleanupMs / 2));
-    return ({ deliveries, wait }) =>
-      deliveries < latestStep || (wait === notBegun && latestStep >= 0) ? delayedUntil : stoppedAt;
+    return stoppedAt;
   }
 
   /** Whether code that runs in reaction to this end, or to plain I/O, has already had its `Cancelled`. */
@@ -131,6 +130,17 @@ export class GracefulCancellation {
     this.#attempt.warn(
       `the handler has caught Cancelled, gone on with ${kind} ${name}, and returned; if that is no cleanup, let every catch rethrow Cancelled, and if it is, give it { cancellable: false }`,
     );
+  }
+
+  /** Call when a waiting operation is about to throw `Cancelled`. */
+  interrupting(operation: Operation, mailbox: Mailbox | undefined): void {
+    const step = [...this.#open].find(
+      (each) =>
+        each !== operation && each.scope === null && isRunningStep(each) && !this.#informed?.has(each),
+    );
+    const warning = warningOfHiddenEffects(operation, this.hasThrown ? undefined : step, mailbox);
+    if (warning !== null) this.#attempt.warn(warning, { isAboutReplay: true });
+    if (operation.wait === notBegun) this.prevented(operation);
   }
 
   /** Call when an operation throws `Cancelled` instead of beginning. Nothing shows whether it was in a `finally`, and meant as a cleanup. */
@@ -221,6 +231,10 @@ export class GracefulCancellation {
   #branchOf(operation: Operation | null): Operation | undefined {
     return operation === null ? undefined : this.#informed?.get(operation);
   }
+}
+
+function isRunningStep({ kind, state }: Operation): boolean {
+  return kind === 'step' && (state === 'running' || state === 'finished');
 }
 
 /** What the jobs of one limiter have in common: the pattern of their names, or the text of their functions. */

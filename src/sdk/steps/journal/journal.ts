@@ -272,6 +272,7 @@ export class Journal implements JournalParts {
       this.#branches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
+    if (operation.state === 'held') behaviour.readAhead?.();
     return null;
   }
 

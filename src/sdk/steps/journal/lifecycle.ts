@@ -119,6 +119,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     const { attempt, cancellation, failures } = this.#parts;
     if (attempt.cancellation !== null && !cancellation.isCleanup(this.#cause)) {
       const error = cancellation.error();
+      attempt.warn('continueAsNew throws Cancelled; a cleanup runs only if its try has that call inside');
       cancellation.thrown(error, this.#cause);
       failures.own(error);
       throw error;

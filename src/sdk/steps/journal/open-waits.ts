@@ -113,7 +113,7 @@ export class OpenWaits {
     const now =
       isOrdered && isBusy && this.knownUntil === Infinity ? this.#attempt.now() : this.mailbox.completeUntil;
     const due: DueWait[] = [];
-    const throwTimeOf = this.#attempt.cancellation === null ? null : this.#cancellation.throwTimes();
+    const throwTime = this.#attempt.cancellation === null ? undefined : this.#cancellation.throwTime();
     this.#nextAt = Infinity;
     for (const [operation, { wait }] of this.#waits) {
       const { until = Infinity, arrivedAt } = wait;
@@ -121,7 +121,7 @@ export class OpenWaits {
       const isUp = until <= now && (isOrdered || operation.saved !== undefined);
       const at = Math.min(arrivedAt?.() ?? Infinity, isUp ? until : Infinity);
       const cancelledAt = this.#cancellation.timeFor(operation);
-      const throwsAt = cancelledAt === null ? undefined : throwTimeOf?.(operation);
+      const throwsAt = cancelledAt === null ? undefined : throwTime;
       // A wait that was due before the cancellation ends as it would have.
       if (at < (cancelledAt ?? Infinity)) due.push({ operation, at, isCancelled: false });
       else if (throwsAt !== undefined && throwsAt <= Math.max(now, this.mailbox.completeUntil))

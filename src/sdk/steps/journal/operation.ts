@@ -76,6 +76,8 @@ export interface Behaviour {
   readonly replay: (saved: SavedValue, operation: Operation) => StepOutcome | Promise<StepOutcome>;
   /** Does the work. It throws only for bad input, before any effect. */
   readonly run: (operation: Operation) => Promise<End>;
+  /** Copies its arguments, if it is held and so runs only after the handler has gone on. Never throws. */
+  readonly readAhead?: (() => void) | undefined;
   /** The function of a step. Its text helps to recognise likely mistakes, and never decides that something runs. */
   readonly fn?: (...args: never[]) => unknown;
   /** Whether this record of another name could be that of the same `receive` or `call`. */

@@ -396,7 +396,7 @@ export class ScopeSequencer {
     if (isEnd(due)) this.#resuming = due;
     this.#lateWork.resumed(due);
     operation.state = 'running';
-    if (operation.wait === notBegun) this.#parts.cancellation.prevented(operation);
+    if (isCancelled) this.#parts.cancellation.interrupting(operation, this.waits?.mailbox);
     if (isCancelled)
       this.#finish(operation, interruptedEnd(operation, this.#parts.cancellation.error()), due.at);
     else this.waits?.resume(operation);

@@ -3,6 +3,7 @@ import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
 import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
+import { readOnce } from './read-once.ts';
 import { asSent, received } from '../../tasks/standard-schema.ts';
 import { rejection } from '../errors/stored-error.ts';
 import { failedEnd } from '../journal/ends.ts';
@@ -67,9 +68,11 @@ function answer(
     stored: 'first',
     ...(given !== null && { changes: { answers: [given] }, bytes: bytesOf(given.value) }),
   });
+  const { input, readAhead } = readOnce(make);
   return journal.begin(name, 'reply', () => ({
     cancellable: false,
+    readAhead,
     replay: () => ({ value: undefined }),
-    run: () => make().then(endWith, failedEnd),
+    run: () => input().then(endWith, failedEnd),
   })) as Promise<void>;
 }

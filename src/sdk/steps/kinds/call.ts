@@ -24,6 +24,7 @@ import type { Journal } from '../journal/journal.ts';
 import { changed, misuse } from '../journal/names.ts';
 import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
 import { checkedOptions, flagCheck, waitChecks } from './options.ts';
+import { readOnce } from './read-once.ts';
 import { bytesOf } from './parts.ts';
 import * as schemas from './schemas.ts';
 import type { ChildOptions, ChildOutcome } from '../steps.ts';
@@ -58,13 +59,15 @@ export function call(
     const isList = Array.isArray(given);
     const tasks = isList ? [...(given as readonly TaskInput[])] : [given as TaskInput];
     const described = { ...options, journal, name, tasks, isList };
+    const { input, readAhead } = readOnce(() => childrenOf(described, indexes(0, tasks.length)));
     return {
       ...waitFields(options, 'call'),
+      readAhead,
       hasEnded: (value) =>
         new CallRecord(journal, name, value as SavedCall).outcomes.length === (value as SavedCall).count,
       resembles: ({ kind, value }) => kind === 'call' && (value as SavedCall).digests === digestsOf(tasks),
       replay: (saved, operation) => replayed(described, saved, operation),
-      run: (operation) => run(described, operation),
+      run: (operation) => run(described, operation, input),
     };
   });
 }
@@ -87,7 +90,7 @@ async function replayed(call: Call, saved: SavedValue, operation: Operation): Pr
   return schemas.replayedInput(journal, operation, saved, answerOf(call, outcomes));
 }
 
-async function run(call: Call, operation: Operation): Promise<End> {
+async function run(call: Call, operation: Operation, allChildren: () => Promise<Child[]>): Promise<End> {
   const { journal, name, tasks } = call;
   const saved = operation.saved?.value as SavedCall | undefined;
   const record = new CallRecord(
@@ -103,12 +106,12 @@ async function run(call: Call, operation: Operation): Promise<End> {
   const problem = saved === undefined ? excessOf(call) : changeOf(call, record);
   if (problem !== null) return journal.fail(problem, operation);
   // Check the whole list before any of it runs.
-  const all = saved === undefined ? await childrenOf(call, record, indexes(0, record.count)) : null;
+  const all = saved === undefined ? await allChildren() : null;
   if (all !== null && journal.isOrdered) record.digests = digestsOf(tasks);
   for (;;) {
     if (record.submitted > 0 && record.submitted < record.count) await storeRound(call, operation, record);
     const due = journal.cancelledAt(operation) === null ? dueOf(call, record) : [];
-    const children = all === null ? await childrenOf(call, record, due) : due.map((i) => all[i] as Child);
+    const children = all === null ? await childrenOf(call, due) : due.map((i) => all[i] as Child);
     // Another call may have taken the room while the schemas were awaited.
     const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
     if (operation.isOpen) submit(call, operation, record, { children: children.slice(0, room), due });
@@ -165,19 +168,20 @@ function submit(
   record: CallRecord,
   { children, due }: { readonly children: readonly Child[]; readonly due: readonly number[] },
 ): void {
+  const awaited = record.awaitsChildren && ({ cancellable: 'awaited' } as const);
   let [from, bytes] = [0, 0];
   const addUpTo = (end: number): void => {
     record.submitted = Math.max(record.submitted, (due[end - 1] ?? -1) + 1);
     const values = [journal.recorder.open(operation, record.value())];
     journal.outbox.add(
-      { values, children: children.slice(from, end) },
+      { values, children: children.slice(from, end).map((child) => ({ ...child, ...awaited })) },
       'soon',
       bytes + (record.digests?.length ?? 0),
     );
     [from, bytes] = [end, 0];
   };
   for (const [i, child] of children.entries()) {
-    const size = bytesInEntry.child + bytesOf(child);
+    const size = bytesInEntry.child + bytesOf({ ...child, ...awaited });
     if (i > from && bytes + size > journal.attempt.changesBytesMax) addUpTo(i);
     journal.mailbox.open.add(child.key);
     bytes += size;
@@ -327,7 +331,7 @@ function withRestoredError(outcome: SavedOutcome): ChildOutcome {
 }
 
 /** Copies all tasks first, because the handler may change them while a schema is awaited. Throws `INVALID`. */
-async function childrenOf(call: Call, record: CallRecord, places: readonly number[]): Promise<Child[]> {
+async function childrenOf(call: Call, places: readonly number[]): Promise<Child[]> {
   const fieldOf = (i: number): string => (call.isList ? `tasks.${i}` : 'task');
   const copies = places.map((i) => ({
     i,
@@ -336,8 +340,7 @@ async function childrenOf(call: Call, record: CallRecord, places: readonly numbe
   for (const { i, task } of copies) await checkPayload(call.tasks[i], task, fieldOf(i));
   const exempt =
     call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};
-  const awaited = record.awaitsChildren && ({ cancellable: 'awaited' } as const);
-  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt, ...awaited }));
+  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt }));
 }
 
 function keyOf({ name, tasks }: Call, index: number): string {

@@ -23,6 +23,7 @@ import type {
 import { eventMarksFor } from '../../tasks/marked-values.ts';
 import { defaultStartOf } from '../../tasks/named.ts';
 import { reminderFieldsOf, reminderName, reminderNames } from '../../tasks/reminders.ts';
+import { readOnce } from './read-once.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
@@ -34,9 +35,10 @@ export function start(
   options: CancellableOptions = {},
 ): Promise<unknown> {
   const { mailbox } = journal;
+  const { input, readAhead } = readOnce(() => messageOf(given, 'task', journal));
   const run = async (operation: Operation): Promise<End> => {
     if (operation.saved === undefined) {
-      const task = messageOf(given, 'task', journal);
+      const task = input();
       await checkPayload(given, task, 'task');
       // A retry with `from` may have left the answer to an earlier start.
       const earlier = mailbox.starts.get(name);
@@ -62,6 +64,7 @@ export function start(
   return journal.begin(name, 'start', () => ({
     ...cancelFields(options),
     needsOrder: 'start',
+    readAhead,
     replay: ({ value }) => ({ value }),
     run,
   }));
@@ -81,8 +84,9 @@ export function send(
       '{ cancellable: false }',
     );
     const reminder = reminderFieldsOf(options);
-    return effect(journal, { cancellable, needsOrder: 'send' }, async () => {
-      const outgoing = await outgoingOf(to, message);
+    const { input, readAhead } = readOnce(() => outgoingOf(to, message));
+    return effect(journal, { cancellable, needsOrder: 'send', readAhead }, async () => {
+      const outgoing = await input();
       if (reminder !== null) await journal.requireFormat(formatFor.reminders, `reminder ${name}`);
       return { sends: [{ ...outgoing, ...reminder }] };
     });
@@ -121,7 +125,7 @@ export function cancelReminder(
 /** The behaviour of a step that stores these changes with its record, and has no result. */
 function effect(
   journal: Journal,
-  fields: Pick<Behaviour, 'cancellable' | 'needsOrder'>,
+  fields: Pick<Behaviour, 'cancellable' | 'needsOrder' | 'readAhead'>,
   changesOf: () => Promise<Changes>,
 ): Omit<Behaviour, 'kind'> {
   const run = async (operation: Operation): Promise<End> => {

@@ -14,10 +14,11 @@ import { replyIn } from '../errors/reply-in.ts';
 import { storedError } from '../errors/stored-error.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
-import type { End, Operation } from '../journal/operation.ts';
+import type { Behaviour, End, Operation } from '../journal/operation.ts';
 import type { AnswerWaitOptions, Recipient, TaskReference } from '../steps.ts';
 import { outgoingOf, stored, addressOf } from './effects.ts';
 import { checkedOptions, waitChecks, waitMs } from './options.ts';
+import { readOnce } from './read-once.ts';
 import { bytesOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import { isTaskType } from '../../tasks/task-type.ts';
@@ -28,7 +29,7 @@ interface Waiting {
 }
 
 /** What differs between the two kinds. */
-interface Question {
+interface Question extends Pick<Behaviour, 'readAhead'> {
   readonly kind: 'request' | 'outcome';
   readonly format: NamedFormat;
   readonly note: (name: string) => string;
@@ -52,13 +53,15 @@ export function request(
 ): Promise<unknown> {
   const type: unknown = (to as { readonly type?: unknown } | null)?.type;
   const schema = answerSchemaFor(isRecord(type) ? type['answers'] : undefined, message);
+  const { input, readAhead } = readOnce(() => outgoingOf(to, message));
   return awaitAnswer(journal, name, options, {
     kind: 'request',
+    readAhead,
     format: formatFor.answers,
     note: waitNotes.answer,
     timeoutText: 'was not answered in time; it is not withdrawn, and may be taken later',
     validated: 'replied',
-    changesOf: async (fields) => ({ sends: [{ ...(await outgoingOf(to, message)), request: fields }] }),
+    changesOf: async (fields) => ({ sends: [{ ...(await input()), request: fields }] }),
     resultOf: async (answer) => await received(schema, replyIn(answer), 'answer'),
   });
 }
@@ -105,6 +108,7 @@ function awaitAnswer(
       signal,
       cancellable,
       needsOrder: kind,
+      readAhead: question.readAhead,
       replay: (saved, operation) => {
         if (saved.journal?.mark === 'timedOut') return { error: timeoutOf(name, question) };
         const answer = saved.value as AnswerView;

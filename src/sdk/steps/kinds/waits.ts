@@ -19,6 +19,7 @@ import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
 import { warnOfImpossibleTypes } from '../warnings/impossible-types.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import { readOnce } from './read-once.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { duration } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
@@ -117,8 +118,9 @@ export function ask(
 ): Promise<unknown> {
   const { mailbox, outbox, recorder } = journal;
   const hasRoom = (): boolean => mailbox.open.size < OPEN_CHILDREN_MAX;
+  const { input, readAhead } = readOnce(() => copyOfInput(given, 'proposal'));
   const open = (operation: Operation): void => {
-    const proposal = copyOfInput(given, 'proposal');
+    const proposal = input();
     roundVoteTimeout(proposal);
     const vote = { key: name, proposal: checkedInput(proposalValidator, proposal, 'proposal') };
     const votes = [
@@ -133,6 +135,7 @@ export function ask(
   };
   return journal.begin(name, 'ask', () => ({
     ...waitFields(checkedOptions(options, waitChecks, '{ signal }'), 'ask'),
+    readAhead,
     hasEnded: (value) => isRecord(value) && 'status' in value,
     replay: ({ value }) => ({ value: { ballots: [], ...(value as AskResult) } }),
     run: async (operation) => {

@@ -32,7 +32,7 @@ export function resultUsesIn(tree: HandlerTree): ResultUse[] {
     const [name, second] = call.arguments;
     if (name === undefined || second === undefined) return [];
     const reads = readsOfResult(call, tree);
-    const uses = reads.flatMap((read) => fieldsReadFrom(read, tree));
+    const uses = reads.filter((read) => !isGuarded(read, tree)).flatMap((read) => fieldsReadFrom(read, tree));
     const returned = returnedFieldsOf(tree.functionOf(second), tree);
     const isExpected = (field: string): boolean =>
       uses.every(
@@ -56,6 +56,13 @@ function readsOfResult(call: AnyNode, tree: HandlerTree): AnyNode[] {
   const declarator = tree.parents.get(awaited);
   if (declarator?.type !== 'VariableDeclarator' || declarator.id.type !== 'Identifier') return [awaited];
   return tree.onlyValueOf(tree.variableOf(declarator.id)) === undefined ? [] : tree.readsOf(declarator.id);
+}
+
+/** Code that depends on `startVersion` knows which shape to expect. */
+function isGuarded(node: AnyNode, tree: HandlerTree): boolean {
+  return tree
+    .ancestorsOf(node)
+    .some((each) => 'test' in each && each.test && /startVersion/.test(tree.textOf(each.test)));
 }
 
 function comparisonOf(value: AnyNode, tree: HandlerTree): Comparison | 'null' | undefined {

@@ -1,0 +1,88 @@
+/** A cleanup comes after the work that it undoes, or the log says what it may not know of. */
+import { expect, test } from 'vitest';
+import { defineTask } from '../../src/index.ts';
+import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
+
+/** Cancels `work` after two seconds. The step `release` follows its error. */
+async function cancelled(work, { hasCrash = false } = {}) {
+  const effects = [];
+  const act = (name, ms) => () => simulation.sleep(ms).then(() => effects.push(name));
+  const simulation = await stage([
+    defineTask('child').handle(({ payload }, { sleep }) => sleep('work', payload)),
+    defineTask('order', { cleanupMs: DAY }).handle(async (_, context) => {
+      try {
+        await work({ ...context, act });
+        await context.sleep('rest', HOUR);
+      } finally {
+        await context.step('release', act('release', 0), { cancellable: false });
+      }
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'order' });
+  await simulation.pass(2_000);
+  if (hasCrash) simulation.hostOf('ada').crash();
+  await task.cancel();
+  await simulation.worker('bob');
+  expect((await task.outcome()).status).toBe('cancelled');
+  return { effects, log: await logOf(task) };
+}
+
+test.each([
+  ['with it', ({ step, receive, act }) => Promise.all([receive('paid'), step('hold', act('hold', 9_000))])],
+  [
+    'in a race with it',
+    ({ step, sleep, act }) => Promise.race([step('hold', act('hold', 9_000)), sleep('limit', HOUR)]),
+  ],
+  [
+    'after it',
+    ({ step, receive, act }) =>
+      Promise.all([step('hold', act('hold', 9_000)), step('ask', () => null).then(() => receive('paid'))]),
+  ],
+])('a wait that began %s lets a running step end before the cleanup', async (_name, work) => {
+  expect((await cancelled(work)).effects).toEqual(['hold', 'release']);
+});
+
+test.each([
+  [
+    'while step hold is still running',
+    ({ step, receive, act }) => Promise.all([receive('paid'), step('hold', act('hold', 5 * MINUTE))]),
+  ],
+  [
+    'step charge throws Cancelled, but an earlier try',
+    ({ step }) =>
+      step('charge', () => Promise.reject(new Error('reset')), { retries: 1, backoff: { firstMs: HOUR } }),
+  ],
+  [
+    'gives no result of the 1 task that had completed',
+    ({ call }) =>
+      call(
+        'book',
+        [1, HOUR].map((payload) => ({ type: 'child', payload })),
+      ),
+  ],
+  [
+    'request ask throws Cancelled, but is not withdrawn',
+    ({ start, request }) =>
+      start('other', { type: 'child', payload: HOUR }).then((other) => request('ask', other, {})),
+  ],
+  [
+    'continueAsNew throws Cancelled',
+    ({ step, act, continueAsNew }) => step('hold', act('hold', 9_000)).then(() => continueAsNew(null)),
+  ],
+])('the log says: %s', async (text, work) => {
+  expect((await cancelled(work)).log).toContain(text);
+});
+
+test.each([true, false])(
+  'a step that gives up is reported if a crash had cut it off: %s',
+  async (hasCrash) => {
+    const aborted = (signal) =>
+      new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+    const { log } = await cancelled(
+      ({ step }) => step('charge', ({ signal }) => signal.throwIfAborted() ?? aborted(signal)),
+      { hasCrash },
+    );
+    expect(log.includes('an earlier try may have had its effect')).toBe(hasCrash);
+  },
+);
