@@ -1,4 +1,5 @@
 /** A cleanup comes after the work that it undoes, or the log says what it may not know of. */
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
@@ -77,12 +78,11 @@ test.each([
 test.each([true, false])(
   'a step that gives up is reported if a crash had cut it off: %s',
   async (hasCrash) => {
-    const aborted = (signal) =>
-      new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
-    const { log } = await cancelled(
-      ({ step }) => step('charge', ({ signal }) => signal.throwIfAborted() ?? aborted(signal)),
-      { hasCrash },
-    );
+    const charge = async ({ signal }) => {
+      if (!signal.aborted) await once(signal, 'abort');
+      signal.throwIfAborted();
+    };
+    const { log } = await cancelled(({ step }) => step('charge', charge), { hasCrash });
     expect(log.includes('an earlier try may have had its effect')).toBe(hasCrash);
   },
 );
