@@ -67,6 +67,11 @@ describe('a value that differs in a replay', () => {
     ['diffNow', 'if (payload.due.diffNow("days").days > 1) await step("a", () => a())'],
     ['timers of pTimeout', 'await pTimeout(step("a", () => a()), { milliseconds: 5 })'],
     ['timers of pRetry', 'await Promise.race([pRetry(() => step("a", () => a())), sleep("limit", 5)])'],
+    [
+      'to an inner step',
+      'await step("a", async () => { const id = randomUUID(); await step("b", () => add(id)); return id })',
+    ],
+    ["a child's error is a string", 'await call("a", task).catch((error) => error.cause.code === 402)'],
     ['new Date()', 'await step(`mail-${new Date().getDay()}`, () => mail())'],
     ["the task's attempt", 'await sleep("a", 1); await step("b", () => (attempt > 1 ? backup() : main()))'],
   ])('%s is found in %s', (text, body) => {
@@ -82,6 +87,9 @@ describe('a value that differs in a replay', () => {
     'await pRetry(() => step("a", () => a()))',
     'await step("a", () => pTimeout(a(), { milliseconds: 5 }))',
     'if (DateTime.utc(2030, 1) > payload.due) await step("a", () => a())',
+    'await step("a", async () => { const id = await step("b", () => randomUUID()); await step("c", () => add(id)) })',
+    'await step("a", async () => { const at = Date.now(); await step("b", () => b()); if (Date.now() > at) log() })',
+    'const at = await step("a", () => Date.now()); if (at > 1) await step("b", () => add(at))',
     'if (new Date(payload.at) < payload.end) await step("a", () => a())',
     'await step("a", () => a()); if (attempt > 1) log("again")',
     'await sleep("a", 1); await step("b", ({ attempt }) => (attempt > 1 ? backup() : main()))',
@@ -188,3 +196,19 @@ test('work that follows a caught failure gets its arguments as they were when it
   await pass(HOUR);
   expect(seen).toEqual(Array(4).fill(['a']));
 });
+
+test.each([undefined, z.coerce.date()])(
+  'a date that a child returns is reported unless it has a schema',
+  async (result) => {
+    const child = defineTask('child', { result });
+    const { fleet, outcome } = await stage([
+      child.handle(() => new Date(0)),
+      defineTask('work').handle((_, { call }) => call('due', [child.task(null)], { settled: true })),
+    ]);
+    const [{ id, status }] = (await outcome('work')).result;
+    const isReported = (await logOf(fleet.handle(id))).includes(
+      'the result of child holds a value of the class Date',
+    );
+    expect([status, isReported]).toEqual(['completed', result === undefined]);
+  },
+);

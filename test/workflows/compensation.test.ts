@@ -279,6 +279,21 @@ describe('the log reports', () => {
     },
   );
 
+  test('a compensating child that a cancellation ends', async () => {
+    const { log } = await run(
+      () =>
+        async (_, { step, call }) => {
+          try {
+            await step('ship', fails);
+          } catch {
+            await call('refund', { type: 'child' });
+          }
+        },
+      { cancelAfterMs: MINUTE },
+    );
+    expect(log).toContain('call refund throws Cancelled inside a catch or finally');
+  });
+
   test('a sleep that nothing awaits', async () => {
     const { log } = await run(({ act }) => async (_, { step, sleep }) => {
       void sleep('later', HOUR).then(() => step('survey', act('survey')));

@@ -68,6 +68,16 @@ test.each([
       start('other', { type: 'child', payload: HOUR }).then((other) => request('ask', other, {})),
   ],
   [
+    'sleep drain-b and what follows it are given up',
+    ({ sleep }) =>
+      Promise.all(
+        [
+          ['a', MINUTE],
+          ['b', HOUR],
+        ].map(([id, ms]) => sleep(`use-${id}`, HOUR).finally(() => sleep(`drain-${id}`, ms))),
+      ),
+  ],
+  [
     'continueAsNew throws Cancelled',
     ({ step, act, continueAsNew }) => step('hold', act('hold', 9_000)).then(() => continueAsNew(null)),
   ],
@@ -83,6 +93,6 @@ test.each([true, false])(
       signal.throwIfAborted();
     };
     const { log } = await cancelled(({ step }) => step('charge', charge), { hasCrash });
-    expect(log.includes('an earlier try may have had its effect')).toBe(hasCrash);
+    expect(log.includes('runs again with an aborted signal')).toBe(hasCrash);
   },
 );

@@ -82,6 +82,14 @@ describe.each([true, false])('the log names what an outage (%s) has let happen f
         ),
     ],
     [
+      'the timeout of a request, before its answer',
+      'before the task of request ask had answered',
+      ({ start, request }) =>
+        start('ship', { type: 'child' }).then((task) =>
+          request('ask', task, {}, { timeoutMs: 5 * MINUTE }).catch(() => null),
+        ),
+    ],
+    [
       'a cancellation, before a message',
       'receive second throws Cancelled, although it would have begun before',
       ({ receive }) => receive('first').then(() => receive('second')),

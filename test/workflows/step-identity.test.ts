@@ -118,6 +118,20 @@ test('a step that is added to a loop is reported when it runs for a past round',
   ]);
 });
 
+test.each([1, 3])('a pool of %i that a failure had stopped at 1 is reported if it goes on', async (size) => {
+  const log = await logOfRun((isNew) => async (_, { step, sleep }) => {
+    const items = ['a', 'b', 'c'];
+    const worker = async () => {
+      while (items.length > 0) {
+        const item = items.shift();
+        await step(`pay-${item}`, () => (item === 'b' ? Promise.reject(new Error('no')) : null));
+      }
+    };
+    await Promise.all(Array.from({ length: isNew() ? size : 1 }, worker)).catch(() => sleep('review', HOUR));
+  });
+  expect(log.includes('step pay-c runs although the task had gone on without it')).toBe(size > 1);
+});
+
 test('a wait that replaces an open one is reported', async () => {
   const log = await logOfRun((isNew) => async (_, { receive, sleep }) => {
     await (isNew() ? receive('cancel', { timeoutMs: HOUR }) : sleep('trial', HOUR));

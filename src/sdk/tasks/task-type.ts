@@ -16,6 +16,7 @@ import { asWrapperOf, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';
 import { warningOfSuccessor, warnOfUnstableDefaults } from '../steps/warnings/schema-effects.ts';
+import { lossInTaskResult } from '../steps/warnings/result-losses.ts';
 import { warnerFor } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
@@ -167,6 +168,8 @@ export function defineTask<
     }),
     handle: (run) => {
       if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
+      // Looking for what a parent does not get costs a copy, so only the first results are examined.
+      let resultsToExamine = 10;
       const handler: Handler = async (task, context) => {
         const { startVersion = version } = task;
         const taken = Object.assign({}, task, {
@@ -182,6 +185,11 @@ export function defineTask<
           const warning = payload === null ? null : warningOfSuccessor(taken.payload, returned.payload, next);
           if (warning !== null) warnerFor(context).warn(warning);
         } else if (result !== null) await checkResult(result, returned);
+        else if (task.parent !== undefined && resultsToExamine > 0) {
+          const loss = lossInTaskResult(returned);
+          resultsToExamine = loss === null ? resultsToExamine - 1 : 0;
+          if (loss !== null) warnerFor(context).warn(`the result of ${type} ${loss}`);
+        }
         return returned;
       };
       return { type, handler: withCode(asWrapperOf(run, handler), { version }), version };

@@ -185,6 +185,16 @@ export class GracefulCancellation {
     });
   }
 
+  /** Call when the end of a cancelled handler takes effect. An unmarked wait of another branch does not hold that back. */
+  warnOfUnfinishedWaits(): void {
+    if (this.#handlerEnd === undefined) return;
+    for (const each of this.#open)
+      if (this.isUnmarked(each) && this.#branchOf(each) !== this.#handlerEnd.branch)
+        this.#attempt.warn(
+          `${each.kind} ${each.name} and what follows it are given up, because the cancelled handler has ended; if it is a cleanup, give it { cancellable: false }`,
+        );
+  }
+
   /** Whether this follows a `Cancelled` without being marked as a cleanup. It may be the next job of a limiter, or a retry. */
   isUnmarked(operation: Operation): boolean {
     return this.#informed?.has(operation) === true && operation.behaviour.cancellable !== false;

@@ -231,8 +231,11 @@ export class Journal implements JournalParts {
           (saved !== undefined && behaviour.hasEnded?.(saved.value) !== false)
         : journal.order !== undefined;
     if (journal?.mark === 'dropped') sequencer.drop(operation);
-    else if (saved !== undefined && hasEnded) sequencer.replayEnd(operation, recordName, saved);
-    else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
+    else if (saved !== undefined && hasEnded) {
+      sequencer.replayEnd(operation, recordName, saved);
+      if (scope === null && saved.kind === recordKinds.failure)
+        this.#order?.failedBefore(operation, recordName);
+    } else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
       operation.saved = saved;
       return this.#run(operation, sequencer);
     }
@@ -272,6 +275,7 @@ export class Journal implements JournalParts {
       this.#branches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
+    if (scope === null && operation.isAdded) this.#order?.added(operation);
     if (operation.state === 'held') behaviour.readAhead?.();
     return null;
   }

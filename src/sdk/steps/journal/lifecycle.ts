@@ -1,13 +1,14 @@
 /** The handler's side of an attempt with steps, and how that ends: it suspends, returns or throws, or one of Conclave's own conditions stops it. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { hasEffect, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isWait, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { RESULT_DISCARDED } from '../../../runtime/agent/attempts/running-attempt.ts';
 import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../errors/cancelled.ts';
 import type { ExaminedHandler } from '../warnings/examined-handler.ts';
+import { warningOfInterruptedUndo } from '../warnings/hidden-effects.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
 import { warningOfCutOff, warningOfSkippedFinally, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
@@ -285,6 +286,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
       cancellation.failed(operation, outcome.error);
     if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
+    if (record?.mark === 'cancelled' && !isReplayed && isWait(operation.kind)) {
+      const warning = warningOfInterruptedUndo(operation, this.#code.findings.alternatives);
+      if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
+    }
     const isOvertaken = operation.deliveries < this.#handler.deliveries - 1;
     if (isOvertaken && record?.message !== undefined && operation.behaviour.isBackground !== true)
       (this.#ignored ??= new IgnoredMessages()).add(operation);

@@ -44,6 +44,7 @@ export class PostponedEnd {
       attempt.interruption !== null ||
       !(cancellation.handlerEnded(handler.causingEnd) || this.#hasUnawaitedWork)
     ) {
+      cancellation.warnOfUnfinishedWaits();
       end();
       return;
     }
@@ -67,6 +68,7 @@ export class PostponedEnd {
     const isBusy = work.commits > 0 || cancellation.hasOtherBranches || this.#hasUnawaitedWork;
     if (isBusy && attempt.interruption === null) return;
     this.#end = null;
+    cancellation.warnOfUnfinishedWaits();
     end();
   }
 

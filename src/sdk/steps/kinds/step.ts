@@ -26,7 +26,7 @@ import { isError, restored, storedInResult, withoutClasses } from '../errors/sto
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
-import { warningOfEarlierTry } from '../warnings/hidden-effects.ts';
+import { warningOfAbortedRepeat, warningOfEarlierTry } from '../warnings/hidden-effects.ts';
 import { warnOfSavedInnerSteps } from '../warnings/repeated-steps.ts';
 
 interface Step extends StepOptions {
@@ -102,6 +102,8 @@ async function run(step: Step, operation: Operation): Promise<End> {
       journal.cancellation.prevented(operation);
       return interruptedEnd(operation, journal.cancellation.error());
     }
+    if (isCutOff && journal.cancelledAt(operation) !== null && /signal/i.test(String(step.fn)))
+      attempt.warn(warningOfAbortedRepeat(operation.name), { isAboutReplay: true });
     if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
     const current = new StepScope(journal.scopes, operation);
     current.try = { number: tries, startedAt: attempt.now() };
@@ -129,7 +131,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
       const end = { ...failedEnd(error, tries), writer: current };
-      if ((isCutOff || tries > 1) && isCancellation(error) && journal.cancelledAt(operation) !== null)
+      if (tries > 1 && isCancellation(error) && journal.cancelledAt(operation) !== null)
         attempt.warn(warningOfEarlierTry(operation.name), { isAboutReplay: true });
       return attempt.cancellation === null ? end : asCancelled(end);
     }

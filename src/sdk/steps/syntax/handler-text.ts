@@ -7,6 +7,7 @@
 import { parse } from 'acorn';
 import { alternativesIn, type Alternative } from './alternatives.ts';
 import { HandlerTree } from './handler-tree.ts';
+import { childCodesIn } from './mistakes/child-codes.ts';
 import { testsContextSignal } from './mistakes/context-signal.ts';
 import { lateReadsIn } from './mistakes/late-reads.ts';
 import { loopNamesIn } from './mistakes/loop-names.ts';
@@ -31,6 +32,7 @@ const checks = [
   unstableValuesIn,
   attemptComparisonsIn,
   plainTimersIn,
+  childCodesIn,
 ];
 
 /** `source` is the text of a function. Returns null if that cannot be analysed, as with a bound function. */

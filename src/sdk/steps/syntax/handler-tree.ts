@@ -66,8 +66,13 @@ export class HandlerTree {
     return this.ancestorsOf(node).find(({ type }) => type.includes('Function'));
   }
 
+  /** The innermost step whose code has this node. Inner calls come first among the nodes. */
+  stepOf(node: AnyNode): StepCall | undefined {
+    return this.steps.find(({ code }) => code.some((fn) => contains(fn, node)));
+  }
+
   isInStep(node: AnyNode): boolean {
-    return this.steps.some(({ code }) => code.some((fn) => contains(fn, node)));
+    return this.stepOf(node) !== undefined;
   }
 
   /** The places that read the variable which this identifier names. */

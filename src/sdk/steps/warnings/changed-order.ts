@@ -6,13 +6,17 @@ import { isRecord } from '../../../domain/base/fields.ts';
 import { hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History, RecordedWork } from '../journal/history.ts';
-import type { Operation } from '../journal/operation.ts';
+import type { Behaviour, Operation } from '../journal/operation.ts';
 
 export class ChangedOrder {
   readonly #attempt: WorkflowAttempt;
   readonly #history: History;
   /** For each operation, the latest recorded wait of its branch, which may be its own record. */
   readonly #waits = new Map<Operation | null, RecordedWork>();
+  /** By the text of their function, the steps whose stored failure has led to other work. */
+  readonly #failed = new Map<string, string>();
+  /** Likewise, the steps that the run did not have. */
+  readonly #added = new Map<string, string>();
   #hasWarned = false;
 
   constructor(attempt: WorkflowAttempt, history: History) {
@@ -44,6 +48,28 @@ export class ChangedOrder {
     )
       this.#warn(
         `${kind} ${name} now follows ${wait.name}, but has run before it, and gives the result that it had then; guard such a move with startVersion`,
+      );
+  }
+
+  /** Call when the handler begins a step whose failure has this record. */
+  failedBefore({ name, behaviour: { fn } }: Operation, record: string): void {
+    if (this.#history.get(record)?.followers.length !== 0) this.#noteItem(this.#failed, fn, name);
+  }
+
+  /** Call when the handler begins work that the run did not have. */
+  added({ name, behaviour: { fn } }: Operation): void {
+    this.#noteItem(this.#added, fn, name);
+  }
+
+  /** A larger pool begins further items before it learns of the failure at which the run had stopped. */
+  #noteItem(items: Map<string, string>, fn: Behaviour['fn'], name: string): void {
+    if (fn === undefined || this.#hasWarned) return;
+    const text = String(fn);
+    items.set(text, name);
+    const [added, failed] = [this.#added.get(text), this.#failed.get(text)];
+    if (added !== undefined && failed !== undefined)
+      this.#warn(
+        `step ${added} runs although the task had gone on without it after ${failed} failed; if a larger pool has begun it, guard that change with startVersion`,
       );
   }
 

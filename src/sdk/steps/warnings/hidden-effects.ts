@@ -2,6 +2,7 @@
 import { counted } from '../../../lib/counted.ts';
 import type { Mailbox } from '../journal/mailbox.ts';
 import type { Operation } from '../journal/operation.ts';
+import type { Alternative } from '../syntax/alternatives.ts';
 
 /** `running` is a step that has outlasted the time for which a cancellation waits. */
 export function warningOfHiddenEffects(
@@ -21,6 +22,21 @@ export function warningOfHiddenEffects(
     : `call ${name} throws Cancelled, and gives no result of the ${counted(completed.length, 'task')} that had completed; to undo their work, call each by itself`;
 }
 
+export function warningOfAbortedRepeat(step: string): string {
+  return `step ${step} was cut off by a crash, and runs again with an aborted signal, so it may not report what it had done; let the cleanup check for that, or give the step { cancellable: false }`;
+}
+
 export function warningOfEarlierTry(step: string): string {
   return `step ${step} throws Cancelled, but an earlier try may have had its effect; let the cleanup check for that, or give the step { cancellable: false }`;
+}
+
+/** A cancellation may also arrive while a `catch` or `finally` compensates for a failure. The rest of that block is then left out. */
+export function warningOfInterruptedUndo(
+  { kind, name }: Operation,
+  alternatives: readonly Alternative[],
+): string | null {
+  const isIn = (patterns: readonly RegExp[]): boolean => patterns.some((each) => each.test(name));
+  return alternatives.some((each) => each.kind === 'catch' && isIn(each.taken) && !isIn(each.others))
+    ? `${kind} ${name} throws Cancelled inside a catch or finally; if that block undoes work, give its waits { cancellable: false } too`
+    : null;
 }

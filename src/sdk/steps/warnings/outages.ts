@@ -24,9 +24,10 @@ export function warningOfOvertaken(parts: Parts, { operation, at, lagMs }: LateE
   const { kind, name, wait } = operation;
   const isTimeout = wait?.until === at;
   if (!isTimeout && kind !== 'receive') return null;
-  const others = [...parts.work.operations].filter((each) => each !== operation);
   // `warnOfLateMessage` covers a message that passes a late timer.
-  const delays = others.map((each) => delayOf(each) ?? (isTimeout ? delayOfTimer(each, at) : null));
+  const delays = [...parts.work.operations].map(
+    (each) => delayOf(each) ?? (isTimeout ? delayOfTimer(each, at) : null),
+  );
   const rival = delays.find((each) => each !== null);
   const delay = rival ?? (isTimeout && kind === 'receive' ? delayOfSender(parts.attempt) : null);
   if (delay === null) return null;

@@ -1,7 +1,7 @@
 /** What a value loses without an error when a step returns it. Each text completes "the result of the step …". */
 import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
 import { isError } from '../../../runtime/agent/errors/copy.ts';
-import { isPlainObject } from '../../../wire/encoding/plain.ts';
+import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
 import type { Comparison } from '../syntax/result-uses.ts';
 
 /** For an instance of a class. Its methods are lost too, but a call of one throws. */
@@ -18,6 +18,22 @@ export function lossInResult(value: object): string | null {
   return getters.length === 0
     ? null
     : `is stored without the getters of its class, so these are undefined: ${getters.join(', ')}; return plain data`;
+}
+
+/** Returns the first loss in a value that a task has returned. Never throws. */
+export function lossInTaskResult(result: unknown): string | null {
+  const losses: string[] = [];
+  const convert = (value: object): void => {
+    const loss = isPlainObject(value) || losses.length > 0 ? null : lossInResult(value);
+    if (loss !== null) losses.push(loss);
+  };
+  try {
+    plain(result ?? null, { convert });
+    return losses[0] ?? null;
+  } catch {
+    // The code that reports the result refuses it with the reason.
+    return null;
+  }
 }
 
 /** Returns null if the stored copy of this result compares as the result itself does. */

@@ -1,5 +1,5 @@
 /** Finds the values that differ in a replay, such as the time, and on which a decision of the handler or the work of a step depends. */
-import type { AnyNode } from 'acorn';
+import type { AnyNode, CallExpression } from 'acorn';
 import { isStepKind, isWait } from '../../../../domain/workflows/step-kinds.ts';
 import type { HandlerTree } from '../handler-tree.ts';
 import { callsAmong, contains, nameOf } from '../step-calls.ts';
@@ -10,33 +10,41 @@ const unstableCall =
 
 export function unstableValuesIn(tree: HandlerTree): string[] {
   const calls = callsAmong(tree.nodes, isStepKind);
-  /** The end of a wait is fixed when it begins, and a child or message is sent once, so only the name of such work must stay the same. */
-  const isUsedOnce = (node: AnyNode): boolean =>
-    calls.some(({ arguments: [, ...rest] }) => rest.some((each) => contains(each, node)));
-  const matters = (node: AnyNode, seen: Set<AnyNode>): boolean => {
-    if (seen.has(node)) return false;
-    seen.add(node);
-    if (tree.isInStep(node)) return true;
-    if (isUsedOnce(node)) return false;
-    const parent = tree.parents.get(node);
-    if (parent === undefined) return false;
-    if (('test' in parent && parent.test === node) || calls.includes(parent as never)) return true;
-    const target =
-      parent.type === 'VariableDeclarator'
-        ? parent.id
-        : parent.type === 'AssignmentExpression' && parent.left;
-    if (target !== false) return tree.readsOf(target).some((read) => matters(read, seen));
-    return !parent.type.endsWith('Statement') && matters(parent, seen);
-  };
-  const texts = tree.nodes
+  const warnings = tree.nodes
     .filter((node) => node.type === 'CallExpression' || node.type === 'NewExpression')
-    .filter((node) => unstableCall.test(tree.textOf(node)))
-    .filter((node) => calls.length > 0 && !tree.isInStep(node) && matters(node, new Set()))
-    .map((node) => tree.textOf(node));
-  return [...new Set(texts)].map(
-    (text) =>
-      `the handler uses ${text} outside a step, so a replay gets another value; return the value from a step`,
-  );
+    .filter((node) => calls.length > 0 && unstableCall.test(tree.textOf(node)) && matters(node, calls, tree))
+    .map((node) =>
+      tree.stepOf(node) === undefined
+        ? `the handler uses ${tree.textOf(node)} outside a step, so a replay gets another value; return the value from a step`
+        : `an outer step gives ${tree.textOf(node)} to an inner step, which does not run again when the outer one gets another value; return the value from an inner step`,
+    );
+  return [...new Set(warnings)];
+}
+
+/** Follows a value through expressions and variables. Within a step it may change freely, unless it reaches an inner step. */
+function matters(source: AnyNode, calls: readonly CallExpression[], tree: HandlerTree): boolean {
+  const home = tree.stepOf(source);
+  // The iteration visits the additions.
+  const places = new Set([source]);
+  for (const node of places) {
+    const [step, parent] = [tree.stepOf(node), tree.parents.get(node)];
+    if (step !== home && step !== undefined && (home === undefined || contains(home.fn, step.call)))
+      return true;
+    if (parent === undefined || step !== home) continue;
+    const isCondition = 'test' in parent && parent.test === node;
+    const call = calls.find(
+      (each) => contains(each, node) && (home === undefined || contains(home.fn, each)),
+    );
+    // The end of a wait is fixed when it begins, and a child or message is sent once, so only the name of such work must stay the same.
+    if (call !== undefined && contains(call.arguments[0] ?? call, node)) return true;
+    if (call !== undefined) continue;
+    if (isCondition && home === undefined) return true;
+    if (parent.type === 'VariableDeclarator') for (const read of tree.readsOf(parent.id)) places.add(read);
+    else if (parent.type === 'AssignmentExpression')
+      for (const read of tree.readsOf(parent.left)) places.add(read);
+    else if (!parent.type.endsWith('Statement')) places.add(parent);
+  }
+  return false;
 }
 
 /** Each waking is an attempt, so `attempt > 1` is no sign of a failure in a handler that waits. */
