@@ -33,6 +33,7 @@ class Busy extends HttpError {
     ids: new Set([1n]),
     byId: new Map([[1, new URL('http://localhost/')]]),
     max: Infinity,
+    stderr: Buffer.from('declined'),
   };
   upstream = { replies: [new Reply()] };
   [Symbol.for('library.error')] = true;

@@ -294,6 +294,27 @@ describe('the log reports', () => {
     expect(log).toContain('call refund throws Cancelled inside a catch or finally');
   });
 
+  test('a helper that is not awaited, also after a race of waits', async () => {
+    const { log } = await run(({ act }) => async (_, { step, sleep }) => {
+      await Promise.race([sleep('short', 1).then(() => null), sleep('long', HOUR)]);
+      const notify = async () => await step('mail', act('mail', 500));
+      void notify();
+      await step('done', act('done'));
+    });
+    expect(log).toContain('returned without waiting for step mail,');
+  });
+
+  test.each([false, true])(
+    'an inner step that is left open, unless it has lost a race: %s',
+    async (isRace) => {
+      const { log } = await run(({ act }) => async (_, { step }) => {
+        const inner = () => [step('mail', act('mail', 500)), step('charge', act('charge'))];
+        await step('order', isRace ? () => Promise.race(inner()) : () => inner()[1]);
+      });
+      expect(log.includes('step order returned without waiting for step mail')).toBe(!isRace);
+    },
+  );
+
   test('a sleep that nothing awaits', async () => {
     const { log } = await run(({ act }) => async (_, { step, sleep }) => {
       void sleep('later', HOUR).then(() => step('survey', act('survey')));

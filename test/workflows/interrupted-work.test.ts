@@ -44,7 +44,38 @@ test.each([
   expect((await cancelled(work)).effects).toEqual(['hold', 'release']);
 });
 
+test.each([1, 2])('%i steps that give up let a running step end before the cleanup', async (count) => {
+  const quote = ({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted());
+  const { effects, log } = await cancelled(({ step, act }) =>
+    Promise.all([
+      ...Array.from({ length: count }, (_, i) => step(`quote-${i}`, quote)),
+      step('hold', act('hold', 9_000)),
+    ]),
+  );
+  expect([effects, log.includes('still running')]).toEqual([['hold', 'release'], false]);
+});
+
+test('so does a step that begins just as the cancellation arrives', async () => {
+  for (let ms = 1_980; ms <= 2_010; ms += 1) {
+    const { effects } = await cancelled(({ step, act }) =>
+      Promise.all([
+        step('pack', act('pack', ms)).then(() => step('label', () => null)),
+        step('hold', act('hold', 9_000)),
+      ]),
+    );
+    expect([ms, effects]).toEqual([ms, ['pack', 'hold', 'release']]);
+  }
+});
+
 test.each([
+  [
+    'step quote throws Cancelled while step hold is still running',
+    ({ step, act }) =>
+      Promise.all([
+        step('quote', ({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted())),
+        step('hold', act('hold', 5 * MINUTE)),
+      ]),
+  ],
   [
     'while step hold is still running',
     ({ step, receive, act }) => Promise.all([receive('paid'), step('hold', act('hold', 5 * MINUTE))]),

@@ -11,6 +11,8 @@ const EXTRA_LENGTH_MAX = 16_384;
 const TEXT_LENGTH_MAX = 8_192;
 const STACK_LENGTH_MAX = 2_048;
 const DEPTH_MAX = 8;
+/** As base64, this is the longest string. */
+const BUFFER_BYTES_MAX = (TEXT_LENGTH_MAX / 4) * 3;
 /** Charged for each value, which bounds their number. */
 const VALUE_LENGTH = 8;
 
@@ -104,6 +106,9 @@ class Copy {
     // Of sockets, streams and other emitters, only an HTTP response has data.
     if ('emit' in value)
       return 'statusCode' in value ? this.#fields(value, nodeResponseFields, path) : undefined;
+    // A process's output, or a response's body. In a result, it would have to become a list of numbers.
+    if (Buffer.isBuffer(value) && value.length <= BUFFER_BYTES_MAX && !this.#isResult)
+      return this.#converted('Buffer', path, value.toString('base64'));
     if (ArrayBuffer.isView(value)) return undefined;
     if ('toJSON' in value) return this.#json(value as { toJSON(): unknown }, path);
     return tag === 'Object' ? this.#allFields(value, path) : undefined;

@@ -14,6 +14,7 @@ export type FieldMark = readonly [kind: MarkedKind | 'hidden' | 'symbol', ...pat
 
 const revivers = {
   Date: (text: string) => new Date(text),
+  Buffer: (text: string) => Buffer.from(text, 'base64'),
   URL: (text: string) => new URL(text),
   bigint: (text: string) => BigInt(text),
   number: (text: string) => Number(text),

@@ -34,6 +34,8 @@ export class GracefulCancellation {
   #prevented: Set<string> | undefined;
   /** The first step or the like that has followed a `Cancelled` without being marked as a cleanup. */
   #firstUnmarked: Operation | undefined;
+  /** The steps that are about to throw `Cancelled`, each with the function that lets it. */
+  #givingUp: Map<Operation, () => void> | undefined;
   #hasBegunCleanup = false;
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
   #isDirect = false;
@@ -70,10 +72,31 @@ export class GracefulCancellation {
     let stoppedAt = at;
     for (const each of this.#open) {
       if (each.scope !== null || this.#informed?.has(each) === true) continue;
-      const stepEndsAt = isRunningStep(each) ? at + Math.min(STEP_DELAY_MS_MAX, this.cleanupMs / 2) : 0;
+      const stepEndsAt = isRunningStep(each) ? this.#stepsEndAt : 0;
       stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0, stepEndsAt);
     }
     return stoppedAt;
+  }
+
+  /**
+   * Call before a step that has begun throws `Cancelled`. Like a wait, it lets the other running steps end first. It counts as running
+   * meanwhile, because after a suspension the record of its beginning would make it run again.
+   */
+  async givingUp(operation: Operation): Promise<void> {
+    if (this.timeFor(operation) === null || this.#runningBeside(operation) === undefined) return;
+    const leftMs = this.#stepsEndAt - this.#attempt.now();
+    await new Promise<void>((resolve) => {
+      operation.release = this.#attempt.setTimer(Math.max(0, leftMs), 'ledger', resolve);
+      (this.#givingUp ??= new Map<Operation, () => void>()).set(operation, resolve);
+    });
+    operation.release?.();
+    this.#warnOfHiddenEffects(operation, undefined);
+  }
+
+  /** Call before each turn of the handler. */
+  releaseSteps(): void {
+    if (this.#givingUp !== undefined && this.#runningBeside(null) === undefined)
+      for (const release of this.#givingUp.values()) release();
   }
 
   /** Whether code that runs in reaction to this end, or to plain I/O, has already had its `Cancelled`. */
@@ -134,12 +157,7 @@ export class GracefulCancellation {
 
   /** Call when a waiting operation is about to throw `Cancelled`. */
   interrupting(operation: Operation, mailbox: Mailbox | undefined): void {
-    const step = [...this.#open].find(
-      (each) =>
-        each !== operation && each.scope === null && isRunningStep(each) && !this.#informed?.has(each),
-    );
-    const warning = warningOfHiddenEffects(operation, this.hasThrown ? undefined : step, mailbox);
-    if (warning !== null) this.#attempt.warn(warning, { isAboutReplay: true });
+    this.#warnOfHiddenEffects(operation, mailbox);
     if (operation.wait === notBegun) this.prevented(operation);
   }
 
@@ -236,6 +254,29 @@ export class GracefulCancellation {
     if (this.#isSignalled) return;
     this.#isSignalled = true;
     this.#attempt.renewSignal(this.error());
+  }
+
+  /** Ledger time until which a running step delays the `Cancelled` of other work. */
+  get #stepsEndAt(): number {
+    return (this.#attempt.cancellation?.at ?? Infinity) + Math.min(STEP_DELAY_MS_MAX, this.cleanupMs / 2);
+  }
+
+  /** Another step of the handler that is no cleanup, and may yet have an effect. */
+  #runningBeside(operation: Operation | null): Operation | undefined {
+    return [...this.#open].find(
+      (each) =>
+        each !== operation &&
+        each.scope === null &&
+        isRunningStep(each) &&
+        this.#informed?.has(each) !== true &&
+        this.#givingUp?.has(each) !== true,
+    );
+  }
+
+  #warnOfHiddenEffects(operation: Operation, mailbox: Mailbox | undefined): void {
+    const running = this.hasThrown ? undefined : this.#runningBeside(operation);
+    const warning = warningOfHiddenEffects(operation, running, mailbox);
+    if (warning !== null) this.#attempt.warn(warning, { isAboutReplay: true });
   }
 
   #branchOf(operation: Operation | null): Operation | undefined {

@@ -259,6 +259,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
       this.#handler.schedule();
       return false;
     }
+    this.#parts.cancellation.releaseSteps();
     this.postponed.beforeTurn();
     if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
     if (attempt.isEnding) return false;
@@ -398,7 +399,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     const losers = own.filter(isLoser);
     const maySuspend = losers.length < own.length;
     const warning =
-      warningOfUnawaited(losers, this.#handler.deliveries, this.#code.source) ??
+      warningOfUnawaited(losers, this.#handler.deliveries, this.#code) ??
       warningOfSkippedFinally(losers, this.#code.findings.alternatives, this.#parts.names);
     if (warning !== null) attempt.warn(warning);
     // What is stored from here on follows from the return, and so from the failures that led to it.

@@ -1,4 +1,5 @@
 /** The scopes of an attempt: the handler, and each try of a step that begins inner steps. Each has a sequencer. */
+import { warningOfOpenInnerSteps } from '../warnings/abandoned-work.ts';
 import type { Operation, StepTry } from './operation.ts';
 import { ScopeSequencer, type JournalParts, type ScopeListener } from './sequencer.ts';
 import { enclosingScope, releaseScopes } from './step-scope.ts';
@@ -50,6 +51,8 @@ export class Scopes {
     const sequencer = this.sequencerOf(scope);
     const { replay } = sequencer;
     sequencer.warnOfReplacement();
+    const warning = warningOfOpenInnerSteps(scope);
+    if (warning !== null) this.#parts.attempt.warn(warning);
     // The record of a handled failure shows a later outer step that the name has been used.
     if (this.#parts.recorder.isOrdered && this.#parts.names.hasSpareRoom)
       this.#parts.failures.storeHandled(scope);

@@ -99,6 +99,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
     const isCutOff = operation.saved !== undefined && until === undefined;
     if (!isCutOff && journal.cancelledAt(operation) !== null) {
+      await journal.cancellation.givingUp(operation);
       journal.cancellation.prevented(operation);
       return interruptedEnd(operation, journal.cancellation.error());
     }
@@ -133,6 +134,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
       const end = { ...failedEnd(error, tries), writer: current };
       if (tries > 1 && isCancellation(error) && journal.cancelledAt(operation) !== null)
         attempt.warn(warningOfEarlierTry(operation.name), { isAboutReplay: true });
+      if (isCancellation(error)) await journal.cancellation.givingUp(operation);
       return attempt.cancellation === null ? end : asCancelled(end);
     }
     attempt.tryEnded(current, 'withdrawn');

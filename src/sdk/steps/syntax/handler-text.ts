@@ -13,6 +13,7 @@ import { lateReadsIn } from './mistakes/late-reads.ts';
 import { loopNamesIn } from './mistakes/loop-names.ts';
 import { stepAssignmentsIn } from './mistakes/step-assignments.ts';
 import { attemptComparisonsIn, plainTimersIn, unstableValuesIn } from './mistakes/unstable-values.ts';
+import { racesOfWaitsIn } from './races.ts';
 import { resultUsesIn, type ResultUse } from './result-uses.ts';
 
 export interface HandlerFindings {
@@ -23,6 +24,7 @@ export interface HandlerFindings {
   /** Whether a step has the option `cancellable: false`. */
   readonly hasCleanup: boolean;
   readonly testsContextSignal: boolean;
+  readonly racesOfWaits: readonly string[];
 }
 
 const checks = [
@@ -55,6 +57,7 @@ function analysed(text: string): HandlerFindings | null {
       warnings: checks.flatMap((check) => check(tree)),
       alternatives: alternativesIn(tree),
       resultUses: resultUsesIn(tree),
+      racesOfWaits: racesOfWaitsIn(tree),
       testsContextSignal: testsContextSignal(tree),
       hasCleanup: tree.stepCalls
         .flatMap((call) => call.arguments[2] ?? [])

@@ -3,24 +3,29 @@ import { hasEffect, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import { isSameItem, type StepNames } from '../journal/names.ts';
 import type { Alternative } from '../syntax/alternatives.ts';
-import type { Operation } from '../journal/operation.ts';
+import type { ExaminedHandler } from './examined-handler.ts';
+import type { Operation, StepTry } from '../journal/operation.ts';
 
 const NAMED_MAX = 5;
 /** How code stops waiting for a promise on purpose: `Promise.race` or `any`, a helper such as p-timeout, or a promise of its own. */
 const racePattern = /\brace|Race|\.any\b|(?:[Tt]imeout|[Dd]eadline)(?!Ms)|new Promise/;
 
 /**
- * Leaves out work that may have lost a race. `deliveries` is the number of ends that the handler has got, and `source` is its text. Returns
+ * Leaves out work that may have lost a race. `deliveries` is the number of ends that the handler has got. Returns
  * null if there is nothing to warn of.
  */
 export function warningOfUnawaited(
   losers: readonly Operation[],
   deliveries: number,
-  source: string,
+  { source, findings }: Pick<ExaminedHandler, 'source' | 'findings'>,
 ): string | null {
+  if (losers.length === 0) return null;
   // A handler that mentions no step is a wrapper, whose text says nothing about the code inside.
-  const hasNoRace = /\bstep\b/.test(source) && !racePattern.test(source);
-  const isSuspect = hasNoRace || /\.forEach\(\s*async\b/.test(source);
+  const isFreeOfRaces = (text: string): boolean => /\bstep\b/.test(text) && !racePattern.test(text);
+  const hasNoRace = isFreeOfRaces(source);
+  const isSuspect =
+    isFreeOfRaces(findings.racesOfWaits.reduce((text, race) => text.replace(race, ''), source)) ||
+    /\.forEach\(\s*async\b/.test(source);
   // Work cannot have lost a race if no end was delivered since it began. An older wait for a message may be a listener, which is meant to be
   // left open.
   const slips = losers.filter(
@@ -56,6 +61,15 @@ export function warningOfSkippedFinally(
     `the handler returned while ${listOf(skipping)} had not ended, so the finally around it does not run; ` +
     'put the try around the race, or end the loser with a signal and await it'
   );
+}
+
+/** Call when the function of a step has returned. Once its result is saved, no replay comes back to the inner steps that are still open. */
+export function warningOfOpenInnerSteps({ step, inner, operation }: StepTry): string | null {
+  const open = inner.filter(
+    ({ isOpen, awaits }) => isOpen && (awaits === 0 || !racePattern.test(String(operation.behaviour.fn))),
+  );
+  if (open.length === 0) return null;
+  return `step ${step} returned without waiting for ${listOf(open)}, so a crash loses that work and what follows it; await it`;
 }
 
 /** `open` is the handler's work at the time of its error. A plain wait is left out, since it may never have ended anyway. */

@@ -17,6 +17,7 @@ const NO_FINDINGS: HandlerFindings = {
   resultUses: [],
   hasCleanup: false,
   testsContextSignal: false,
+  racesOfWaits: [],
 };
 const NO_CLEANUP_TIME =
   'a step has { cancellable: false }, but its task type has no cleanupMs, so a cancellation or an expiry runs no further step; give defineTask a cleanupMs';
