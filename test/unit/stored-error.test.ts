@@ -110,7 +110,8 @@ test('keeps no credentials that were hidden, and lets nothing hidden displace a 
     apiKey = 'hunter2';
     rows = Array(10_000).fill(new Date(0));
   }
-  const thrown = Object.assign(new Busy(), { bag: new Bag(), last: { id: 1 } });
+  const config = Object.defineProperty({}, 'pass', { value: 'hunter2' });
+  const thrown = Object.assign(new Busy(), { bag: new Bag(), config, last: { id: 1 } });
   const text = JSON.stringify(storedError(thrown));
   expect([text.includes('hunter2'), text.length < 40_000, again(thrown).last]).toEqual([
     false,

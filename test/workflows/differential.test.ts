@@ -19,7 +19,7 @@ const FIXED_SEEDS = 40;
  */
 const RARE_SEEDS = [102, 125, 338, 390, 418, 423, 705, 833];
 /** They combine a deployment, a crash or plain timers with a race in which a step was cut off, removed or added. */
-const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029, 11122, 12363, 15890];
+const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029, 11122, 12363, 15890, 27181];
 /** One branch goes on with its cleanup after another has ended the cancelled handler, or a crash follows a race that began after a cancellation. */
 const CLEANUP_SEEDS = [10747, 14003];
 /** A step that takes no time ties with a withdrawal, or with a stored message. */

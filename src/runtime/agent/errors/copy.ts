@@ -86,10 +86,11 @@ class Copy {
     if (value instanceof Date) return this.#converted('Date', path, value.toISOString());
     if (isError(value) || zodTraitsOf(value) !== null) return this.#error(value, path);
     const tag = tagOf(value);
-    if ((isPlainObject(value) && tag !== 'AxiosHeaders') || (path.length === 0 && tag !== 'Response'))
-      return this.#allFields(value, path);
-    if (path.some((key) => confidential.test(String(key)))) return undefined;
-    return this.#extra(() => this.#instance(value, path));
+    const isConfidential = path.some((key) => confidential.test(String(key)));
+    if (isPlainObject(value) && tag !== 'AxiosHeaders')
+      return isConfidential ? this.#fields(value, Object.keys(value), path) : this.#allFields(value, path);
+    if (path.length === 0 && tag !== 'Response') return this.#allFields(value, path);
+    return isConfidential ? undefined : this.#extra(() => this.#instance(value, path));
   }
 
   #instance(value: object, path: FieldPath): unknown {

@@ -85,6 +85,15 @@ export class History {
     return listed === undefined ? named : Math.min(listed, named ?? listed);
   }
 
+  /** Whether a step that was cut off, and so has no entry, is not among these. */
+  hasCutOffBesides(steps: ReadonlySet<string>): boolean {
+    const { names, digests } = this.#begun;
+    if ([...names.keys()].some((name) => !this.#byName.has(name) && !steps.has(name))) return true;
+    if (digests.size === 0) return false;
+    const known = new Set([...this.#byName.keys(), ...steps].map(stepDigestOf));
+    return [...digests.keys()].some((digest) => !known.has(digest));
+  }
+
   /** The entries that were not given up, in the order of their beginnings. */
   get entries(): RecordedWork[] {
     return [...this.#byName.values()]

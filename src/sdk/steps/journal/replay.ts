@@ -10,7 +10,7 @@ import { AddedWork, holdUntil, type Addition } from './added-work.ts';
 import { notBegun } from './cancellation.ts';
 import { ChangedPaths } from './changed-paths.ts';
 import { ChangedWinners } from './changed-winners.ts';
-import { Divergence } from './divergence.ts';
+import { Divergence, isClaimed, stepOf } from './divergence.ts';
 import { History, markSkipped, type RecordedWork } from './history.ts';
 import { isSameItem } from './names.ts';
 import type { Operation, StepOutcome } from './operation.ts';
@@ -53,6 +53,8 @@ export class Replay {
   readonly #records: StepRecords;
   /** Steps and background waits without a record that an earlier attempt has, or may have, begun beside recorded work. */
   readonly #repeated = new Set<Operation>();
+  /** The steps that the handler has begun, and that a record lists as running. */
+  readonly #listed = new Set<string>();
   readonly #overtakers = new Set<Operation>();
   /** When the unprompted records began that have been claimed. Others of the same instant have no timer of their own to wait for. */
   readonly #firedAt = new Set<number>();
@@ -114,7 +116,9 @@ export class Replay {
     const isEnd = operation.state === 'replaying';
     const entry = this.history.claim(name, isEnd ? 'claimed' : 'done');
     if (operation.isAdded) this.#added.add(operation, this.position);
-    if (!isEnd) this.#hasMetCutOff ||= this.history.begunBy(operation.name) !== undefined;
+    const isListed = this.history.begunBy(operation.name) !== undefined;
+    if (isListed) this.#listed.add(operation.name);
+    if (!isEnd) this.#hasMetCutOff ||= isListed;
     if (entry === undefined) return null;
     const prompt = !isPrompted ? 'none' : this.#added.latest === undefined ? 'end' : 'added';
     this.divergence.beganRecorded(entry, prompt);
@@ -145,6 +149,7 @@ export class Replay {
     // A step that was already running when the overtaken work ended cannot depend on which came first.
     const isEarlier = begunBy !== undefined && operation.use === 1 && this.divergence.precedesRivals(begunBy);
     if (!isPoolWork && !isEarlier) this.divergence.beganNew();
+    if (begunBy !== undefined) this.#listed.add(operation.name);
     if (!this.isBehind(operation.startedAt)) return;
     const isCutOff = begunBy !== undefined;
     if (operation.isUnprompted && !isCutOff && this.#isDelayedByTimer) {
@@ -152,6 +157,7 @@ export class Replay {
       for (const { entry } of this.#claims.values()) this.divergence.expectFollowers(entry, operation.name);
       return;
     }
+    if (!isCutOff) this.#doubtShortcut(operation);
     this.#hasMetCutOff ||= isCutOff;
     // Records need not list every running step, so any step that begins after a listed one may have been running too.
     if (this.#hasMetCutOff && operation.kind === 'step') this.#repeated.add(operation);
@@ -335,6 +341,24 @@ export class Replay {
     for (const { after, cause } of this.history.unclaimedOpen)
       if (after >= this.#lastOrder || cause?.state === 'claimed') return true;
     return false;
+  }
+
+  /**
+   * Added work may go before recorded ends, in case that it leads to what they miss. But if a deployment has removed a step that was cut
+   * off, the rest of that step's branch looks added too, and may win a race that it had lost. So the passed ends must still lead to what
+   * they did before.
+   */
+  #doubtShortcut({ name }: Operation): void {
+    const { latest } = this.#added;
+    if (latest === undefined || latest.isCertain || this.#isInner) return;
+    const passed = [...this.#claims.values()].filter(({ entry }) => entry.followers.length > 0);
+    if (passed.length === 0 || !this.history.hasCutOffBesides(this.#listed)) return;
+    for (const { entry } of passed)
+      this.divergence.doubt(
+        `the replay goes on with ${name} before it has reached the end of ${stepOf(entry)}`,
+        entry,
+        () => entry.followers.some((each) => isClaimed(each) || each.isSkipped),
+      );
   }
 
   #noteMissed(missing: readonly RecordedWork[]): void {
