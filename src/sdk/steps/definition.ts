@@ -18,7 +18,23 @@ export const definitionKey: unique symbol = Symbol.for('conclave.definition');
 /** The member of a handler's context that returns its journal. The same symbol in every copy of this package. */
 export const journalKey: unique symbol = Symbol.for('conclave.journal');
 
+/** The same symbol in every copy of this package. */
+export const warningsKey: unique symbol = Symbol.for('conclave.warnings');
+
+export interface TypeWarnings {
+  ofPayload(context: object, schema: StandardSchema, values: Record<'input' | 'output', unknown>): void;
+  ofSuccessor(context: object, payloads: Record<'current' | 'given' | 'next', unknown>): void;
+  /** Returns whether it has warned. */
+  ofChildResult(context: object, type: string, result: unknown): boolean;
+}
+
+/** Undefined for a context that was built by hand. */
+export function warningsIn(context: object): TypeWarnings | undefined {
+  return (context as Partial<TakesDefinition>)[warningsKey];
+}
+
 export interface TakesDefinition {
+  readonly [warningsKey]: TypeWarnings;
   readonly [definitionKey]: (definition: Definition) => void;
 }
 

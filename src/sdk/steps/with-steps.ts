@@ -8,13 +8,20 @@ import type {
 } from '../../runtime/agent/attempts/handler-context.ts';
 import type { TaskContext, AnyHandler } from '../tasks/handler.ts';
 import { call } from './kinds/call.ts';
-import { definitionKey, journalKey, type Definition, type TakesDefinition } from './definition.ts';
+import {
+  definitionKey,
+  journalKey,
+  warningsKey,
+  type Definition,
+  type TakesDefinition,
+} from './definition.ts';
 import { cancel, cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
 import { Journal } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import { ask, receive, sleep } from './kinds/waits.ts';
 import { accept } from './kinds/accept.ts';
 import { awaitOutcome, request } from './kinds/request.ts';
+import { typeWarnings } from './warnings/typed-handler.ts';
 import { originalOf } from '../tasks/handler-version.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
@@ -55,6 +62,7 @@ function addSteps(taskId: string, context: AttemptContext & Tagging, handler: An
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     [definitionKey]: (given) => void (definition = given),
     [journalKey]: journal,
+    [warningsKey]: typeWarnings,
   };
   return Object.assign(context, steps) as TaskContext;
 }

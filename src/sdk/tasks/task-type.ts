@@ -14,10 +14,7 @@ import { FIRST_VERSION, type VersionFields } from '../../domain/versions/version
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
 import { asWrapperOf, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
-import { define } from '../steps/definition.ts';
-import { warningOfSuccessor, warnOfUnstableDefaults } from '../steps/warnings/schema-effects.ts';
-import { lossInTaskResult } from '../steps/warnings/result-losses.ts';
-import { warnerFor } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { define, warningsIn } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, TaskContext } from './handler.ts';
@@ -176,20 +173,19 @@ export function defineTask<
           startVersion,
           payload: await received(payload, task.payload, 'payload'),
         });
+        const warnings = warningsIn(context);
         define(context, forSteps);
         if (payload !== null)
-          warnOfUnstableDefaults(payload, { input: task.payload, output: taken.payload }, warnerFor(context));
+          warnings?.ofPayload(context, payload, { input: task.payload, output: taken.payload });
         const returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
         if (returned instanceof Continuation) {
           const next = await received(payload, structuredClone(returned.payload), 'payload');
-          const warning = payload === null ? null : warningOfSuccessor(taken.payload, returned.payload, next);
-          if (warning !== null) warnerFor(context).warn(warning);
+          if (payload !== null)
+            warnings?.ofSuccessor(context, { current: taken.payload, given: returned.payload, next });
         } else if (result !== null) await checkResult(result, returned);
-        else if (task.parent !== undefined && resultsToExamine > 0) {
-          const loss = lossInTaskResult(returned);
-          resultsToExamine = loss === null ? resultsToExamine - 1 : 0;
-          if (loss !== null) warnerFor(context).warn(`the result of ${type} ${loss}`);
-        }
+        else if (task.parent !== undefined && resultsToExamine > 0)
+          resultsToExamine =
+            warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
       };
       return { type, handler: withCode(asWrapperOf(run, handler), { version }), version };

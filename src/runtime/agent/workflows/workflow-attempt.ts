@@ -169,15 +169,6 @@ export interface WorkflowAttempt {
 /** The same symbol in every copy of this package. */
 export const workflowKey: unique symbol = Symbol.for('conclave.durable');
 
-/** Warns through the attempt behind a context, which is created only if there is a warning. A context that was built by hand has none. */
-export function warnerFor(context: object): Pick<WorkflowAttempt, 'warn'> {
-  return {
-    warn: (text, options) => {
-      if (workflowKey in context) workflowOf(context).warn(text, options);
-    },
-  };
-}
-
 /** The attempt behind a handler's second argument. It is created on first use. */
 export function workflowOf(context: object): WorkflowAttempt {
   const open = (context as { readonly [workflowKey]?: () => WorkflowAttempt })[workflowKey];

@@ -47,7 +47,7 @@ function matters(source: AnyNode, calls: readonly CallExpression[], tree: Handle
   return false;
 }
 
-/** Each waking is an attempt, so `attempt > 1` is no sign of a failure in a handler that waits. */
+/** Each waking is an attempt, so `attempt > 1` is no sign of a failure in a handler that waits. Tests often pick one attempt with `===`, so that is left out. */
 export function attemptComparisonsIn(tree: HandlerTree): string[] {
   const [task] = tree.handler.params;
   const isAttempt = (node: AnyNode): boolean => {
@@ -57,7 +57,7 @@ export function attemptComparisonsIn(tree: HandlerTree): string[] {
     return /^attempt\d*$/.test(name) && task !== undefined && contains(task, declaration ?? node);
   };
   const isCompared = tree.nodes.some(
-    (node) => node.type === 'BinaryExpression' && /[<=>]/.test(node.operator) && isAttempt(node.left),
+    (node) => node.type === 'BinaryExpression' && /^[<>]=?$/.test(node.operator) && isAttempt(node.left),
   );
   return isCompared && callsAmong(tree.nodes, isWait).length > 0
     ? [

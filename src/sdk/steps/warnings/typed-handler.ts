@@ -1,0 +1,23 @@
+/** The warnings that need the schemas of a task's type. The context carries them, so that a client which defines a type does not load them. */
+import { workflowOf, type WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { TypeWarnings } from '../definition.ts';
+import { lossInTaskResult } from './result-losses.ts';
+import { warningOfSuccessor, warnOfUnstableDefaults } from './schema-effects.ts';
+
+export const typeWarnings: TypeWarnings = {
+  ofPayload: (context, schema, values) => warnOfUnstableDefaults(schema, values, warnerFor(context)),
+  ofSuccessor: (context, { current, given, next }) => {
+    const warning = warningOfSuccessor(current, given, next);
+    if (warning !== null) warnerFor(context).warn(warning);
+  },
+  ofChildResult: (context, type, result) => {
+    const loss = lossInTaskResult(result);
+    if (loss !== null) warnerFor(context).warn(`the result of ${type} ${loss}`);
+    return loss !== null;
+  },
+};
+
+/** The attempt behind a context is created only if there is a warning. */
+function warnerFor(context: object): Pick<WorkflowAttempt, 'warn'> {
+  return { warn: (text, options) => workflowOf(context).warn(text, options) };
+}
