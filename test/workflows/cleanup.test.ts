@@ -170,6 +170,14 @@ test.each([
     ['child', 'refund'],
   ],
   [
+    'the branch of a step that has outlasted the wait for it',
+    ({ act, wait }) =>
+      Promise.all([wait(), Promise.all([act('pack', 90_000)]).then(() => act('ship'))]).catch(() =>
+        act('refund', 60_000),
+      ),
+    ['pack', 'refund'],
+  ],
+  [
     'continueAsNew',
     ({ act, continueAsNew, sleep }) =>
       act('pack')
