@@ -16,17 +16,24 @@ afterEach(async () => {
   await Promise.all(agents.splice(0).map((agent) => agent.leave().catch(() => undefined)));
 });
 
-/** Joins with a copy of the package that is evaluated for this call alone. */
-async function load(options: Omit<JoinOptions, 'id'> & { readonly id?: string }): Promise<Agent> {
+type Join = (options: Omit<JoinOptions, 'id'> & { readonly id?: string }) => Promise<Agent>;
+
+/** Evaluates the package again, and returns a function that joins with that copy. */
+function evaluate(): Join {
   for (const file of Object.keys(require.cache))
     if (file.startsWith(lib)) Reflect.deleteProperty(require.cache, file);
   const { joinFleet } = require(join(lib, 'index.cjs')) as {
     joinFleet: (given: JoinOptions) => Promise<Agent>;
   };
-  const agent = await joinFleet({ servers: server().url, handleSignals: false, id: 'ada', ...options });
-  agents.push(agent);
-  return agent;
+  return async (options) => {
+    const agent = await joinFleet({ servers: server().url, handleSignals: false, id: 'ada', ...options });
+    agents.push(agent);
+    return agent;
+  };
 }
+
+/** Joins with a copy of the package that is evaluated for this call alone. */
+const load: Join = (options) => evaluate()(options);
 
 test('an agent with new code replaces the old one, which finishes its running tasks', async () => {
   const fleet = freshName();
@@ -90,4 +97,14 @@ test('when two agents join at once, the later one stays', async () => {
     await expect(earlier.value.ended).rejects.toMatchObject({ code: 'REPLACED' });
   else expect(earlier.reason).toMatchObject({ code: 'REPLACED' });
   expect(later).toMatchObject({ status: 'fulfilled' });
+});
+
+test('a join replaces the old agent also if the package is evaluated again while it connects', async () => {
+  const fleet = freshName();
+  const old = await load({ fleet });
+  const joining = load({ fleet });
+  // The join has not yet loaded the agent's code, so it gets that code, and its error classes, from this copy.
+  evaluate();
+  expect((await joining).state).toContain('active');
+  await expect(old.ended).rejects.toMatchObject({ code: 'REPLACED' });
 });
