@@ -7,6 +7,7 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { Alternative } from '../syntax/alternatives.ts';
+import { isAmong, itemOf } from '../syntax/name-patterns.ts';
 import { isClaimed } from './divergence.ts';
 import type { Operation } from './operation.ts';
 import type { Replay } from './replay.ts';
@@ -26,7 +27,7 @@ export class ChangedBranches {
     if (history.unclaimed === 0 || history.begunBy(name) !== undefined) return;
     for (const alternative of this.#alternatives) {
       const item = itemOf(name, alternative.taken);
-      if (item === null || itemOf(name, alternative.others) !== null || !this.#isSuspect(alternative, cause))
+      if (item === null || isAmong(name, alternative.others) || !this.#isSuspect(alternative, cause))
         continue;
       // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
       const items = new Set<string | null>(alternative.isInLoop ? [item] : [item, '']);
@@ -61,13 +62,4 @@ export class ChangedBranches {
     if (cause?.hasFailed === true && !cause.isAdded) this.#explained.add(alternative);
     return !this.#explained.has(alternative);
   }
-}
-
-/** What the name has in place of the placeholders of the first pattern that matches, or null if none does. */
-function itemOf(name: string, patterns: readonly RegExp[]): string | null {
-  for (const pattern of patterns) {
-    const match = pattern.exec(name);
-    if (match !== null) return match.slice(1).join(' ');
-  }
-  return null;
 }

@@ -3,6 +3,7 @@ import type { AnyNode } from 'acorn';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { HandlerTree } from './handler-tree.ts';
 import { patternFor } from './name-patterns.ts';
+import { racesAmong } from './races.ts';
 import { callsAmong, contains, isLoop } from './step-calls.ts';
 
 /**
@@ -61,7 +62,8 @@ function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree)
     const taken = [node.handler, node.finalizer].flatMap((each) => each ?? []);
     // Work that is left open by the handler's own `try` block, or by a race within the block, keeps no `finally` from running.
     const mayStayOpen =
-      tree.functionAround(node) !== tree.handler && !/\.race\b|\.any\b/.test(tree.textOf(node.block));
+      tree.functionAround(node) !== tree.handler &&
+      !racesAmong(tree.nodes).some((race) => contains(node.block, race));
     const final = mayStayOpen && node.finalizer ? [node.finalizer] : [];
     return [{ kind: 'catch', taken, skipped: [node.block], final }];
   }

@@ -10,6 +10,19 @@ export function patternFor(name: AnyNode): RegExp | null {
   return new RegExp(`^${escaped.join('(.*)')}$`, 's');
 }
 
+/** What the name has in place of the placeholders of the first pattern that matches, or null if none does. */
+export function itemOf(name: string, patterns: readonly RegExp[]): string | null {
+  for (const pattern of patterns) {
+    const match = pattern.exec(name);
+    if (match !== null) return match.slice(1).join(' ');
+  }
+  return null;
+}
+
+export function isAmong(name: string, patterns: readonly RegExp[]): boolean {
+  return itemOf(name, patterns) !== null;
+}
+
 /** The name, if all of it is written out. */
 export function fixedNameOf(name: AnyNode): string | null {
   const [text = null, more] = partsOf(name);

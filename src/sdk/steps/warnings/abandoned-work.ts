@@ -3,6 +3,7 @@ import { hasEffect, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import { isSameItem, type StepNames } from '../journal/names.ts';
 import type { Alternative } from '../syntax/alternatives.ts';
+import { isAmong } from '../syntax/name-patterns.ts';
 import type { ExaminedHandler } from './examined-handler.ts';
 import type { Operation, StepTry } from '../journal/operation.ts';
 
@@ -46,14 +47,12 @@ export function warningOfSkippedFinally(
   alternatives: readonly Alternative[],
   names: StepNames,
 ): string | null {
-  const matches = (patterns: readonly RegExp[], name: string): boolean =>
-    patterns.some((each) => each.test(name));
   const blocks = alternatives.filter(({ final }) => final.length > 0);
   const skipping = losers.filter(({ name }) =>
     blocks.some(
       ({ skipped, final }) =>
-        matches(skipped, name) &&
-        ![...names.used].some((each) => matches(final, each) && isSameItem(each, name)),
+        isAmong(name, skipped) &&
+        ![...names.used].some((each) => isAmong(each, final) && isSameItem(each, name)),
     ),
   );
   if (skipping.length === 0) return null;

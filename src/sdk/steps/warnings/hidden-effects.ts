@@ -3,6 +3,7 @@ import { counted } from '../../../lib/counted.ts';
 import type { Mailbox } from '../journal/mailbox.ts';
 import type { Operation } from '../journal/operation.ts';
 import type { Alternative } from '../syntax/alternatives.ts';
+import { isAmong } from '../syntax/name-patterns.ts';
 
 /** `running` is a step that has outlasted the time for which a cancellation waits. */
 export function warningOfHiddenEffects(
@@ -35,8 +36,9 @@ export function warningOfInterruptedUndo(
   { kind, name }: Operation,
   alternatives: readonly Alternative[],
 ): string | null {
-  const isIn = (patterns: readonly RegExp[]): boolean => patterns.some((each) => each.test(name));
-  return alternatives.some((each) => each.kind === 'catch' && isIn(each.taken) && !isIn(each.others))
+  return alternatives.some(
+    (each) => each.kind === 'catch' && isAmong(name, each.taken) && !isAmong(name, each.others),
+  )
     ? `${kind} ${name} throws Cancelled inside a catch or finally; if that block undoes work, give its waits { cancellable: false } too`
     : null;
 }
