@@ -273,6 +273,14 @@ export const steps: readonly Mutant[] = [
     tests: of('workflows/compensation', 'is refused before its catch runs: %s'),
   },
   {
+    rule: 'workflows, failures',
+    breaks: 'an added fallback ships an order that has been refunded',
+    file: 'src/sdk/steps/journal/changed-branches.ts',
+    find: '() => isClaimed(undone)',
+    replace: '() => true',
+    tests: of('workflows/compensation', 'is refused if that swallows the failure: %s'),
+  },
+  {
     rule: 'A reminder comes once, unless it is taken back',
     breaks: 'a workflow gets the due reminder that it has cancelled',
     file: 'src/sdk/steps/journal/mailbox.ts',

@@ -1,4 +1,5 @@
 /** A `catch` or `finally` compensates when plain code would, and otherwise the task is refused or its log says what was left out. */
+import { runInThisContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { findingsIn } from '../../src/sdk/steps/syntax/handler-text.ts';
@@ -19,6 +20,7 @@ async function run(handler, { cancelAfterMs = 0, ...options } = {}) {
   const simulation = await stage(
     [
       type.handle(handler({ act, isNew: () => isNew, io: (ms) => simulation.sleep(ms) })),
+      defineTask('broken').handle(fails),
       defineTask('child').handle((_, { sleep }) => sleep('work', 2 * HOUR)),
     ],
     options,
@@ -157,6 +159,70 @@ describe('changed code that throws before a step which has succeeded', () => {
       String.raw`/^\((.*)\)$/s`,
       String.raw`/^a\.b$/s,/^x(.*)y(.*)$/s`,
     ]);
+  });
+});
+
+describe('a deployment that adds work after a failure which has been compensated', () => {
+  /** The text of a handler decides, so each variant is a whole handler. `body` is its `try` block. */
+  const sagaOf = (body: string, undo = "catch { await step('refund', act('refund')) }") =>
+    runInThisContext(
+      `(fails) => ({ act, isNew }) => async (_, { step, call, sleep }) => {
+        let isShipped = false;
+        try { ${body}; isShipped = true } ${undo}
+        await sleep('archive', ${HOUR});
+      }`,
+    )(fails);
+  const ship = "step('ship', fails)";
+  const add = "step('added', act('added'))";
+
+  test.each([
+    ['a catch', `try { await ${ship} } catch (e) { if (!isNew()) throw e; await ${add} }`],
+    ['a callback', `await ${ship}.catch((e) => (!isNew() ? Promise.reject(e) : ${add}))`],
+    ['the work after it', `await ${ship}.catch((e) => { if (!isNew()) throw e }); await ${add}`],
+    [
+      'a catch around a child',
+      `try { await call('ship', { type: 'broken', maxRetries: 0 }) } catch (e) { if (!isNew()) throw e; await ${add} }`,
+    ],
+    [
+      'a catch, before a finally with a condition',
+      `try { await ${ship} } catch (e) { if (!isNew()) throw e; await ${add} }`,
+      "catch {} finally { if (!isShipped) await step('refund', act('refund')) }",
+    ],
+    [
+      'a catch, if the refund came after a wait',
+      `try { await ${ship} } catch (e) { if (!isNew()) throw e; await ${add} }`,
+      "catch { await sleep('pause', 1000); await step('refund', act('refund')) }",
+    ],
+  ])('is refused if that swallows the failure: %s', async (_name, body, undo?) => {
+    const { effects, error } = await run(sagaOf(body, undo));
+    expect(effects).toEqual(['refund']);
+    expect(error).toContain('the new step added goes on after a failure that has already led to refund');
+  });
+
+  test.each([
+    ['a catch that throws again', `try { await ${ship} } catch (e) { if (isNew()) await ${add}; throw e }`],
+    [
+      'a callback that rejects',
+      `await ${ship}.catch(async (e) => (isNew() && await ${add}, Promise.reject(e)))`,
+    ],
+    ['a finally', `try { await ${ship} } finally { if (isNew()) await ${add} }`],
+    ['a callback of finally', `await ${ship}.finally(() => isNew() && ${add})`],
+    [
+      'a later throw',
+      `const [end] = await Promise.allSettled([${ship}]); if (isNew()) await ${add}; if (end.reason) throw end.reason`,
+    ],
+    [
+      'another failure, which the run had caught too',
+      `try { await step('mail', fails) } catch { if (isNew()) await ${add} } await ${ship}`,
+    ],
+    [
+      'a finally that always runs',
+      `try { await ${ship} } catch { if (isNew()) await ${add} }`,
+      "finally { await step('refund', act('refund')) }",
+    ],
+  ])('runs it if the compensation still follows: %s', async (_name, body, undo?) => {
+    const { effects, status } = await run(sagaOf(body, undo));
+    expect([effects, status]).toEqual([['refund', 'added'], 'completed']);
   });
 });
 

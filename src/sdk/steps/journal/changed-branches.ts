@@ -2,13 +2,14 @@
  * Notices that a replay takes a branch which contradicts work that has succeeded. Changed code may throw on a field that an old result
  * lacks, so that its `catch` refunds an order which has shipped. Or an added approval may time out, and reject an expense which is paid.
  * To the records, the refund and the rejection look like any added step. Only the handler's text shows that they run instead of a step that
- * has already run.
+ * has already run. The reverse happens too: an added fallback swallows a stored failure, and ships an order which has been refunded.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { Alternative } from '../syntax/alternatives.ts';
 import { isAmong, itemOf } from '../syntax/name-patterns.ts';
-import { isClaimed } from './divergence.ts';
+import { isClaimed, stepOf } from './divergence.ts';
+import type { RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 import type { Replay } from './replay.ts';
 
@@ -22,9 +23,18 @@ export class ChangedBranches {
   }
 
   /** Call when the handler begins work that has no record. `cause` is the end that it is reacting to. */
-  beganNew(operation: Operation, cause: Operation | null, { history, divergence }: Replay): void {
-    const { kind, name } = operation;
-    if (history.unclaimed === 0 || history.begunBy(name) !== undefined) return;
+  beganNew(operation: Operation, cause: Operation | null, replay: Replay): void {
+    if (replay.history.unclaimed === 0 || replay.history.begunBy(operation.name) !== undefined) return;
+    this.#checkOtherBranch(operation, cause, replay);
+    if (cause !== null && (cause.hasFailed || cause.isAdded)) this.#checkFallback(operation, cause, replay);
+  }
+
+  /** Doubts new work in a block that runs instead of work which has succeeded. */
+  #checkOtherBranch(
+    { kind, name }: Operation,
+    cause: Operation | null,
+    { history, divergence }: Replay,
+  ): void {
     for (const alternative of this.#alternatives) {
       const item = itemOf(name, alternative.taken);
       if (item === null || isAmong(name, alternative.others) || !this.#isSuspect(alternative, cause))
@@ -52,6 +62,27 @@ export class ChangedBranches {
     }
   }
 
+  /** Doubts new work that swallows a failure for which the run has compensated. */
+  #checkFallback({ kind, name }: Operation, cause: Operation, { history, divergence }: Replay): void {
+    for (const { recovering, undoing, others } of this.#alternatives) {
+      if (!isAmong(name, recovering)) continue;
+      const undone = history.entries.find(
+        (each) =>
+          hasEffect(each.saved.kind) &&
+          !isAmong(each.name, others) &&
+          isMissedAfterFailure(each, undoing, cause),
+      );
+      if (undone === undefined) continue;
+      const what = `the new ${kind} ${name} goes on after a failure that has already led to ${undone.name}`;
+      divergence.raise({
+        // The new work may be the next job of a limiter, while the failure's own branch still reaches the compensation.
+        isResolved: () => isClaimed(undone),
+        error: () =>
+          new ConclaveError('CONFLICT', `${what}; guard the fallback with startVersion, and retry the task`),
+      });
+    }
+  }
+
   /**
    * A changed condition may be meant for open tasks too, and an added step may read a switch between two ways of doing the same. So an `if`
    * counts only after an added wait, or if an added step makes the handler end.
@@ -62,4 +93,13 @@ export class ChangedBranches {
     if (cause?.hasFailed === true && !cause.isAdded) this.#explained.add(alternative);
     return !this.#explained.has(alternative);
   }
+}
+
+/** Whether the replay has delivered a failure, and has begun none of the `undoing` work that leads from there to this entry. */
+function isMissedAfterFailure(entry: RecordedWork, undoing: readonly RegExp[], latest: Operation): boolean {
+  let reached: RecordedWork | undefined = entry;
+  while (reached?.state === 'unclaimed' && isAmong(stepOf(reached), undoing)) reached = reached.cause;
+  if (reached === entry || reached?.state !== 'done') return false;
+  // The record of a step's failure has a kind of its own. That of a failed child or request does not.
+  return reached.saved.kind === recordKinds.failure || (latest.hasFailed && reached.name === latest.name);
 }

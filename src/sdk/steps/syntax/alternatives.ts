@@ -1,9 +1,10 @@
 /** Finds the blocks of a handler that run instead of other steps, by the names of their steps and waits. A name that is not written out is unknown. */
-import type { AnyNode } from 'acorn';
+import type { AnyNode, TryStatement } from 'acorn';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { HandlerTree } from './handler-tree.ts';
 import { patternFor } from './name-patterns.ts';
 import { racesAmong } from './races.ts';
+import { swallowsFailure, undoingIn } from './recoveries.ts';
 import { callsAmong, contains, isLoop } from './step-calls.ts';
 
 /**
@@ -25,6 +26,10 @@ export interface Alternative {
   readonly others: readonly RegExp[];
   /** The names in a `finally` that is never reached if the handler returns while work of its `try` block is open. */
   readonly final: readonly RegExp[];
+  /** The names in a `catch`, or under a condition in a `finally`. */
+  readonly undoing: readonly RegExp[];
+  /** The names in a `try` block that follow a failure only if the block has swallowed it, as a fallback does. */
+  readonly recovering: readonly RegExp[];
 }
 
 interface Block {
@@ -32,6 +37,7 @@ interface Block {
   readonly taken: readonly AnyNode[];
   readonly skipped: readonly AnyNode[];
   readonly final?: readonly AnyNode[];
+  readonly statement?: TryStatement;
 }
 
 export function alternativesIn(tree: HandlerTree): Alternative[] {
@@ -46,10 +52,14 @@ export function alternativesIn(tree: HandlerTree): Alternative[] {
       .map(({ pattern }) => pattern);
   return nodes
     .flatMap((node) => blocksOf(node, parents.get(node), tree))
-    .map(({ kind, taken, skipped, final = [] }) => ({
+    .map(({ kind, taken, skipped, final = [], statement }) => ({
       kind,
       isInLoop: taken.some((each) => [each, ...tree.ancestorsOf(each)].some(isLoop)),
       final: patternsOf(final),
+      undoing: statement === undefined ? [] : patternsOf(undoingIn(statement, tree)),
+      recovering: names
+        .filter(({ node }) => statement !== undefined && swallowsFailure(node, statement, tree))
+        .map(({ pattern }) => pattern),
       taken: patternsOf(taken),
       skipped: patternsOf(skipped),
       others: patternsOf(taken, false),
@@ -65,7 +75,7 @@ function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree)
       tree.functionAround(node) !== tree.handler &&
       !racesAmong(tree.nodes).some((race) => contains(node.block, race));
     const final = mayStayOpen && node.finalizer ? [node.finalizer] : [];
-    return [{ kind: 'catch', taken, skipped: [node.block], final }];
+    return [{ kind: 'catch', taken, skipped: [node.block], final, statement: node }];
   }
   if (node.type !== 'IfStatement' && node.type !== 'ConditionalExpression') return [];
   const branches = [node.consequent, node.alternate].flatMap((each) => each ?? []);
