@@ -227,3 +227,73 @@ test('only repairs several failed steps under a limiter, one after the other', a
     [0, 2, 3, 5, 6, 1, 4],
   ]);
 });
+
+/** The warnings of the dry run, which must also be those of the retry. */
+async function warningsOfRepair(handler, request) {
+  const { fleet, outcome } = await stage({
+    work: handler,
+    refuse: () => Promise.reject(new DoNotRetry('no')),
+  });
+  const { id } = await outcome('work');
+  const { warnings } = await fleet.planRetry(id, request);
+  const given = [];
+  await fleet.retry(id, { ...request, onWarning: (text) => given.push(text) });
+  expect(given).toEqual(warnings);
+  return warnings;
+}
+const succeeds = () => null;
+const fails = () => Promise.reject(new Error('down'));
+
+test.each([
+  [
+    'step',
+    'ship',
+    ['these steps do not run again, even if refund has undone them after the failure: charge'],
+  ],
+  [
+    'call',
+    'ship',
+    ['these steps do not run again, even if refund has undone them after the failure: charge'],
+  ],
+  ['step', 'charge', []],
+])(
+  'after a refund for a failed %s, a retry from %s warns of what stays undone',
+  async (kind, from, expected) => {
+    const saga = async (_, { step, call }) => {
+      await step('charge', succeeds);
+      try {
+        await (kind === 'step' ? step('ship', fails) : call('ship', { type: 'refuse' }));
+      } catch (error) {
+        await step('refund', succeeds);
+        throw error;
+      }
+    };
+    expect(await warningsOfRepair(saga, { from })).toEqual(expected);
+  },
+);
+
+test.each([
+  ['import', [expect.stringMatching(/saved values stay.*: cursor;/)]],
+  ['cursor', []],
+])('a retry from %s warns of a checkpoint that it keeps', async (from, expected) => {
+  const job = async (_, { step, save }) => {
+    await step('import', () => save('cursor', 2));
+    await step('publish', fails);
+  };
+  expect(await warningsOfRepair(job, { from })).toEqual(expected);
+});
+
+test.each([
+  [(errors) => errors.at(-1), 'the failure of pay-2 is not stored'],
+  [() => new Error('some payouts failed'), 'that step runs again too'],
+])(
+  'a retry of only one step warns that the last failure of a batch runs again too',
+  async (errorOf, text) => {
+    const batch = async (_, { step }) => {
+      const errors = [];
+      for (const i of [1, 2]) await step(`pay-${i}`, fails).catch((error: unknown) => errors.push(error));
+      throw errorOf(errors);
+    };
+    expect(await warningsOfRepair(batch, { only: 'pay-1' })).toEqual([expect.stringContaining(text)]);
+  },
+);

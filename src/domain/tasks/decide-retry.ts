@@ -2,7 +2,7 @@
 import { namesAndRest } from '../../lib/name-list.ts';
 import type { DurableValue } from '../workflows/workflow-state.ts';
 import { isOutdated, unreadFailuresOf } from '../workflows/failed-children.ts';
-import { forgottenBy, latestFailureOf, stepNamesOf } from '../workflows/forgetting.ts';
+import { forgottenBy, stepNamesOf } from '../workflows/forgetting.ts';
 import { overdueSleeps, rivalWaits } from '../workflows/rival-waits.ts';
 import { obstacleTo, reachableFormat, requireFormat } from '../formats/format.ts';
 import { overlapWarningsOf } from '../workflows/retry-overlap.ts';
@@ -13,7 +13,6 @@ import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
-import { isStepKind } from '../workflows/step-kinds.ts';
 import { given } from '../base/fields.ts';
 import {
   blameOf,
@@ -23,6 +22,7 @@ import {
   STEPS_LISTED,
   warningsOf,
 } from './retry-advice.ts';
+import { repairWarningsOf } from './repair-warnings.ts';
 import { refusalOfRetry, type RetryRequest } from './retry-refusals.ts';
 
 /** The task gets a fresh retry budget. Returns warnings. */
@@ -75,11 +75,7 @@ function effectsOf(
   const warnings = [...warningsOf(state, task, stuck), ...overlapWarningsOf(state, task, discards)];
   if (discards.dropped?.length === 0 && retried.length === 0)
     warnings.push(`no message made task ${task.spec.id} fail, so none was dropped`);
-  const later = only === undefined ? [] : begunAfterFailure(task, only);
-  if (later.length > 0)
-    warnings.push(
-      `what began after the failure stays done, even if it has undone earlier steps: ${namesAndRest(later, later.length, STEPS_LISTED)}`,
-    );
+  warnings.push(...repairWarningsOf(task, discards));
   return { discards, retried, warnings };
 }
 
@@ -121,14 +117,6 @@ function keyWarningsOf(task: Task, { dropped = [], fresh }: Discards): string[] 
   return [
     `step ${step} keeps its key, so if it has had an effect for the dropped message, a service may ignore it for the next; skip together with from or fresh renews the keys`,
   ];
-}
-
-function begunAfterFailure({ durable }: Task, step: string): string[] {
-  if (durable === undefined) return [];
-  const order = latestFailureOf(durable.saved, step)?.journal?.order ?? Infinity;
-  return [...durable.saved.values()]
-    .filter(({ kind, journal }) => isStepKind(kind) && (journal?.after ?? 0) >= order)
-    .map(({ name }) => name);
 }
 
 /** What a retry would do. */
