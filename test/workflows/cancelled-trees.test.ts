@@ -7,6 +7,7 @@ import { SEED } from '../support/seed.ts';
 import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { child, waitingTask } from '../unit/waiting-harness.ts';
+import { logOf } from './support/log.ts';
 
 /** The payload lists the types below a task. */
 const below = ([type, ...payload]) => ({ type, payload, keepMs: 1 });
@@ -93,11 +94,17 @@ test('ends at once with force, and its child still cleans up', async () => {
   expect(seen).toEqual(['leaf']);
 });
 
-test('does not wait in ledger format 4', async () => {
-  const { task, seen } = await tree(['leaf'], { settings: { formatMax: 4 } });
+test.each([
+  [4, ['top'], true],
+  [5, ['leaf', 'top'], false],
+])('in ledger format %i, the order is %j, and is reported: %s', async (formatMax, order, isReported) => {
+  const { task, seen } = await tree(['leaf'], { settings: { formatMax } });
   await task.cancel();
   await task.outcome();
-  expect(seen).toEqual(['top']);
+  expect([seen, (await logOf(task)).includes('without waiting for its children')]).toEqual([
+    order,
+    isReported,
+  ]);
 });
 
 test.each([{}, { coldAfterMs: 1, warmBytes: 1 }])(

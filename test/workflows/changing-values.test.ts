@@ -66,6 +66,14 @@ describe('a value that differs in a replay', () => {
     ['DateTime.utc()', 'if (DateTime.utc() > payload.due) await step("a", () => a())'],
     ['diffNow', 'if (payload.due.diffNow("days").days > 1) await step("a", () => a())'],
     ['timers of pTimeout', 'await pTimeout(step("a", () => a()), { milliseconds: 5 })'],
+    [
+      'timers of AbortSignal.timeout',
+      'await sleep("a", 9, { signal: AbortSignal.timeout(5) }); await step("b", b)',
+    ],
+    [
+      'a pause of retryAfter',
+      'await step("a", ({ attempt }) => (attempt >= 3 ? null : a()), { retryAfter })',
+    ],
     ['timers of pRetry', 'await Promise.race([pRetry(() => step("a", () => a())), sleep("limit", 5)])'],
     [
       'to an inner step',
@@ -85,6 +93,8 @@ describe('a value that differs in a replay', () => {
     'await call("a", { type: "b", payload: Date.now() })',
     'const began = Date.now(); await step("a", () => a()); log(Date.now() - began)',
     'await pRetry(() => step("a", () => a()))',
+    'await sleep("a", 9); await step("b", () => get({ signal: AbortSignal.timeout(5) }))',
+    'await step("a", ({ attempt }) => a(attempt), { retryAfter })',
     'await step("a", () => pTimeout(a(), { milliseconds: 5 }))',
     'if (DateTime.utc(2030, 1) > payload.due) await step("a", () => a())',
     'await step("a", async () => { const id = await step("b", () => randomUUID()); await step("c", () => add(id)) })',

@@ -25,6 +25,15 @@ describe('names in a loop', () => {
     ['position', 'const list = ["a", "b"]; list.map((mail, i) => step(`mail-${i}`, () => send(mail)))'],
     ['position', 'await pMap(PLAN.mails, ({ text }, index) => step(`mail-${index}`, () => send(text)))'],
     ['same key', 'for (const card of payload) await step("charge", ({ key }) => pay(card, key)).catch(log)'],
+    [
+      'same key',
+      'for (const card of payload) try { await step("charge", ({ key }) => pay(card, key)); break } catch {}',
+    ],
+    [
+      'same key',
+      'for (const card of payload) { await step("charge", ({ key }) => pay(card, key)).catch(log); if (ok) break }',
+    ],
+    ['same key', 'payload.map((card) => { return step("charge", ({ key }) => pay(card, key)) })'],
   ])('%s: %s', (kind, body) => {
     expect(findingsOf(body).warnings).toEqual([expect.stringContaining(kind)]);
   });
@@ -38,6 +47,9 @@ describe('names in a loop', () => {
     'for (const [i, ms] of PAUSES.entries()) { await sleep(`p${i}`, ms); await step(`try-${i}`, () => pay()) }',
     'for (const ms of PAUSES) await step("charge", ({ key }) => pay(key)).catch(() => sleep(`p${ms}`, ms))',
     'for (const host of MIRRORS) await step("fetch", () => get(host)).catch(log)',
+    'for (const who of payload) if (who.agrees) { await step("pay", ({ key }) => pay(who, key)); return }',
+    'for (const who of payload) if (who.agrees) return step("pay", ({ key }) => pay(who, key))',
+    'for (const month of payload) await step(month, () => step("charge", ({ key }) => pay(month, key)))',
   ])('are right in %s', (body) => {
     expect(findingsOf(body).warnings).toEqual([]);
   });

@@ -92,6 +92,7 @@ test('a timeout that is combined with the signal of the handler ends its wait', 
   const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });
   await simulation.pass(HOUR);
   expect((await simulation.fleet.task(task.id)).result).toBe('TimeoutError');
+  expect(await logOf(task)).toContain('the signal of answer timed out after the task had suspended');
 });
 
 test.each([

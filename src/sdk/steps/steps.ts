@@ -213,7 +213,7 @@ export interface StepInfo {
 export interface TryInfo extends StepInfo {
   /** Aborted at the step's time limit, when the task is cancelled, and when nobody waits for the step any more. */
   readonly signal: AbortSignal;
-  /** Number of this try, from 1. It is counted across crashes. */
+  /** Number of this try, from 1. It is counted across crashes. After a pause of `retryAfter`, the next try has the same number. */
   readonly attempt: number;
 }
 

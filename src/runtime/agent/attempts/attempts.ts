@@ -60,6 +60,7 @@ export class Attempts {
   readonly #options: AttemptsOptions;
   readonly #running = new Map<string, RunningAttempt>();
   readonly #ended = new RecentKeys(ENDED_KEPT);
+  readonly #typesWithReducedErrors = new Set<string>();
   readonly #sayTimer: Timeout;
   readonly #host: ContextHost = {
     progress: (running, share, note) => this.#progressed(running, share, note),
@@ -366,7 +367,19 @@ export class Attempts {
     const retryLater = deferralOf(thrown);
     if (retryLater !== null) return { ...report, retryLater };
     const whole = thrownForParent(running, thrown, this.#options.changesBytesMax / 4);
-    return whole === undefined ? report : { ...report, thrown: whole };
+    if (whole !== null && 'text' in whole) return { ...report, thrown: whole.text };
+    if (whole !== null) this.#warnOfReducedError(running, whole.obstacle);
+    return report;
+  }
+
+  /** Warns once for each type, because every failure of such a child may be affected. */
+  #warnOfReducedError({ id, assignment: { type } }: RunningAttempt, obstacle: string): void {
+    if (this.#typesWithReducedErrors.has(type)) return;
+    this.#typesWithReducedErrors.add(type);
+    this.#options.log.warn(
+      { task: id, type },
+      `the parent does not get the class and fields of this child's error, because ${obstacle}; let it decide by the error's name, message or code`,
+    );
   }
 
   #completed(running: RunningAttempt, result: unknown): AgentReport {

@@ -8,18 +8,24 @@ import { CLASSES } from './marks.ts';
 
 const reportedAnyway = new Set(['name', 'message', 'code', 'stack', CLASSES]);
 
-/** The stored error as JSON text. Undefined if no parent would get it, it adds nothing, or it is too large. */
+/** The stored error as JSON text, or why the parent cannot get it. */
+type ForParent = { readonly text: string } | { readonly obstacle: string };
+
+/** Null if no parent would get the error, or if it adds nothing. */
 export function thrownForParent(
   { assignment, formats }: RunningAttempt,
   thrown: unknown,
   bytesMax: number,
-): string | undefined {
-  if (assignment.parent === undefined || assignment.actor !== undefined) return undefined;
-  if ((formats.reachableFormat ?? FORMAT_UNKNOWN) < formatFor.childErrors) return undefined;
+): ForParent | null {
+  if (assignment.parent === undefined || assignment.actor !== undefined) return null;
   const stored = copyOfThrown(thrown, false);
-  if (!isRecord(stored)) return undefined;
+  if (!isRecord(stored)) return null;
   if (String(stored[CLASSES]) === 'Error' && Object.keys(stored).every((key) => reportedAnyway.has(key)))
-    return undefined;
+    return null;
+  if ((formats.reachableFormat ?? FORMAT_UNKNOWN) < formatFor.childErrors)
+    return { obstacle: `that needs ledger format ${formatFor.childErrors}` };
   const text = JSON.stringify(stored);
-  return Buffer.byteLength(text) <= Math.min(bytesMax, THROWN_BYTES_MAX) ? text : undefined;
+  return Buffer.byteLength(text) <= Math.min(bytesMax, THROWN_BYTES_MAX)
+    ? { text }
+    : { obstacle: 'the error is too large' };
 }

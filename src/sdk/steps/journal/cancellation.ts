@@ -7,7 +7,7 @@ import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { Cancelled, isCancellation } from '../errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
-import { warningOfHiddenEffects } from '../warnings/hidden-effects.ts';
+import { warningOfHiddenEffects, warningOfUnawaitedChildren } from '../warnings/hidden-effects.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { OpenWait, Operation } from './operation.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
@@ -275,8 +275,11 @@ export class GracefulCancellation {
 
   #warnOfHiddenEffects(operation: Operation, mailbox: Mailbox | undefined): void {
     const running = this.hasThrown ? undefined : this.#runningBeside(operation);
-    const warning = warningOfHiddenEffects(operation, running, mailbox);
-    if (warning !== null) this.#attempt.warn(warning, { isAboutReplay: true });
+    for (const warning of [
+      warningOfHiddenEffects(operation, running, mailbox),
+      warningOfUnawaitedChildren(operation),
+    ])
+      if (warning !== null) this.#attempt.warn(warning, { isAboutReplay: true });
   }
 
   #branchOf(operation: Operation | null): Operation | undefined {

@@ -34,6 +34,8 @@ export class LateBranches {
     this.#attempt = attempt;
     this.#isOutdated = attempt.late?.startsWith(SUPERSEDED_PREFIX) === true;
     this.#awaited = attempt.late?.slice(this.#isOutdated ? SUPERSEDED_PREFIX.length : 0) ?? null;
+    if (this.#awaited?.startsWith(SIGNAL) === true)
+      attempt.warn(restartedSignal(this.#awaited), { isAboutReplay: true });
   }
 
   get isAwaiting(): boolean {
@@ -96,12 +98,12 @@ export class LateBranches {
   }
 }
 
+function restartedSignal(name: string): string {
+  return `the signal of ${name.slice(SIGNAL.length)} timed out after the task had suspended, and its timer starts again in each attempt; use timeoutMs, or race it with a sleep`;
+}
+
 function missed(name: string): Error {
-  if (name.startsWith(SIGNAL))
-    return new ConclaveError(
-      'CONFLICT',
-      `the signal of ${name.slice(SIGNAL.length)} timed out after the task had suspended, and its timer starts again in each attempt; use timeoutMs, or race it with a sleep`,
-    );
+  if (name.startsWith(SIGNAL)) return new ConclaveError('CONFLICT', restartedSignal(name));
   const what = name === RETURN ? 'the end of the handler' : `step ${name}`;
   return new ConclaveError(
     'CONFLICT',

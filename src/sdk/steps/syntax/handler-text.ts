@@ -12,7 +12,12 @@ import { testsContextSignal } from './mistakes/context-signal.ts';
 import { lateReadsIn } from './mistakes/late-reads.ts';
 import { loopNamesIn } from './mistakes/loop-names.ts';
 import { stepAssignmentsIn } from './mistakes/step-assignments.ts';
-import { attemptComparisonsIn, plainTimersIn, unstableValuesIn } from './mistakes/unstable-values.ts';
+import {
+  attemptComparisonsIn,
+  pausedAttemptsIn,
+  plainTimersIn,
+  unstableValuesIn,
+} from './mistakes/unstable-values.ts';
 import { racesOfWaitsIn } from './races.ts';
 import { resultUsesIn, type ResultUse } from './result-uses.ts';
 
@@ -33,6 +38,7 @@ const checks = [
   loopNamesIn,
   unstableValuesIn,
   attemptComparisonsIn,
+  pausedAttemptsIn,
   plainTimersIn,
   childCodesIn,
 ];

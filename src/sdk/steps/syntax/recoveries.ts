@@ -4,11 +4,11 @@ import type { HandlerTree } from './handler-tree.ts';
 import { contains, nameOf } from './step-calls.ts';
 
 /** The `catch`, and the conditions in the `finally`. The rest of a `finally` also runs after a success, and so undoes nothing. */
-export function undoingIn({ handler, finalizer }: TryStatement, tree: HandlerTree): AnyNode[] {
+export function undoingIn({ handler = null, finalizer = null }: TryStatement, tree: HandlerTree): AnyNode[] {
   const conditions = tree.nodes.filter(
-    (node) => node.type === 'IfStatement' && finalizer != null && contains(finalizer, node),
+    (node) => node.type === 'IfStatement' && finalizer !== null && contains(finalizer, node),
   );
-  return handler == null ? conditions : [handler, ...conditions];
+  return handler === null ? conditions : [handler, ...conditions];
 }
 
 /**

@@ -5,9 +5,11 @@
 import type { AnyNode } from 'acorn';
 import { rootOf, type HandlerTree, type StepCall } from '../handler-tree.ts';
 import { fixedNameOf } from '../name-patterns.ts';
-import { contains, nameOf } from '../step-calls.ts';
+import { contains, isLoop, nameOf } from '../step-calls.ts';
 
 interface Loop {
+  /** The statement, or the function that is applied to each item. */
+  readonly node: AnyNode;
   readonly list: AnyNode;
   /** The names of its variables. A counting loop has no item, and reads the list instead. */
   readonly index: string | undefined;
@@ -27,10 +29,14 @@ export function loopNamesIn(tree: HandlerTree): string[] {
   });
 }
 
-function warningOf({ name, fn }: StepCall, { list, index }: Loop, tree: HandlerTree): string | null {
+function warningOf(
+  { call, name, fn }: StepCall,
+  { node, list, index }: Loop,
+  tree: HandlerTree,
+): string | null {
   const [step, items] = [tree.textOf(name), tree.textOf(list)];
   if (fixedNameOf(name) !== null)
-    return takesKey(fn, tree)
+    return takesKey(fn, tree) && canShareName(call, node, tree)
       ? `step ${step} has the same name, and so the same key, for every item of ${items}; add the item's id to the name`
       : null;
   // In `mail-${list[i]}`, the list is a placeholder too.
@@ -49,17 +55,17 @@ function loopOf(node: AnyNode, tree: HandlerTree): Loop | null {
     const callee = right.type === 'CallExpression' && right.arguments.length === 0 ? right.callee : right;
     const isEntries = callee.type === 'MemberExpression' && nameOf(callee.property) === 'entries';
     return isEntries && first && indexName.test(nameOf(first))
-      ? { list: callee.object, index: nameOf(first), item: second ?? undefined }
-      : { list: right, index: undefined, item: declared };
+      ? { node, list: callee.object, index: nameOf(first), item: second ?? undefined }
+      : { node, list: right, index: undefined, item: declared };
   }
   if (node.type === 'ForStatement' && node.test?.type === 'BinaryExpression') {
     const { left, right } = node.test;
     const isOverList = right.type === 'MemberExpression' && nameOf(right.property) === 'length';
-    return isOverList ? { list: right.object, index: nameOf(left), item: undefined } : null;
+    return isOverList ? { node, list: right.object, index: nameOf(left), item: undefined } : null;
   }
   if (node.type !== 'ArrowFunctionExpression' && node.type !== 'FunctionExpression') return null;
   const [list, [item, index]] = [tree.listFor(node), node.params];
-  return list === undefined ? null : { list, index: index && nameOf(index), item };
+  return list === undefined ? null : { node, list, index: index && nameOf(index), item };
 }
 
 /** Whether this code uses the loop's item, also through variables that are declared with it. */
@@ -87,6 +93,23 @@ function isInCode(list: AnyNode, tree: HandlerTree): boolean {
   // An empty array is filled later, from somewhere else.
   const isEmpty = value?.type === 'ArrayExpression' && value.elements.length === 0;
   return value !== undefined && !isEmpty && isInCode(value, tree);
+}
+
+/** Whether several items may reach this call under one name. In an outer step of each item, it gets a name of its own. */
+function canShareName(call: AnyNode, loop: AnyNode, tree: HandlerTree): boolean {
+  const ancestors = tree.ancestorsOf(call);
+  const between = ancestors.slice(0, ancestors.indexOf(loop));
+  if (tree.steps.some((outer) => between.includes(outer.call) && fixedNameOf(outer.name) === null))
+    return false;
+  // After a failure that is caught, the loop goes on to the next item instead of leaving.
+  const mayGoOn = (node: AnyNode): boolean =>
+    node.type === 'TryStatement' || node.type === 'MemberExpression' || node.type.includes('Function');
+  return !isLoop(loop) || between.some(mayGoOn) || !between.some(endsByLeaving);
+}
+
+function endsByLeaving(node: AnyNode): boolean {
+  const last = node.type === 'BlockStatement' ? node.body.at(-1) : node;
+  return /^(?:Return|Break|Throw)Statement$/.test(last?.type ?? '');
 }
 
 function takesKey(fn: AnyNode, tree: HandlerTree): boolean {

@@ -66,10 +66,27 @@ export function attemptComparisonsIn(tree: HandlerTree): string[] {
     : [];
 }
 
+/** A try that `retryAfter` pauses does not count, so a bound on `attempt` never ends such tries. */
+export function pausedAttemptsIn(tree: HandlerTree): string[] {
+  return tree.steps
+    .filter(
+      ({ call: { arguments: given } }) =>
+        given[2] !== undefined && /\bretryAfter\b/.test(tree.textOf(given[2])),
+    )
+    .filter(({ fn }) => /\battempt\d* ?[<>]/.test(tree.textOf(fn)))
+    .map(
+      ({ name }) =>
+        `step ${tree.textOf(name)} decides by its attempt, which does not grow after a pause of retryAfter; to bound those pauses, compare the time with a deadline from an earlier step`,
+    );
+}
+
 /** p-retry alone only takes longer in a replay. Beside a wait, or as a timeout, a timer decides which branch wins. */
 export function plainTimersIn(tree: HandlerTree): string[] {
   const calls = callsAmong(tree.nodes, isStepKind);
-  const timers = callsAmong(tree.nodes, isWait).length > 0 ? /\bp(?:Timeout|Retry)\d*$/ : /\bpTimeout\d*$/;
+  const timers =
+    callsAmong(tree.nodes, isWait).length > 0
+      ? /\bp(?:Timeout|Retry)\d*$|^AbortSignal\.timeout$/
+      : /\bpTimeout\d*$/;
   const timer = tree.nodes
     .filter((node) => node.type === 'CallExpression')
     .find((node) => timers.test(tree.textOf(node.callee)) && !tree.isInStep(node));
