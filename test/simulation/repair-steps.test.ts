@@ -262,7 +262,7 @@ test.each([
     const saga = async (_, { step, call }) => {
       await step('charge', succeeds);
       try {
-        await (kind === 'step' ? step('ship', fails) : call('ship', { type: 'refuse' }));
+        await (kind === 'step' ? step('ship', fails, { retries: 1 }) : call('ship', { type: 'refuse' }));
       } catch (error) {
         await step('refund', succeeds);
         throw error;

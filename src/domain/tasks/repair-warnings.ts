@@ -38,7 +38,9 @@ function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] 
   const { step, isStored } = blameOf(task) ?? {};
   // The failure of a child has no record of its own kind, so it is known only if it has ended the task.
   const failure = [...saved.values()].find(
-    ({ name, kind }) => forgotten.has(name) && (kind === recordKinds.failure || (isStored && name === step)),
+    ({ name, kind }) =>
+      forgotten.has(name) &&
+      (kind === recordKinds.failure || (isStored && name === step && isStepKind(kind))),
   );
   const later = begunAfter(saved, failure).filter(({ kind }) => hasEffect(kind));
   const earlier = kept.filter(({ kind }) => hasEffect(kind));

@@ -372,9 +372,13 @@ export class Attempts {
     return report;
   }
 
-  /** Warns once for each type, because every failure of such a child may be affected. */
-  #warnOfReducedError({ id, assignment: { type } }: RunningAttempt, obstacle: string): void {
-    if (this.#typesWithReducedErrors.has(type)) return;
+  /** Warns once for each type, because every failure of such a child may be affected. What a stopped child throws does not reach its parent. */
+  #warnOfReducedError(
+    { id, assignment: { type }, durable, interruption }: RunningAttempt,
+    obstacle: string,
+  ): void {
+    const isStopped = interruption !== undefined || (durable?.cancellation ?? null) !== null;
+    if (isStopped || this.#typesWithReducedErrors.has(type)) return;
     this.#typesWithReducedErrors.add(type);
     this.#options.log.warn(
       { task: id, type },
