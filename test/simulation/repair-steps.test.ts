@@ -244,27 +244,23 @@ async function warningsOfRepair(handler, request) {
 const succeeds = () => null;
 const fails = () => Promise.reject(new Error('down'));
 
+const undone = ['these steps do not run again, even if later ones (refund) have undone them: charge'];
+
 test.each([
-  [
-    'step',
-    'ship',
-    ['these steps do not run again, even if refund has undone them after the failure: charge'],
-  ],
-  [
-    'call',
-    'ship',
-    ['these steps do not run again, even if refund has undone them after the failure: charge'],
-  ],
-  ['step', 'charge', []],
+  ['a step that failed', ({ step }) => step('ship', fails, { retries: 1 }), 'ship', undone],
+  ['a child that failed', ({ call }) => call('ship', { type: 'refuse' }), 'ship', undone],
+  ['a result', ({ step }) => step('stock', succeeds).then(fails), 'stock', undone],
+  ['a timeout', ({ receive }) => receive('paid', { timeoutMs: DAY }).then(fails), 'paid', undone],
+  ['a step that failed', ({ step }) => step('ship', fails), 'charge', []],
 ])(
-  'after a refund for a failed %s, a retry from %s warns of what stays undone',
-  async (kind, from, expected) => {
-    const saga = async (_, { step, call }) => {
-      await step('charge', succeeds);
+  'after a refund for %s, a retry says if the charge stays undone (%#)',
+  async (_why, work, from, expected) => {
+    const saga = async (_, context) => {
+      await context.step('charge', succeeds);
       try {
-        await (kind === 'step' ? step('ship', fails, { retries: 1 }) : call('ship', { type: 'refuse' }));
+        await work(context);
       } catch (error) {
-        await step('refund', succeeds);
+        await context.step('refund', succeeds);
         throw error;
       }
     };

@@ -3,7 +3,7 @@ import { namesAndRest } from '../../lib/name-list.ts';
 import type { Discards } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { forgottenBy, latestFailureOf } from '../workflows/forgetting.ts';
-import { hasEffect, isStepKind, recordKinds } from '../workflows/step-kinds.ts';
+import { hasEffect, isStepKind } from '../workflows/step-kinds.ts';
 import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { blameOf, STEPS_LISTED } from './retry-advice.ts';
 
@@ -13,11 +13,14 @@ export function repairWarningsOf(task: Task, discards: Discards): string[] {
   const saved = task.durable?.saved;
   if (saved === undefined || discards.fresh === true) return [];
   if (discards.only !== undefined) return warningsOfOnly(task, saved, discards.only);
-  return discards.from === undefined ? [] : warningsOfFrom(task, saved, discards);
+  return discards.from === undefined ? [] : warningsOfFrom(saved, discards);
 }
 
 function warningsOfOnly(task: Task, saved: Saved, only: string): string[] {
-  const later = begunAfter(saved, latestFailureOf(saved, only));
+  const order = latestFailureOf(saved, only)?.journal?.order ?? Infinity;
+  const later = [...saved.values()].filter(
+    ({ kind, journal }) => isStepKind(kind) && (journal?.after ?? 0) >= order,
+  );
   const warnings =
     later.length === 0
       ? []
@@ -32,36 +35,26 @@ function warningsOfOnly(task: Task, saved: Saved, only: string): string[] {
   ];
 }
 
-function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] {
+function warningsOfFrom(saved: Saved, discards: Discards): string[] {
   const forgotten = forgottenBy(saved, discards);
   const kept = [...saved.values()].filter(({ name }) => !forgotten.has(name));
-  const { step, isStored } = blameOf(task) ?? {};
-  // The failure of a child has no record of its own kind, so it is known only if it has ended the task.
-  const failure = [...saved.values()].find(
-    ({ name, kind }) =>
-      forgotten.has(name) &&
-      (kind === recordKinds.failure || (isStored && name === step && isStepKind(kind))),
+  // A handler may decide to compensate for any reason, such as a result or a timeout, so any later step may have done that.
+  const later = [...saved.values()].filter(
+    ({ name, kind, journal }) =>
+      forgotten.has(name) && hasEffect(kind) && name !== discards.from && journal?.of !== discards.from,
   );
-  const later = begunAfter(saved, failure).filter(({ kind }) => hasEffect(kind));
   const earlier = kept.filter(({ kind }) => hasEffect(kind));
   const plain = kept.filter(({ kind }) => kind === undefined);
   const warnings: string[] = [];
   if (later.length > 0 && earlier.length > 0)
     warnings.push(
-      `these steps do not run again, even if ${listOf(later)} has undone them after the failure: ${listOf(earlier)}`,
+      `these steps do not run again, even if later ones (${listOf(later)}) have undone them: ${listOf(earlier)}`,
     );
   if (plain.length > 0)
     warnings.push(
       `these saved values stay, and a step that continues from one repeats nothing before it: ${listOf(plain)}; to forget one, retry from its name`,
     );
   return warnings;
-}
-
-function begunAfter(saved: Saved, failure: DurableValue | undefined): DurableValue[] {
-  const order = failure?.journal?.order ?? Infinity;
-  return [...saved.values()].filter(
-    ({ kind, journal }) => isStepKind(kind) && (journal?.after ?? 0) >= order,
-  );
 }
 
 function listOf(values: readonly DurableValue[]): string {
