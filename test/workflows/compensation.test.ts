@@ -178,6 +178,7 @@ describe('a deployment that adds work after a failure which has been compensated
   test.each([
     ['a catch', `try { await ${ship} } catch (e) { if (!isNew()) throw e; await ${add} }`],
     ['a callback', `await ${ship}.catch((e) => (!isNew() ? Promise.reject(e) : ${add}))`],
+    ['a return before a throw', `await ${ship}.catch((e) => { if (isNew()) return ${add}; throw e })`],
     ['the work after it', `await ${ship}.catch((e) => { if (!isNew()) throw e }); await ${add}`],
     [
       'a catch around a child',
@@ -199,11 +200,40 @@ describe('a deployment that adds work after a failure which has been compensated
     expect(error).toContain('the new step added goes on after a failure that has already led to refund');
   });
 
+  test('is refused if it returns from the catch that has compensated', async () => {
+    const undo = `catch { if (isNew()) { await ${add}; return } await step('refund', act('refund')) }`;
+    const { effects, error } = await run(sagaOf(`await ${ship}`, undo));
+    expect(effects).toEqual(['refund']);
+    expect(error).toContain('the failure of step ship leads to step added instead of refund');
+  });
+
+  test.each([
+    ['before the failed step', `if (isNew()) await ${add}; await ${ship}`],
+    ['beside the failed step', `await Promise.all([${ship}, isNew() && ${add}])`],
+    ['in place of an error of the handler', `if (!isNew()) null.zip; await ${add}`],
+  ])('is reported if it may be harmless: %s', async (_name, body) => {
+    const { log } = await run(sagaOf(body));
+    expect(log).toContain(
+      'added begins in a try block that has failed, and whose catch has already run refund',
+    );
+  });
+
+  test('is reported before a failed step whose catch is a callback', async () => {
+    const { log } = await run(
+      sagaOf(`if (isNew()) await ${add}; await ${ship}.catch(() => step('undo', act('undo')))`),
+    );
+    expect(log).toContain('the new step added has run although the task had already reached ship');
+  });
+
   test.each([
     ['a catch that throws again', `try { await ${ship} } catch (e) { if (isNew()) await ${add}; throw e }`],
     [
       'a callback that rejects',
       `await ${ship}.catch(async (e) => (isNew() && await ${add}, Promise.reject(e)))`,
+    ],
+    [
+      'a callback that returns a rejection',
+      `await ${ship}.catch(async (e) => { if (isNew()) return ${add}.then(() => Promise.reject(e)); throw e })`,
     ],
     ['a finally', `try { await ${ship} } finally { if (isNew()) await ${add} }`],
     ['a callback of finally', `await ${ship}.finally(() => isNew() && ${add})`],

@@ -133,6 +133,16 @@ describe('an inner step that moves out of a completed step', () => {
     });
     expect([status, log]).toEqual(['completed', expect.stringContaining('where it runs again')]);
   });
+
+  test('is not suspected of two steps that give a helper different constants', async () => {
+    const { effects, log } = await outcomeOf(async ({ step, sleep, act }) => {
+      const bill = (_month) => act('charge');
+      await step('jan', () => bill('jan'));
+      await sleep('later', 2 * HOUR);
+      await step('feb', () => bill('feb'));
+    });
+    expect([effects, log]).toEqual([['charge', 'charge'], expect.not.stringContaining('warning')]);
+  });
 });
 
 describe('a changed number of tries in a loop', () => {

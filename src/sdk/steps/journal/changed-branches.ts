@@ -53,7 +53,7 @@ export class ChangedBranches {
       const what =
         alternative.kind === 'catch'
           ? `the replay begins ${kind} ${name} in a catch or finally without reaching ${missed.name}, which has succeeded; if changed code throws before that, as on the older shape of a saved result, correct it or guard it`
-          : `the new ${cause?.kind} ${cause?.name} leads to ${kind} ${name} instead of ${missed.name}, which has succeeded; guard the new decision`;
+          : `${cause?.isAdded === true ? 'the new' : 'the failure of'} ${cause?.kind} ${cause?.name} leads to ${kind} ${name} instead of ${missed.name}, which has succeeded; guard the new decision`;
       divergence.raise({
         // Another branch of a `Promise.all`, or a later round of a loop, may still reach it.
         isResolved: () => isClaimed(missed),
@@ -85,11 +85,11 @@ export class ChangedBranches {
 
   /**
    * A changed condition may be meant for open tasks too, and an added step may read a switch between two ways of doing the same. So an `if`
-   * counts only after an added wait, or if an added step makes the handler end.
+   * counts only after an added wait, or if it makes the handler end after an added step or a stored failure.
    */
   #isSuspect(alternative: Alternative, cause: Operation | null): boolean {
-    if (alternative.kind !== 'catch')
-      return cause?.isAdded === true && (alternative.kind === 'exit' || isWait(cause.kind));
+    if (alternative.kind === 'exit') return cause !== null && (cause.isAdded || cause.hasFailed);
+    if (alternative.kind === 'branch') return cause?.isAdded === true && isWait(cause.kind);
     if (cause?.hasFailed === true && !cause.isAdded) this.#explained.add(alternative);
     return !this.#explained.has(alternative);
   }

@@ -85,7 +85,7 @@ export class Journal implements JournalParts {
     const isChecked = alternatives.length > 0 && attempt.saved.size > 0 && attempt.cancellation === null;
     this.#branches = isChecked ? new ChangedBranches(alternatives) : null;
     const { replay } = this.scopes.handler;
-    this.#order = replay && new ChangedOrder(attempt, replay.history);
+    this.#order = replay && new ChangedOrder(attempt, replay.history, alternatives);
   }
 
   get mailbox(): Mailbox {

@@ -39,6 +39,11 @@ export function isSameItem(one: string, other: string): boolean {
   return one.replaceAll(/\D/g, '') === other.replaceAll(/\D/g, '');
 }
 
+/** `() => charge('jan')` and `() => charge('feb')` are the same code for two items. */
+function withoutLiterals(code: string): string {
+  return code.replaceAll(/(["'])[^"'\n]*\1|\b\d+\b/g, '');
+}
+
 export class StepNames {
   readonly #attempt: WorkflowAttempt;
   readonly #records: StepRecords;
@@ -104,7 +109,7 @@ export class StepNames {
     if (!wasReplayed || scope === null || this.#ownerOf(name) !== undefined) return null;
     const outer = scope.operation;
     const [before, now] = [String(owner.behaviour.fn), String(outer.behaviour.fn)];
-    if (before === now || beginsStep(before, given)) return null;
+    if (withoutLiterals(before) === withoutLiterals(now) || beginsStep(before, given)) return null;
     const what = `step ${given} has run inside ${owner.name}, and is now inside ${outer.name}`;
     const remedy = 'if it was moved, guard that with startVersion; if it is other work, give it its own name';
     if (beginsStep(now, given)) return new ConclaveError('CONFLICT', `${what}; ${remedy}`);

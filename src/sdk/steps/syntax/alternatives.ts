@@ -26,6 +26,8 @@ export interface Alternative {
   readonly others: readonly RegExp[];
   /** The names in a `finally` that is never reached if the handler returns while work of its `try` block is open. */
   readonly final: readonly RegExp[];
+  /** The names in a `catch`. */
+  readonly catching: readonly RegExp[];
   /** The names in a `catch`, or under a condition in a `finally`. */
   readonly undoing: readonly RegExp[];
   /** The names in a `try` block that follow a failure only if the block has swallowed it, as a fallback does. */
@@ -56,6 +58,7 @@ export function alternativesIn(tree: HandlerTree): Alternative[] {
       kind,
       isInLoop: taken.some((each) => [each, ...tree.ancestorsOf(each)].some(isLoop)),
       final: patternsOf(final),
+      catching: patternsOf(statement?.handler ? [statement.handler] : []),
       undoing: statement === undefined ? [] : patternsOf(undoingIn(statement, tree)),
       recovering: names
         .filter(({ node }) => statement !== undefined && swallowsFailure(node, statement, tree))

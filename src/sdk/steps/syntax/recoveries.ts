@@ -13,12 +13,13 @@ export function undoingIn({ handler = null, finalizer = null }: TryStatement, tr
 
 /**
  * Whether a failure that leads to this node of the `try` block has been swallowed, and so will not reach the statement's `catch`. That is
- * not so inside an inner `finally`, nor if a `throw` follows: in the same inner `catch`, or if there is none, in the rest of the block.
+ * not so inside an inner `finally`, nor if a `throw` can follow: in the same inner `catch`, or if there is none, in the rest of the block.
  */
 export function swallowsFailure(node: AnyNode, { block }: TryStatement, tree: HandlerTree): boolean {
   const around = tree.ancestorsOf(node).filter((each) => each !== block && contains(block, each));
   if (!contains(block, node) || around.some((each) => roleOf(each, tree) === 'finally')) return false;
-  const scope = around.find((each) => roleOf(each, tree) === 'catch') ?? block;
+  const scope =
+    around.find((each) => roleOf(each, tree) === 'catch' || returnsFromCatch(each, tree)) ?? block;
   return !tree.nodes.some(
     (each) => isRethrow(each, tree) && contains(scope, each) && each.end > node.end && !tree.isInStep(each),
   );
@@ -32,6 +33,15 @@ function roleOf(node: AnyNode, tree: HandlerTree): 'catch' | 'finally' | null {
   if (parent?.type !== 'CallExpression' || parent.callee === node) return null;
   const method = parent.callee.type === 'MemberExpression' ? nameOf(parent.callee.property) : '';
   return method === 'catch' || method === 'finally' ? method : null;
+}
+
+/** Whether this statement in a `catch` ends with `return`, so that a later `throw` of that `catch` is not reached. */
+function returnsFromCatch(node: AnyNode, tree: HandlerTree): boolean {
+  const last = node.type === 'BlockStatement' ? node.body.at(-1) : node;
+  const around = tree
+    .ancestorsOf(node)
+    .find((each) => each.type.includes('Function') || roleOf(each, tree) !== null);
+  return last?.type === 'ReturnStatement' && around !== undefined && roleOf(around, tree) === 'catch';
 }
 
 function isRethrow(node: AnyNode, tree: HandlerTree): boolean {

@@ -3,14 +3,18 @@
  * match by name. But a step that follows a wait is meant to act after it, and a step that precedes other work is meant to act before that.
  */
 import { isRecord } from '../../../domain/base/fields.ts';
-import { hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { failureName, hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History, RecordedWork } from '../journal/history.ts';
+import { isSameItem } from '../journal/names.ts';
 import type { Behaviour, Operation } from '../journal/operation.ts';
+import type { Alternative } from '../syntax/alternatives.ts';
+import { isAmong } from '../syntax/name-patterns.ts';
 
 export class ChangedOrder {
   readonly #attempt: WorkflowAttempt;
   readonly #history: History;
+  readonly #alternatives: readonly Alternative[];
   /** For each operation, the latest recorded wait of its branch, which may be its own record. */
   readonly #waits = new Map<Operation | null, RecordedWork>();
   /** By the text of their function, the steps whose stored failure has led to other work. */
@@ -19,7 +23,8 @@ export class ChangedOrder {
   readonly #added = new Map<string, string>();
   #hasWarned = false;
 
-  constructor(attempt: WorkflowAttempt, history: History) {
+  constructor(attempt: WorkflowAttempt, history: History, alternatives: readonly Alternative[]) {
+    this.#alternatives = alternatives;
     this.#attempt = attempt;
     this.#history = history;
   }
@@ -28,7 +33,7 @@ export class ChangedOrder {
   begun(operation: Operation, cause: Operation | null): void {
     if (this.#history.unclaimed === 0 || this.#hasWarned) return;
     const { kind, name, isAdded } = operation;
-    const entry = this.#history.get(name);
+    const entry = this.#history.get(name) ?? this.#history.get(failureName(name, 1));
     const wait = this.#waits.get(cause);
     // The records of added work, and those of release 0.3.0, do not show where it began.
     const latest = isWait(kind) && !isAdded && entry?.saved.journal !== undefined ? entry : wait;
@@ -57,8 +62,30 @@ export class ChangedOrder {
   }
 
   /** Call when the handler begins work that the run did not have. */
-  added({ name, behaviour: { fn } }: Operation): void {
+  added({ kind, name, behaviour: { fn } }: Operation): void {
     this.#noteItem(this.#added, fn, name);
+    const undo = this.#hasWarned || !hasEffect(kind) ? undefined : this.#recordedCatchOf(name);
+    if (undo !== undefined)
+      this.#warn(
+        `the new ${kind} ${name} begins in a try block that has failed, and whose catch has already run ${undo.name}; if it must not follow that, guard it with startVersion`,
+      );
+  }
+
+  /** Work that the replay has yet to reach, in the `catch` of a `try` block which has this name. In a loop, it must be for the same item. */
+  #recordedCatchOf(name: string): RecordedWork | undefined {
+    for (const { skipped, catching, others, isInLoop } of this.#alternatives) {
+      if (catching.length === 0 || !isAmong(name, skipped)) continue;
+      const found = this.#history.entries.find(
+        (each) =>
+          each.state === 'unclaimed' &&
+          hasEffect(each.saved.kind) &&
+          isAmong(each.name, catching) &&
+          !isAmong(each.name, others) &&
+          (!isInLoop || isSameItem(each.name, name)),
+      );
+      if (found !== undefined) return found;
+    }
+    return undefined;
   }
 
   /** A larger pool begins further items before it learns of the failure at which the run had stopped. */
