@@ -21,6 +21,10 @@ export class ChangedOrder {
   readonly #failed = new Map<string, string>();
   /** Likewise, the steps that the run did not have. */
   readonly #added = new Map<string, string>();
+  /** For added work, the first added effect of its branch. That may have run in an earlier attempt, before an added wait. */
+  readonly #firstEffects = new Map<Operation | null, Operation>();
+  /** The added work that has not ended before this attempt. */
+  readonly #unfinished = new Set<Operation | null>();
   #hasWarned = false;
 
   constructor(attempt: WorkflowAttempt, history: History, alternatives: readonly Alternative[]) {
@@ -38,11 +42,15 @@ export class ChangedOrder {
     // The records of added work, and those of release 0.3.0, do not show where it began.
     const latest = isWait(kind) && !isAdded && entry?.saved.journal !== undefined ? entry : wait;
     if (latest !== undefined) this.#waits.set(operation, latest);
-    if (entry === undefined || isAdded) return;
+    const effect = this.#firstEffects.get(cause);
+    if (entry === undefined || isAdded) {
+      if (effect !== undefined || hasEffect(kind)) this.#firstEffects.set(operation, effect ?? operation);
+      return;
+    }
     // A step that a failure or crash has cut off has no record either. But it has led to nothing, except by freeing its place in a pool.
-    if (cause?.isAdded === true && cause.running !== null && !this.#history.ranInSeveralBranches(name))
+    if (effect?.isAdded === true && this.#unfinished.has(cause) && !this.#history.ranInSeveralBranches(name))
       this.#warn(
-        `the new step ${cause.name} has run although the task had already reached ${name}; if that repeats an effect or comes too late, guard it with startVersion`,
+        `the new ${effect.kind} ${effect.name} has run although the task had already reached ${name}; if that repeats an effect or comes too late, guard it with startVersion`,
       );
     // A smaller pool begins its later items after the waits of the earlier ones.
     else if (
@@ -62,8 +70,10 @@ export class ChangedOrder {
   }
 
   /** Call when the handler begins work that the run did not have. */
-  added({ kind, name, behaviour: { fn } }: Operation): void {
-    this.#noteItem(this.#added, fn, name);
+  added(operation: Operation): void {
+    const { kind, name, behaviour } = operation;
+    this.#unfinished.add(operation);
+    this.#noteItem(this.#added, behaviour.fn, name);
     const undo = this.#hasWarned || !hasEffect(kind) ? undefined : this.#recordedCatchOf(name);
     if (undo !== undefined)
       this.#warn(
