@@ -281,6 +281,14 @@ export const steps: readonly Mutant[] = [
     tests: of('workflows/compensation', 'is refused if that swallows the failure: %s'),
   },
   {
+    rule: 'workflows, failures',
+    breaks: 'a receive without a timeout gives null',
+    file: 'src/sdk/steps/kinds/changed-receive.ts',
+    find: 'if (timeoutMs === undefined) return undefined;',
+    replace: 'if (timeoutMs === undefined) return until;',
+    tests: of('workflows/changed-waits', 'waits on if its timeout is removed, and never gives null'),
+  },
+  {
     rule: 'A reminder comes once, unless it is taken back',
     breaks: 'a workflow gets the due reminder that it has cancelled',
     file: 'src/sdk/steps/journal/mailbox.ts',

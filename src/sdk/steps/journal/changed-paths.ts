@@ -40,6 +40,13 @@ export class ChangedPaths {
       );
   }
 
+  /** Call when the handler is to get a recorded end that its code rules out. `what` says why. */
+  expectSameReaction(name: string, what: string): void {
+    const end = this.#history.get(name);
+    if (end !== undefined && end.followers.length > 0)
+      this.#divergence.doubt(what, end, () => hasGoneOn(end));
+  }
+
   /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
   deliveredAdded(operation: Operation, position: number): void {
     if (hasEffect(operation.kind) && operation.state !== 'replaying') this.#addedEffects.push(operation);

@@ -7,6 +7,7 @@ import { ProposeSchema } from '../../../wire/messages/votes.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { ProposalInput } from '../../fleet/proposal.ts';
 import { received } from '../../tasks/standard-schema.ts';
+import { checkRecordedEnd, deadlineOf, isWanted, type Waiting } from './changed-receive.ts';
 import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
@@ -163,11 +164,6 @@ export function ask(
   }));
 }
 
-interface Waiting {
-  readonly since: number;
-  readonly until?: number;
-}
-
 /** The end of a `receive` without a journal entry: the message, or the name of the value that holds a large one. */
 type EarlierEnd = { readonly message: unknown; readonly isTimedOut?: true } | { readonly part: string };
 
@@ -225,9 +221,10 @@ export function receive(
       needsOrder: acceptance === undefined ? needsOrder : 'accept',
       isBackground: inBackground in options,
       resembles: ({ journal: { message } = {} }) =>
-        message !== undefined && (type === undefined || [type].flat().some((each) => each === message.type)),
+        message !== undefined && (type === undefined || isWanted(message.type, type)),
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
+        checkRecordedEnd(journal, name, saved, type, ms);
         const found = messageIn(journal, saved);
         if (found === null || (schema ?? acceptance) === undefined) return { value: found?.message ?? null };
         const number = mayHaveRequests(journal) ? saved.journal?.message?.number : undefined;
@@ -291,7 +288,7 @@ async function arrival(
   const value =
     (saved?.value as Waiting | undefined) ??
     (timeoutMs === undefined ? { since } : { since, until: since + timeoutMs });
-  const { until } = value;
+  const until = deadlineOf(value, timeoutMs, () => mailbox.oldest(types));
   const oldest = (): MessageOf<'sent'> | null => {
     const sent = mailbox.oldest(types);
     return sent !== undefined && (sent.at < (until ?? Infinity) || sent.at <= value.since) ? sent : null;
