@@ -32,6 +32,8 @@ const payloads = [
   'x'.repeat(5_000),
 ];
 const ids = ['a', 'b', 'c'];
+/** The test starts 14 processes under load, which beside other tests can take longer than the default timeout. */
+const HANG_MS = 900_000;
 
 test.skipIf(release === null)(
   'a fleet of 0.2.0 is upgraded, rolled back and upgraded again without loss',
@@ -168,4 +170,5 @@ test.skipIf(release === null)(
       expect((await process.ended).exitCode).toBe(0);
     }
   },
+  HANG_MS,
 );
