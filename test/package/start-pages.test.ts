@@ -87,7 +87,10 @@ async function follow(steps: readonly TutorialStep[], env: Values): Promise<void
       if (terminal === undefined) throw new Error(`${step.at} is not running`);
       Object.assign(values, await terminal.read(step.output));
     } else if (step.keepsRunning) {
-      const terminal = openTerminal(step.script, env);
+      // The commands before the last one end by themselves. An installation among them must not use up the time for the last one's output.
+      const lastLine = step.script.trimEnd().lastIndexOf('\n') + 1;
+      await execa('bash', ['-ec', step.script.slice(0, lastLine)], { cwd, env, input: '' });
+      const terminal = openTerminal(step.script.slice(lastLine), env);
       terminals.push(terminal);
       const ready = startsFleet(step.script) ? '…\nPress Ctrl-C to stop everything.\n' : '…\n';
       Object.assign(values, await terminal.read(step.output ?? ready));
