@@ -35,7 +35,7 @@ import type { Cancellation } from '../../../wire/messages/workflows.ts';
 import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload } from '../payloads/large-values.ts';
 import { warnIfAllOmitted } from '../workflows/omission.ts';
-import { thrownForParent } from '../errors/thrown-for-parent.ts';
+import { ThrownForParent } from '../errors/thrown-for-parent.ts';
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;
@@ -60,7 +60,7 @@ export class Attempts {
   readonly #options: AttemptsOptions;
   readonly #running = new Map<string, RunningAttempt>();
   readonly #ended = new RecentKeys(ENDED_KEPT);
-  readonly #typesWithReducedErrors = new Set<string>();
+  readonly #thrownForParent: ThrownForParent;
   readonly #sayTimer: Timeout;
   readonly #host: ContextHost = {
     progress: (running, share, note) => this.#progressed(running, share, note),
@@ -85,6 +85,7 @@ export class Attempts {
 
   constructor(options: AttemptsOptions) {
     this.#options = options;
+    this.#thrownForParent = new ThrownForParent(options.log);
     this.#sayTimer = new Timeout(options.clock);
     this.#journalHost = {
       ...options,
@@ -366,24 +367,8 @@ export class Attempts {
     const report = { kind: 'failed', id, attempt, error, isFinal } as const;
     const retryLater = deferralOf(thrown);
     if (retryLater !== null) return { ...report, retryLater };
-    const whole = thrownForParent(running, thrown, this.#options.changesBytesMax / 4);
-    if (whole !== null && 'text' in whole) return { ...report, thrown: whole.text };
-    if (whole !== null) this.#warnOfReducedError(running, whole.obstacle);
-    return report;
-  }
-
-  /** Warns once for each type, because every failure of such a child may be affected. What a stopped child throws does not reach its parent. */
-  #warnOfReducedError(
-    { id, assignment: { type }, durable, interruption }: RunningAttempt,
-    obstacle: string,
-  ): void {
-    const isStopped = interruption !== undefined || (durable?.cancellation ?? null) !== null;
-    if (isStopped || this.#typesWithReducedErrors.has(type)) return;
-    this.#typesWithReducedErrors.add(type);
-    this.#options.log.warn(
-      { task: id, type },
-      `the parent does not get the class and fields of this child's error, because ${obstacle}; let it decide by the error's name, message or code`,
-    );
+    const whole = this.#thrownForParent.textOf(running, thrown, this.#options.changesBytesMax / 4);
+    return whole === undefined ? report : { ...report, thrown: whole };
   }
 
   #completed(running: RunningAttempt, result: unknown): AgentReport {

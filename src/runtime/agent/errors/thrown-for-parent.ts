@@ -2,30 +2,47 @@
 import { isRecord } from '../../../domain/base/fields.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import { THROWN_BYTES_MAX } from '../../../wire/messages/work.ts';
+import type { Log } from '../../messaging/log.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import { copyOfThrown } from './copy.ts';
 import { CLASSES } from './marks.ts';
 
 const reportedAnyway = new Set(['name', 'message', 'code', 'stack', CLASSES]);
 
-/** The stored error as JSON text, or why the parent cannot get it. */
-type ForParent = { readonly text: string } | { readonly obstacle: string };
+export class ThrownForParent {
+  readonly #log: Log;
+  readonly #warnedTypes = new Set<string>();
 
-/** Null if no parent would get the error, or if it adds nothing. */
-export function thrownForParent(
-  { assignment, formats }: RunningAttempt,
-  thrown: unknown,
-  bytesMax: number,
-): ForParent | null {
-  if (assignment.parent === undefined || assignment.actor !== undefined) return null;
-  const stored = copyOfThrown(thrown, false);
-  if (!isRecord(stored)) return null;
-  if (String(stored[CLASSES]) === 'Error' && Object.keys(stored).every((key) => reportedAnyway.has(key)))
-    return null;
-  if ((formats.reachableFormat ?? FORMAT_UNKNOWN) < formatFor.childErrors)
-    return { obstacle: `that needs ledger format ${formatFor.childErrors}` };
-  const text = JSON.stringify(stored);
-  return Buffer.byteLength(text) <= Math.min(bytesMax, THROWN_BYTES_MAX)
-    ? { text }
-    : { obstacle: 'the error is too large' };
+  constructor(log: Log) {
+    this.#log = log;
+  }
+
+  /** The stored error as JSON text. Undefined if no parent would get it, if it adds nothing, or if it cannot be passed on. */
+  textOf(running: RunningAttempt, thrown: unknown, bytesMax: number): string | undefined {
+    const { assignment, formats } = running;
+    if (assignment.parent === undefined || assignment.actor !== undefined) return undefined;
+    const stored = copyOfThrown(thrown, false);
+    if (!isRecord(stored)) return undefined;
+    if (String(stored[CLASSES]) === 'Error' && Object.keys(stored).every((key) => reportedAnyway.has(key)))
+      return undefined;
+    const hasFormat = (formats.reachableFormat ?? FORMAT_UNKNOWN) >= formatFor.childErrors;
+    const text = JSON.stringify(stored);
+    if (hasFormat && Buffer.byteLength(text) <= Math.min(bytesMax, THROWN_BYTES_MAX)) return text;
+    this.#warn(
+      running,
+      hasFormat ? 'the error is too large' : `that needs ledger format ${formatFor.childErrors}`,
+    );
+    return undefined;
+  }
+
+  /** Warns once for each type, because every failure of such a child may be affected. What a stopped child throws does not reach its parent. */
+  #warn({ id, assignment: { type }, durable, interruption }: RunningAttempt, obstacle: string): void {
+    const isStopped = interruption !== undefined || (durable?.cancellation ?? null) !== null;
+    if (isStopped || this.#warnedTypes.has(type)) return;
+    this.#warnedTypes.add(type);
+    this.#log.warn(
+      { task: id, type },
+      `the parent does not get the class and fields of this child's error, because ${obstacle}; let it decide by the error's name, message or code`,
+    );
+  }
 }

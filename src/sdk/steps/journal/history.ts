@@ -47,6 +47,7 @@ export class History {
   /** Sorted by `after`, latest first. They move to `#overdue` as the replay proceeds, so that it never scans the whole history. */
   readonly #upcoming: RecordedWork[];
   readonly #overdue = new Set<RecordedWork>();
+  #entries: readonly RecordedWork[] | undefined;
 
   constructor(records: StepRecords, names: ReadonlySet<string>) {
     let position = -names.size - 1;
@@ -95,10 +96,11 @@ export class History {
   }
 
   /** The entries that were not given up, in the order of their beginnings. */
-  get entries(): RecordedWork[] {
-    return [...this.#byName.values()]
+  get entries(): readonly RecordedWork[] {
+    this.#entries ??= [...this.#byName.values()]
       .filter(({ order, saved }) => order < Infinity || saved.journal?.mark === undefined)
       .sort((a, b) => a.after - b.after);
+    return this.#entries;
   }
 
   /** The highest order that has yet to be delivered, or null. */

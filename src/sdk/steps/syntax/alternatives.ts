@@ -5,7 +5,7 @@ import type { HandlerTree } from './handler-tree.ts';
 import { patternFor } from './name-patterns.ts';
 import { racesAmong } from './races.ts';
 import { swallowsFailure, undoingIn } from './recoveries.ts';
-import { callsAmong, contains, isLoop } from './step-calls.ts';
+import { callsAmong, contains, isLoop, lastStatementOf } from './step-calls.ts';
 
 /**
  * - `catch`: the `catch` and `finally` of a statement, against its `try` block.
@@ -85,7 +85,7 @@ function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree)
   const rest = parent?.type === 'BlockStatement' ? parent.body.filter(({ start }) => start >= node.end) : [];
   return branches.map((branch) => {
     const other = branches.filter((each) => each !== branch);
-    const last = branch.type === 'BlockStatement' ? branch.body.at(-1) : branch;
+    const last = lastStatementOf(branch);
     return last?.type === 'ReturnStatement' || last?.type === 'ThrowStatement'
       ? { kind: 'exit', taken: [branch], skipped: [...other, ...rest] }
       : { kind: 'branch', taken: [branch], skipped: other };

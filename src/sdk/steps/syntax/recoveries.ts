@@ -1,7 +1,7 @@
 /** Finds, in a `try` statement, the code that undoes work after a failure, and the calls that go on as if nothing had failed. */
 import type { AnyNode, TryStatement } from 'acorn';
 import type { HandlerTree } from './handler-tree.ts';
-import { contains, nameOf } from './step-calls.ts';
+import { contains, lastStatementOf, nameOf } from './step-calls.ts';
 
 /** The `catch`, and the conditions in the `finally`. The rest of a `finally` also runs after a success, and so undoes nothing. */
 export function undoingIn({ handler = null, finalizer = null }: TryStatement, tree: HandlerTree): AnyNode[] {
@@ -16,8 +16,9 @@ export function undoingIn({ handler = null, finalizer = null }: TryStatement, tr
  * not so inside an inner `finally`, nor if a `throw` can follow: in the same inner `catch`, or if there is none, in the rest of the block.
  */
 export function swallowsFailure(node: AnyNode, { block }: TryStatement, tree: HandlerTree): boolean {
+  if (!contains(block, node)) return false;
   const around = tree.ancestorsOf(node).filter((each) => each !== block && contains(block, each));
-  if (!contains(block, node) || around.some((each) => roleOf(each, tree) === 'finally')) return false;
+  if (around.some((each) => roleOf(each, tree) === 'finally')) return false;
   const scope =
     around.find((each) => roleOf(each, tree) === 'catch' || returnsFromCatch(each, tree)) ?? block;
   return !tree.nodes.some(
@@ -37,11 +38,11 @@ function roleOf(node: AnyNode, tree: HandlerTree): 'catch' | 'finally' | null {
 
 /** Whether this statement in a `catch` ends with `return`, so that a later `throw` of that `catch` is not reached. */
 function returnsFromCatch(node: AnyNode, tree: HandlerTree): boolean {
-  const last = node.type === 'BlockStatement' ? node.body.at(-1) : node;
+  if (lastStatementOf(node)?.type !== 'ReturnStatement') return false;
   const around = tree
     .ancestorsOf(node)
     .find((each) => each.type.includes('Function') || roleOf(each, tree) !== null);
-  return last?.type === 'ReturnStatement' && around !== undefined && roleOf(around, tree) === 'catch';
+  return around !== undefined && roleOf(around, tree) === 'catch';
 }
 
 function isRethrow(node: AnyNode, tree: HandlerTree): boolean {

@@ -26,6 +26,11 @@ export function isLoop({ type }: AnyNode): boolean {
   return /^(?:For|While|DoWhile)/.test(type);
 }
 
+/** The last statement of a block. A branch without braces is its own last statement. */
+export function lastStatementOf(node: AnyNode): AnyNode | undefined {
+  return node.type === 'BlockStatement' ? node.body.at(-1) : node;
+}
+
 export function contains(outer: AnyNode, { start }: AnyNode): boolean {
   return outer.start <= start && start < outer.end;
 }

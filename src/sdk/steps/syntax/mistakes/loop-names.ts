@@ -5,7 +5,7 @@
 import type { AnyNode } from 'acorn';
 import { rootOf, type HandlerTree, type StepCall } from '../handler-tree.ts';
 import { fixedNameOf } from '../name-patterns.ts';
-import { contains, isLoop, nameOf } from '../step-calls.ts';
+import { contains, isLoop, lastStatementOf, nameOf } from '../step-calls.ts';
 
 interface Loop {
   /** The statement, or the function that is applied to each item. */
@@ -108,8 +108,7 @@ function canShareName(call: AnyNode, loop: AnyNode, tree: HandlerTree): boolean 
 }
 
 function endsByLeaving(node: AnyNode): boolean {
-  const last = node.type === 'BlockStatement' ? node.body.at(-1) : node;
-  return /^(?:Return|Break|Throw)Statement$/.test(last?.type ?? '');
+  return /^(?:Return|Break|Throw)Statement$/.test(lastStatementOf(node)?.type ?? '');
 }
 
 function takesKey(fn: AnyNode, tree: HandlerTree): boolean {
