@@ -155,3 +155,10 @@ test('has the stored types of its fields in a result', () => {
   const { details } = restored(storedInResult(new Busy()));
   expect(details).toEqual({ at: new Date(5).toISOString(), ids: [1], byId: { 1: 'http://localhost/' } });
 });
+
+test.each([
+  ['an error', () => Object.assign(new Error('no'), { detail: undefined })],
+  ['a thrown object', () => ({ code: 1, detail: undefined })],
+])('%s keeps a field that has no value, also when it is stored again', (_name, make) => {
+  expect(Object.keys(again(again(make())))).toContain('detail');
+});

@@ -11,6 +11,8 @@ const EXTRA_LENGTH_MAX = 16_384;
 const TEXT_LENGTH_MAX = 8_192;
 const STACK_LENGTH_MAX = 2_048;
 const DEPTH_MAX = 8;
+/** Of one error. Their marks must leave room for the others. */
+const UNDEFINED_FIELDS_MAX = 64;
 /** As base64, this is the longest string. */
 const BUFFER_BYTES_MAX = (TEXT_LENGTH_MAX / 4) * 3;
 /** Charged for each value, which bounds their number. */
@@ -139,6 +141,7 @@ class Copy {
       this.#mark('hidden', [...path, '_zod']);
     }
     const fields = this.#fields(error, keys, path);
+    this.#markUndefined(error, own, path);
     // Users of axios tell a network failure by whether the error has a request, which is a socket.
     const hasLostRequest =
       !('request' in fields) && isRecord(Object.getOwnPropertyDescriptor(error, 'request')?.value);
@@ -154,7 +157,16 @@ class Copy {
 
   #allFields(value: object, path: FieldPath): object {
     const own = Object.keys(value);
+    if (path.length === 0) this.#markUndefined(value, own, path);
     return { ...this.#fields(value, own, path), ...this.#hidden(value, own, path) };
+  }
+
+  /** Type guards test for fields with `in`, and an error of pg has each of its fields, with or without a value. */
+  #markUndefined(error: object, keys: readonly string[], path: FieldPath): void {
+    for (const key of keys
+      .filter((each) => fieldOf(error, each) === undefined)
+      .slice(0, UNDEFINED_FIELDS_MAX))
+      this.#mark('undefined', [...path, key]);
   }
 
   /** Fields that are not enumerable, and the getters and constants of the classes. */

@@ -9,8 +9,12 @@ export const MARKS = '$marks';
 
 export type FieldPath = readonly (string | number)[];
 export type MarkedKind = keyof typeof revivers;
-/** `hidden`: the field is not enumerable. `symbol`: the field `Symbol.for(key)` is true, which is how libraries recognise their errors. */
-export type FieldMark = readonly [kind: MarkedKind | 'hidden' | 'symbol', ...path: FieldPath];
+/**
+ * - `hidden`: the field is not enumerable.
+ * - `symbol`: the field `Symbol.for(key)` is true, which is how libraries recognise their errors.
+ * - `undefined`: the field exists without a value, which `in` can tell.
+ */
+export type FieldMark = readonly [kind: MarkedKind | 'hidden' | 'symbol' | 'undefined', ...path: FieldPath];
 
 const revivers = {
   Date: (text: string) => new Date(text),
@@ -80,6 +84,13 @@ function apply(root: object, [kind, ...inner]: FieldMark): void {
   const holder = path.reduce<unknown>(ownField, root) as object;
   const stored = ownField(holder, key);
   if (kind === 'symbol') defineHidden(holder, Symbol.for(String(key)), true);
+  else if (kind === 'undefined')
+    Object.defineProperty(holder, key, {
+      value: undefined,
+      enumerable: true,
+      writable: true,
+      configurable: true,
+    });
   else if (kind === 'hidden') defineHidden(holder, key, stored);
   else if (stored !== undefined && Object.hasOwn(revivers, kind))
     Object.defineProperty(holder, key, { value: revivers[kind](stored as never) });
