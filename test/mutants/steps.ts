@@ -289,6 +289,17 @@ export const steps: readonly Mutant[] = [
     tests: of('workflows/changed-waits', 'waits on if its timeout is removed, and never gives null'),
   },
   {
+    rule: 'workflows, failures',
+    breaks: 'a transaction commits without the inner step that its rollback has undone',
+    file: 'src/sdk/steps/journal/rollbacks.ts',
+    find: 'if (saved !== undefined)',
+    replace: 'if (false)',
+    tests: of(
+      'workflows/databases',
+      'is not begun again by a retry of %s, and commits whole once it is corrected',
+    ),
+  },
+  {
     rule: 'A reminder comes once, unless it is taken back',
     breaks: 'a workflow gets the due reminder that it has cancelled',
     file: 'src/sdk/steps/journal/mailbox.ts',

@@ -47,3 +47,23 @@ test('an added wait is not reported', async () => {
   });
   expect([status, log]).toEqual(['completed', expect.not.stringContaining('has returned without')]);
 });
+
+test.each([
+  ['has refused', ['no']],
+  ['is open', []],
+])('a changed condition that leads past an approval which %s is reported', async (_name, messages) => {
+  const { log, effects } = await outcomeOf(
+    async ({ act, receive, sleep, isNew }) => {
+      await act('load');
+      if (!isNew) {
+        await receive('approval', { type: 'no', timeoutMs: 1.5 * HOUR });
+        await sleep('appeal', 1.5 * HOUR);
+        return act('close');
+      }
+      return act('pay');
+    },
+    { messages },
+  );
+  expect(effects).toEqual(['load', 'pay']);
+  expect(log).toContain('has run the new step pay, and returned without approval');
+});

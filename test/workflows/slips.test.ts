@@ -130,3 +130,12 @@ test('a renamed receive that waits again says why', async () => {
     'receive payment waits for a message like the one that paid has already taken',
   );
 });
+
+test('work that is passed to a step as a promise is not repeated by retries', async () => {
+  let charges = 0;
+  const charge = () => Promise.resolve((charges += 1));
+  const { outcome } = await stage({ work: (_, { step }) => step('charge', charge()) });
+  const { error } = await outcome('work');
+  expect([error.code, charges]).toEqual(['INVALID', 1]);
+  expect(error.message).toContain('fn of step charge must be a function, not a promise');
+});

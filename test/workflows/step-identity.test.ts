@@ -90,6 +90,41 @@ describe('the fields of a result', () => {
     expect(findingsOf(body).resultUses.flatMap(({ fields }) => fields)).toEqual(expected);
   });
 
+  test.each([
+    [['to'], 'for (const row of rows) mail(row.to)'],
+    [['to'], 'for (const { to, cc = "" } of rows) mail(to, cc)'],
+    [['to'], 'await Promise.all(rows.map((row) => mail(row.to)))'],
+    [['to'], 'const one = ({ to }) => mail(to); await pMap(rows, one)'],
+    [['to'], 'mail(rows[0].to)'],
+    [[], 'for (const row of rows) mail(row.to ?? "", row.cc?.name)'],
+    [[], 'for (const row of rows) mail(startVersion > 1 ? row.to : row.email)'],
+  ])('%j are expected of each item by %s', (expected, body) => {
+    const { resultUses } = findingsOf(`const rows = await step("rows", () => get()); ${body}`);
+    expect(resultUses.flatMap(({ itemFields }) => itemFields)).toEqual(expected);
+  });
+
+  test.each([
+    [[{ email: 'a' }], true],
+    [[{ email: 'a' }, { to: 'b' }], false],
+    [[], false],
+  ])('are reported for the older list %j: %s', async (before, isReported) => {
+    const simulation = await stage({});
+    const old = await simulation.worker('old', {
+      order: (_, { step, sleep }) => step('rows', () => before).then(() => sleep('day', HOUR)),
+    });
+    const task = await simulation.fleet.submit({ type: 'order' });
+    await simulation.pass(MINUTE);
+    await old.leave();
+    await simulation.worker('new', {
+      order: async (_, { step, sleep }) => {
+        const rows = await step('rows', () => [{ to: 'a' }]);
+        await sleep('day', HOUR);
+        return rows.map((row) => `mail ${row.to}`);
+      },
+    });
+    expect((await logOf(task)).includes('step rows lacks the field to')).toBe(isReported);
+  });
+
   test('are reported if the result of older code lacks them', async () => {
     const simulation = await stage({});
     const begin = (id, order) => simulation.worker(id, { order });

@@ -9,6 +9,8 @@ import type { History, RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 
 export class ChangedPaths {
+  /** The first added work with an effect that has ended, in this attempt or in an earlier one. */
+  firstAddedEffect: Operation | undefined;
   readonly #history: History;
   readonly #added: AddedWork;
   readonly #divergence: Divergence;
@@ -49,6 +51,7 @@ export class ChangedPaths {
 
   /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
   deliveredAdded(operation: Operation, position: number): void {
+    if (hasEffect(operation.kind)) this.firstAddedEffect ??= operation;
     if (hasEffect(operation.kind) && operation.state !== 'replaying') this.#addedEffects.push(operation);
     const replaced = operation.kind === 'receive' ? this.#replacedBy(operation, position) : undefined;
     if (replaced !== undefined) this.#divergence.overtook({ by: operation.name, rivals: [replaced] });

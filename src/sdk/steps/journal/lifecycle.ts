@@ -450,7 +450,9 @@ function isLoser({ kind, awaits, chainedTo }: Operation): boolean {
 
 export function unstorable(step: string, error: unknown): Error {
   const { message, code } = error as ConclaveError;
-  return misuse(`step ${step} has run, but its result cannot be stored: ${message}`, code, error);
+  // The message may list many fields, so the remedy comes first.
+  const what = `step ${step} has run, but its result cannot be stored, so return only the plain data that the handler needs`;
+  return misuse(`${what}: ${message}`, code, error);
 }
 
 function stuck(thrown: unknown): Error {

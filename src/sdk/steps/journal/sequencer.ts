@@ -5,8 +5,7 @@
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
-import { omittedStep } from '../warnings/omitted-work.ts';
+import { warnOfOmittedWork } from '../warnings/omitted-work.ts';
 import { notBegun, type GracefulCancellation } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
@@ -266,7 +265,7 @@ export class ScopeSequencer {
     const { attempt } = this.#parts;
     const warning = replay.paths.replacement(this.#scope?.operation.name);
     if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
-    else if (hasReturned) warnOfOmission(attempt, omittedStep(this.#parts, replay.history));
+    else if (hasReturned) warnOfOmittedWork(this.#parts, replay);
   }
 
   stop(): void {

@@ -15,6 +15,8 @@ import { plain } from '../../../wire/encoding/plain.ts';
 import { received } from '../../tasks/standard-schema.ts';
 import { unstorable } from '../journal/lifecycle.ts';
 import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
+import { misuse } from '../journal/names.ts';
+import { refusalAfterRollback } from '../journal/rollbacks.ts';
 import { isCancellation } from '../errors/cancelled.ts';
 import type { Journal } from '../journal/journal.ts';
 import { forever, type End, type Operation, type StepOutcome, type StepTry } from '../journal/operation.ts';
@@ -43,6 +45,9 @@ export function step(
   given?: StepOptions,
 ): Promise<unknown> {
   return journal.begin(name, 'step', () => {
+    // The work has begun outside the step, and each retry of the task would begin it again.
+    if ((fn as unknown) instanceof Promise)
+      throw misuse(`fn of step ${name} must be a function, not a promise: write () => before the call`);
     if (typeof fn !== 'function')
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
     const options = given === undefined ? {} : checkedStepOptions(given);
@@ -106,6 +111,8 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (isCutOff && journal.cancelledAt(operation) !== null && /signal/i.test(String(step.fn)))
       attempt.warn(warningOfAbortedRepeat(operation.name), { isAboutReplay: true });
     if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
+    const refusal = refusalAfterRollback(operation, journal.records, journal.handler.findings);
+    if (refusal !== null) return journal.fail(refusal, operation);
     const current = new StepScope(journal.scopes, operation);
     current.try = { number: tries, startedAt: attempt.now() };
     let error: unknown;

@@ -9,6 +9,7 @@ import { alternativesIn, type Alternative } from './alternatives.ts';
 import { HandlerTree } from './handler-tree.ts';
 import { childCodesIn } from './mistakes/child-codes.ts';
 import { testsContextSignal } from './mistakes/context-signal.ts';
+import { heldConnectionsIn } from './mistakes/held-connections.ts';
 import { lateReadsIn } from './mistakes/late-reads.ts';
 import { loopNamesIn } from './mistakes/loop-names.ts';
 import { stepAssignmentsIn } from './mistakes/step-assignments.ts';
@@ -20,12 +21,14 @@ import {
 } from './mistakes/unstable-values.ts';
 import { racesOfWaitsIn } from './races.ts';
 import { resultUsesIn, type ResultUse } from './result-uses.ts';
+import { transactionalStepsIn, warningsOfTransactions, type TransactionalStep } from './transactions.ts';
 
 export interface HandlerFindings {
   /** Of the mistakes that the text alone shows. */
   readonly warnings: readonly string[];
   readonly alternatives: readonly Alternative[];
   readonly resultUses: readonly ResultUse[];
+  readonly transactionalSteps: readonly TransactionalStep[];
   /** Whether a step has the option `cancellable: false`. */
   readonly hasCleanup: boolean;
   readonly testsContextSignal: boolean;
@@ -41,6 +44,8 @@ const checks = [
   pausedAttemptsIn,
   plainTimersIn,
   childCodesIn,
+  heldConnectionsIn,
+  warningsOfTransactions,
 ];
 
 /** `source` is the text of a function. Returns null if that cannot be analysed, as with a bound function. */
@@ -63,6 +68,7 @@ function analysed(text: string): HandlerFindings | null {
       warnings: checks.flatMap((check) => check(tree)),
       alternatives: alternativesIn(tree),
       resultUses: resultUsesIn(tree),
+      transactionalSteps: transactionalStepsIn(tree),
       racesOfWaits: racesOfWaitsIn(tree),
       testsContextSignal: testsContextSignal(tree),
       hasCleanup: tree.stepCalls

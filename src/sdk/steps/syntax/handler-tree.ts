@@ -75,9 +75,10 @@ export class HandlerTree {
     return this.stepOf(node) !== undefined;
   }
 
-  /** The places that read the variable which this identifier names. */
+  /** The places that read the variable which this identifier names. It may also be the declaration of a parameter. */
   readsOf(identifier: AnyNode): AnyNode[] {
-    const { references = [] } = this.variableOf(identifier) ?? {};
+    const declares = ({ identifiers }: Variable): boolean => identifiers.some((each) => each === identifier);
+    const { references = [] } = this.variableOf(identifier) ?? this.variables.find(declares) ?? {};
     return references.flatMap((each) => (each.isRead() ? (each.identifier as AnyNode) : []));
   }
 

@@ -8,6 +8,8 @@ export interface ResultUse {
   /** Matches the names of the step. */
   readonly pattern: RegExp;
   readonly fields: readonly string[];
+  /** The fields that it expects of each item, if the result is a list. */
+  readonly itemFields: readonly string[];
   readonly comparisons: readonly Comparison[];
 }
 
@@ -32,21 +34,32 @@ export function resultUsesIn(tree: HandlerTree): ResultUse[] {
     const [name, second] = call.arguments;
     if (name === undefined || second === undefined) return [];
     const reads = readsOfResult(call, tree);
-    const uses = reads.filter((read) => !isGuarded(read, tree)).flatMap((read) => fieldsReadFrom(read, tree));
-    const returned = returnedFieldsOf(tree.functionOf(second), tree);
-    const isExpected = (field: string): boolean =>
-      uses.every(
-        ([each, use]) => each !== field || use === 'plain' || (use === 'tested' && returned.has(field)),
-      );
-    const fields = [...new Set(uses.map(([field]) => field))].filter(isExpected);
+    const unguarded = reads.filter((read) => !isGuarded(read, tree));
+    const fields = expectedFields(
+      unguarded.flatMap((read) => fieldsReadFrom(read, tree)),
+      returnedFieldsOf(tree.functionOf(second), tree),
+    );
+    const itemFields = expectedFields(
+      unguarded.flatMap((read) => fieldsReadFromItems(read, tree)),
+      new Set(),
+    );
     const found = new Set(reads.flatMap((read) => comparisonOf(read, tree) ?? []));
     if (found.has('null')) found.delete('undefined');
     const comparisons = [...found].filter((each) => each !== 'null');
     const pattern = patternFor(name);
-    return pattern === null || fields.length + comparisons.length === 0
+    return pattern === null || fields.length + itemFields.length + comparisons.length === 0
       ? []
-      : { pattern, fields, comparisons };
+      : { pattern, fields, itemFields, comparisons };
   });
+}
+
+/** A field that is only tested counts if the step's function always returns it. */
+function expectedFields(uses: readonly FieldUse[], returned: ReadonlySet<string>): string[] {
+  const isExpected = (field: string): boolean =>
+    uses.every(
+      ([each, use]) => each !== field || use === 'plain' || (use === 'tested' && returned.has(field)),
+    );
+  return [...new Set(uses.map(([field]) => field))].filter(isExpected);
 }
 
 /** The expression `await step(…)` itself, or the uses of the constant that it is assigned to. */
@@ -83,8 +96,34 @@ function fieldsReadFrom(value: AnyNode, tree: HandlerTree): FieldUse[] {
   const parent = tree.parents.get(value);
   if (parent?.type === 'MemberExpression' && parent.object === value && !parent.computed)
     return [[nameOf(parent.property), parent.optional ? 'optional' : useOf(parent, tree)]];
-  if (parent?.type !== 'VariableDeclarator' || parent.id.type !== 'ObjectPattern') return [];
-  return parent.id.properties.flatMap((each): FieldUse[] => {
+  return parent?.type === 'VariableDeclarator' ? fieldsTakenBy(parent.id, tree) : [];
+}
+
+/** Follows `for (const item of list)`, `list.map((item) => …)` and the like, and `list[0]`. */
+function fieldsReadFromItems(list: AnyNode, tree: HandlerTree): FieldUse[] {
+  const [parent, grandparent] = tree.ancestorsOf(list);
+  if (parent?.type === 'MemberExpression' && parent.object === list && parent.computed)
+    return fieldsReadFrom(parent, tree);
+  const callback = [parent, grandparent]
+    .flatMap((call) => (call?.type === 'CallExpression' ? call.arguments : []))
+    .find((each) => tree.listFor(each) === list);
+  const fn = callback && tree.functionOf(callback);
+  const item =
+    parent?.type === 'ForOfStatement' && parent.left.type === 'VariableDeclaration'
+      ? parent.left.declarations[0]?.id
+      : fn && 'params' in fn
+        ? fn.params[0]
+        : undefined;
+  if (item?.type !== 'Identifier') return item === undefined ? [] : fieldsTakenBy(item, tree);
+  return tree
+    .readsOf(item)
+    .filter((read) => !isGuarded(read, tree))
+    .flatMap((read) => fieldsReadFrom(read, tree));
+}
+
+function fieldsTakenBy(pattern: AnyNode, tree: HandlerTree): FieldUse[] {
+  if (pattern.type !== 'ObjectPattern') return [];
+  return pattern.properties.flatMap((each): FieldUse[] => {
     if (each.type !== 'Property' || each.computed || each.key.type !== 'Identifier') return [];
     const { name } = each.key;
     if (each.value.type !== 'Identifier') return [[name, 'optional']];

@@ -15,6 +15,7 @@ const NO_FINDINGS: HandlerFindings = {
   warnings: [],
   alternatives: [],
   resultUses: [],
+  transactionalSteps: [],
   hasCleanup: false,
   testsContextSignal: false,
   racesOfWaits: [],
@@ -97,6 +98,12 @@ export class ExaminedHandler {
   }
 }
 
-function missingFields({ fields }: ResultUse, result: unknown): string[] {
-  return result === null ? [] : fields.filter((field) => !(field in Object(result)));
+/** The items of a list may differ, so their field is missing only if none has it. */
+function missingFields({ fields, itemFields }: ResultUse, result: unknown): string[] {
+  const lacks = (value: unknown, field: string): boolean => value !== null && !(field in Object(value));
+  const items: readonly unknown[] = Array.isArray(result) ? result : [];
+  return [
+    ...fields.filter((field) => lacks(result, field)),
+    ...itemFields.filter((field) => items.length > 0 && items.every((item) => lacks(item, field))),
+  ];
 }

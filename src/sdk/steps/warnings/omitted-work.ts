@@ -2,20 +2,40 @@
  * Finds work of earlier attempts without which a handler has returned. A deployment may have removed it on purpose. But even then its effect
  * stays, and the code that would have completed or undone that effect may be gone too.
  */
-import { hasEffect, recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isWait, recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isClaimed } from '../journal/divergence.ts';
-import type { History } from '../journal/history.ts';
 import type { StepNames } from '../journal/names.ts';
+import type { Operation } from '../journal/operation.ts';
 import type { StepRecords } from '../journal/records.ts';
+import type { Replay } from '../journal/replay.ts';
 
 interface Parts {
+  readonly attempt: WorkflowAttempt;
   readonly records: StepRecords;
   readonly names: StepNames;
 }
 
-export function omittedStep(parts: Parts, history: History): string | undefined {
+/** Call when the handler has returned. */
+export function warnOfOmittedWork(parts: Parts, { history, paths }: Replay): void {
   const entries = history.unclaimed === 0 ? [] : history.entries;
-  return entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind))?.name ?? omittedTry(parts);
+  const step =
+    entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind))?.name ?? omittedTry(parts);
+  if (step !== undefined) warnOfOmission(parts.attempt, step);
+  else if (paths.firstAddedEffect !== undefined) warnOfBypassedWait(parts, paths.firstAddedEffect);
+}
+
+/** A changed condition may lead past an approval that is open, or that has refused what the added work does. */
+function warnOfBypassedWait({ attempt, records, names }: Parts, added: Operation): void {
+  const wait = [...(records.namesIn(null) ?? [])].find(
+    (name) => isWait(records.get(name)?.kind) && names.usesOf(name) === 0,
+  );
+  if (wait !== undefined)
+    attempt.warn(
+      `the handler has run the new ${added.kind} ${added.name}, and returned without ${wait}, in which the task had waited; if that wait was to delay or decide it, guard such a change with startVersion`,
+      { isAboutReplay: true },
+    );
 }
 
 /** A step that was between two tries has no entry in the history, although a try may have had its effect. */

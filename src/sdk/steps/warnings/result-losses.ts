@@ -4,20 +4,26 @@ import { isError } from '../../../runtime/agent/errors/copy.ts';
 import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
 import type { Comparison } from '../syntax/result-uses.ts';
 
-/** For an instance of a class. Its methods are lost too, but a call of one throws. */
+/** Methods that the language or a library calls only if they exist, such as `toString`, or `toPostgres` in a query's parameter. */
+const conversion = /^(?:to[A-Z]\w*|valueOf)$/;
+
+/** For an instance of a class. Its other methods are lost too, but a call of one throws. */
 export function lossInResult(value: object): string | null {
   const prototypes = prototypesFrom(Object.getPrototypeOf(value) as object | null);
   // A date that has become a string is neither earlier nor later than another date, and a set that has become a list has no size.
   if ('toJSON' in value || Object.prototype.toString.call(value) !== '[object Object]')
     return `holds a value of the class ${prototypes[0]?.constructor.name}, which the handler gets as plain JSON; return plain data, or give it a schema that restores it`;
-  // TypeScript cannot tell a getter from a field, so the result's type still has it.
-  const getters = prototypes
+  const inherited = prototypes
     .flatMap((each) => Object.entries(Object.getOwnPropertyDescriptors(each)))
-    .filter(([name, descriptor]) => descriptor.get !== undefined && !Object.hasOwn(value, name))
-    .map(([name]) => name);
-  return getters.length === 0
+    .filter(([name]) => !Object.hasOwn(value, name));
+  // TypeScript cannot tell a getter from a field, so the result's type still has it.
+  const getters = inherited.filter(([, descriptor]) => descriptor.get !== undefined).map(([name]) => name);
+  if (getters.length > 0)
+    return `is stored without the getters of its class, so these are undefined: ${getters.join(', ')}; return plain data`;
+  const conversions = inherited.map(([name]) => name).filter((name) => conversion.test(name));
+  return conversions.length === 0
     ? null
-    : `is stored without the getters of its class, so these are undefined: ${getters.join(', ')}; return plain data`;
+    : `holds a value of the class ${prototypes[0]?.constructor.name}, which is stored without ${conversions.join(', ')}, and so converts to something else; return plain data`;
 }
 
 /** Returns the first loss in a value that a task has returned. Never throws. */
