@@ -293,3 +293,39 @@ test.each([
     expect(await warningsOfRepair(batch, { only: 'pay-1' })).toEqual([expect.stringContaining(text)]);
   },
 );
+
+test.each([
+  [{ fresh: true }, fails, 1],
+  [{ from: 'paid' }, fails, 1],
+  [{ from: 'ship' }, fails, 0],
+  [{ fresh: true }, succeeds, 0],
+])(
+  'a retry with %j warns if it reads a payment again that was refunded (%#)',
+  async (request, ship, count) => {
+    const order = async ({ id }, { step, receive, send }) => {
+      await send('pay', id, { type: 'paid' });
+      await receive('paid');
+      try {
+        await step('ship', ship, { retries: 1 });
+      } catch (error) {
+        await step('refund', succeeds);
+        throw error;
+      }
+      throw new DoNotRetry('not shipped');
+    };
+    const warnings = await warningsOfRepair(order, request);
+    expect(warnings.filter((text) => /messages again.*\(refund\).*: paid$/.test(text))).toHaveLength(count);
+  },
+);
+
+test.each([
+  ['notify', [expect.stringMatching(/keep any answer that has come: ok;/)]],
+  ['ok', []],
+])('a retry from %s warns of an expired vote that it keeps', async (from, expected) => {
+  const expense = async (_, { ask, step }) => {
+    const decision = ask('ok', { type: 'expense', people: ['alice'] });
+    await step('notify', succeeds);
+    if (!(await decision).approved) throw new DoNotRetry('not approved');
+  };
+  expect(await warningsOfRepair(expense, { from })).toEqual(expected);
+});

@@ -1,9 +1,9 @@
-/** What `only` and `from` keep or repeat although the operator may expect otherwise. The records do not show whether that does harm. */
+/** What `only`, `from` and `fresh` keep or repeat although the operator may expect otherwise. The records do not show whether that does harm. */
 import { namesAndRest } from '../../lib/name-list.ts';
 import type { Discards } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { forgottenBy, latestFailureOf } from '../workflows/forgetting.ts';
-import { hasEffect, isStepKind } from '../workflows/step-kinds.ts';
+import { hasEffect, isStepKind, recordKinds } from '../workflows/step-kinds.ts';
 import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { blameOf, STEPS_LISTED } from './retry-advice.ts';
 
@@ -11,9 +11,26 @@ type Saved = WorkflowState['saved'];
 
 export function repairWarningsOf(task: Task, discards: Discards): string[] {
   const saved = task.durable?.saved;
-  if (saved === undefined || discards.fresh === true) return [];
+  if (saved === undefined) return [];
+  if (discards.fresh === true) return warningsOfMessages(task, [...saved.values()]);
   if (discards.only !== undefined) return warningsOfOnly(task, saved, discards.only);
-  return discards.from === undefined ? [] : warningsOfFrom(saved, discards);
+  return discards.from === undefined ? [] : warningsOfFrom(task, saved, discards);
+}
+
+/** A message may stand for a payment that the run has refunded. A step would charge again, but the message is simply read again. */
+function warningsOfMessages(task: Task, forgotten: readonly DurableValue[]): string[] {
+  const { step, isStored = false } = blameOf(task) ?? {};
+  // The failure of a `call` or request is in the record of that wait. The record of a step's tries has no order.
+  const order = forgotten
+    .filter(({ name, kind }) => kind === recordKinds.failure || (isStored && name === step))
+    .reduce((first, { journal }) => Math.min(first, journal?.order ?? Infinity), Infinity);
+  const read = forgotten.filter(({ journal }) => journal?.message !== undefined && journal.after < order);
+  const later = forgotten.filter(({ kind, journal }) => hasEffect(kind) && (journal?.after ?? 0) >= order);
+  return read.length === 0 || later.length === 0
+    ? []
+    : [
+        `these waits get their messages again, even if the steps after a failure (${listOf(later)}) have undone what those stood for: ${listOf(read)}`,
+      ];
 }
 
 function warningsOfOnly(task: Task, saved: Saved, only: string): string[] {
@@ -35,7 +52,7 @@ function warningsOfOnly(task: Task, saved: Saved, only: string): string[] {
   ];
 }
 
-function warningsOfFrom(saved: Saved, discards: Discards): string[] {
+function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] {
   const forgotten = forgottenBy(saved, discards);
   const kept = [...saved.values()].filter(({ name }) => !forgotten.has(name));
   // A handler may decide to compensate for any reason, such as a result or a timeout, so any later step may have done that.
@@ -45,7 +62,21 @@ function warningsOfFrom(saved: Saved, discards: Discards): string[] {
   );
   const earlier = kept.filter(({ kind }) => hasEffect(kind));
   const plain = kept.filter(({ kind }) => kind === undefined);
-  const warnings: string[] = [];
+  // The end of a wait is recorded only with the next step's, so its answer may have come long ago.
+  const open = kept.filter(
+    ({ kind, journal }) =>
+      (kind === 'ask' || kind === 'call' || kind === 'request') &&
+      journal !== undefined &&
+      (journal.order ?? journal.mark) === undefined,
+  );
+  const warnings = warningsOfMessages(
+    task,
+    [...saved.values()].filter(({ name }) => forgotten.has(name)),
+  );
+  if (open.length > 0)
+    warnings.push(
+      `these waits began before ${discards.from} ended, so they are not repeated, and keep any answer that has come: ${listOf(open)}; to forget one, retry from its name`,
+    );
   if (later.length > 0 && earlier.length > 0)
     warnings.push(
       `these steps do not run again, even if later ones (${listOf(later)}) have undone them: ${listOf(earlier)}`,
