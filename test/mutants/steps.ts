@@ -300,6 +300,17 @@ export const steps: readonly Mutant[] = [
     ),
   },
   {
+    rule: 'workflows, failures',
+    breaks: 'a renamed vote reverses the decision under its old name',
+    file: 'src/sdk/steps/kinds/ask.ts',
+    find: 'if (reversed !== null)',
+    replace: 'if (false)',
+    tests: of(
+      'workflows/changed-votes',
+      'cannot reverse the decision to %s, and follows it under the old name',
+    ),
+  },
+  {
     rule: 'A reminder comes once, unless it is taken back',
     breaks: 'a workflow gets the due reminder that it has cancelled',
     file: 'src/sdk/steps/journal/mailbox.ts',

@@ -105,6 +105,7 @@ export const formatTable = [
       childErrors: "the classes and fields of a child's error, for its parent",
       keptFailures: 'a new step that does not reset the count of failures',
       failedTries: "the errors of a step's earlier tries",
+      voteDigests: 'a digest of the proposal in the record of a decided vote',
       singleRepairs: 'a retry of only the failed step',
       messageRepairs: 'overdue sleeps that a retry forgets',
       tags: "a task's tags, which its children inherit",

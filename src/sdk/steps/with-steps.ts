@@ -18,7 +18,8 @@ import {
 import { cancel, cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
 import { Journal } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
-import { ask, receive, sleep } from './kinds/waits.ts';
+import { receive, sleep } from './kinds/waits.ts';
+import { ask } from './kinds/ask.ts';
 import { accept } from './kinds/accept.ts';
 import { awaitOutcome, request } from './kinds/request.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';

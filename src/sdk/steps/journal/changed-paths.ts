@@ -9,7 +9,7 @@ import type { History, RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 
 export class ChangedPaths {
-  /** The first added work with an effect that has ended, in this attempt or in an earlier one. */
+  /** The first added effect or vote that has ended, in this attempt or in an earlier one. */
   firstAddedEffect: Operation | undefined;
   readonly #history: History;
   readonly #added: AddedWork;
@@ -51,7 +51,7 @@ export class ChangedPaths {
 
   /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
   deliveredAdded(operation: Operation, position: number): void {
-    if (hasEffect(operation.kind)) this.firstAddedEffect ??= operation;
+    if (hasEffect(operation.kind) || operation.kind === 'ask') this.firstAddedEffect ??= operation;
     if (hasEffect(operation.kind) && operation.state !== 'replaying') this.#addedEffects.push(operation);
     const replaced = operation.kind === 'receive' ? this.#replacedBy(operation, position) : undefined;
     if (replaced !== undefined) this.#divergence.overtook({ by: operation.name, rivals: [replaced] });
@@ -65,11 +65,7 @@ export class ChangedPaths {
     for (const { operation, position } of this.#added.all) {
       const replaced = this.#replacedBy(operation, position)?.name;
       if (replaced === undefined) continue;
-      const repeats =
-        operation.kind === 'receive'
-          ? `waits for a message like the one that ${replaced} has already taken`
-          : `submits tasks like those that ${replaced} has already submitted`;
-      return `the new ${operation.kind} ${operation.name} ${repeats}; if it was renamed, keep the old name for tasks that have begun, as with startVersion`;
+      return `the new ${operation.kind} ${operation.name} ${repetitionOf(operation, replaced)}; if it was renamed, keep the old name for tasks that have begun, as with startVersion`;
     }
     // An added step that has failed may only have kept the replay from getting further.
     const added = this.#addedEffects.find(({ hasFailed }) => !hasFailed);
@@ -81,12 +77,18 @@ export class ChangedPaths {
       : `step ${outer} has succeeded without ${omitted.name}, which ran in an earlier try; if that undid other steps, they were not repeated: compensate outside the step, or add the try's number to the names of inner steps`;
   }
 
-  /** The next recorded work, if this added `receive` or `call` may be that work under a new name. */
+  /** The next recorded work, if this added `receive`, `ask` or `call` may be that work under a new name. */
   #replacedBy({ behaviour: { resembles } }: Operation, position: number): RecordedWork | undefined {
     if (resembles === undefined) return undefined;
     const next = this.#history.entries.find((each) => !isClaimed(each) && each.after >= position);
     return next !== undefined && resembles(next.saved) ? next : undefined;
   }
+}
+
+function repetitionOf({ kind }: Operation, replaced: string): string {
+  if (kind === 'receive') return `waits for a message like the one that ${replaced} has already taken`;
+  if (kind === 'ask') return `opens a vote like the one that ${replaced} has already opened`;
+  return `submits tasks like those that ${replaced} has already submitted`;
 }
 
 /** Whether the handler has gone on from this end as the run did. */

@@ -80,7 +80,7 @@ export interface Behaviour {
   readonly readAhead?: (() => void) | undefined;
   /** The function of a step. Its text helps to recognise likely mistakes, and never decides that something runs. */
   readonly fn?: (...args: never[]) => unknown;
-  /** Whether this record of another name could be that of the same `receive` or `call`. */
+  /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */
   readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;
   /** What about it needs ledger format 4, as in `the signal of sleep`. */

@@ -1,14 +1,9 @@
-/** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
-import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX, WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
+/** `sleep` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
+import { NAME_LENGTH_MAX, WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
-import { ProposeSchema } from '../../../wire/messages/votes.ts';
-import { validatorFor } from '../../../wire/validation/validator.ts';
-import type { ProposalInput } from '../../fleet/proposal.ts';
 import { received } from '../../tasks/standard-schema.ts';
 import { checkRecordedEnd, deadlineOf, isWanted, type Waiting } from './changed-receive.ts';
-import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import { misuse } from '../journal/names.ts';
@@ -16,18 +11,15 @@ import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation
 import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
-import type { AskResult, ReceiveOptions, WaitOptions } from '../steps.ts';
+import type { ReceiveOptions, WaitOptions } from '../steps.ts';
 import { warnOfImpossibleTypes } from '../warnings/impossible-types.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
-import { readOnce } from './read-once.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { duration } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { rejection } from '../errors/stored-error.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
-
-const proposalValidator = validatorFor(ProposeSchema);
 
 /** About 30 years. A longer sleep was most likely given a timestamp. */
 const TIMESTAMP_MS_MIN = 1e12;
@@ -109,59 +101,6 @@ export function waitFields(
 /** Only the record of a wait's beginning lets another attempt find that its time is up. */
 function timeIsUp({ saved }: Operation): End['stored'] {
   return saved === undefined ? 'beforeEffects' : 'lazily';
-}
-
-export function ask(
-  journal: Journal,
-  name: string,
-  given: ProposalInput,
-  options: WaitOptions = {},
-): Promise<unknown> {
-  const { mailbox, outbox, recorder } = journal;
-  const hasRoom = (): boolean => mailbox.open.size < OPEN_CHILDREN_MAX;
-  const { input, readAhead } = readOnce(() => copyOfInput(given, 'proposal'));
-  const open = (operation: Operation): void => {
-    const proposal = input();
-    roundVoteTimeout(proposal);
-    const vote = { key: name, proposal: checkedInput(proposalValidator, proposal, 'proposal') };
-    const votes = [
-      options.cancellable === false && journal.isOrdered ? { ...vote, cancellable: false as const } : vote,
-    ];
-    mailbox.open.add(name);
-    outbox.add(
-      { values: [recorder.open(operation, { since: operation.startedAt })], votes },
-      'soon',
-      bytesOf(proposal),
-    );
-  };
-  return journal.begin(name, 'ask', () => ({
-    ...waitFields(checkedOptions(options, waitChecks, '{ signal }'), 'ask'),
-    readAhead,
-    hasEnded: (value) => isRecord(value) && 'status' in value,
-    replay: ({ value }) => ({ value: { ballots: [], ...(value as AskResult) } }),
-    run: async (operation) => {
-      const isMissing = !mailbox.votes.has(name) && !mailbox.open.has(name);
-      while (isMissing && !hasRoom())
-        await journal.park(operation, {
-          note: waitNotes.roomForVote(name),
-          keys: () => [],
-          arrivedAt: () => (hasRoom() ? 0 : null),
-        });
-      if (isMissing && journal.cancelledAt(operation) === null) open(operation);
-      const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;
-      await journal.park(operation, { note: waitNotes.vote(name), keys: () => [name], arrivedAt });
-      const { id, status, approved, ballots = [], number } = mailbox.votes.get(name) as MessageOf<'vote'>;
-      const value = { id, status, approved, ...(ballots.length > 0 && { ballots }) };
-      const outcome = { value: { ballots: [], ...structuredClone(value) } };
-      return {
-        outcome,
-        record: { value },
-        changes: { read: [number] },
-        bytes: bytesOf(value),
-        stored: 'lazily',
-      };
-    },
-  }));
 }
 
 /** The end of a `receive` without a journal entry: the message, or the name of the value that holds a large one. */

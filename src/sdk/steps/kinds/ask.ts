@@ -1,0 +1,112 @@
+/** `ask`: opens a vote, and waits for its decision. */
+import { isRecord } from '../../../domain/base/fields.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
+import { ProposeSchema } from '../../../wire/messages/votes.ts';
+import { validatorFor } from '../../../wire/validation/validator.ts';
+import type { ProposalInput } from '../../fleet/proposal.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { MessageOf } from '../journal/mailbox.ts';
+import type { End, Operation } from '../journal/operation.ts';
+import type { AskResult, WaitOptions } from '../steps.ts';
+import {
+  checkRecordedQuestion,
+  questionIn,
+  questionOf,
+  refusalOfMovedVote,
+  refusalOfReversedVote,
+  type AskRecord,
+} from './changed-ask.ts';
+import { checkedInput, copyOfInput } from './input.ts';
+import { checkedOptions, waitChecks } from './options.ts';
+import { bytesOf } from './parts.ts';
+import { readOnce } from './read-once.ts';
+import { waitFields } from './waits.ts';
+
+const proposalValidator = validatorFor(ProposeSchema);
+
+interface Ask extends WaitOptions {
+  readonly journal: Journal;
+  /** The copy of the proposal. Throws `INVALID`. */
+  readonly input: () => Record<string, unknown>;
+  readonly question: string | undefined;
+}
+
+export function ask(
+  journal: Journal,
+  name: string,
+  given: ProposalInput,
+  options: WaitOptions = {},
+): Promise<unknown> {
+  return journal.begin(name, 'ask', () => {
+    const fields = waitFields(checkedOptions(options, waitChecks, '{ signal }'), 'ask');
+    const { input } = readOnce(() => copyOfInput(given, 'proposal'));
+    const question = questionOf(input);
+    checkRecordedQuestion(journal, name, question);
+    return {
+      ...fields,
+      hasEnded: (value) => isRecord(value) && 'status' in value,
+      resembles: (saved) => saved.kind === 'ask' && (questionIn(saved) ?? question) === question,
+      replay: ({ value }) => {
+        const { digest: _, ...result } = value as AskResult & AskRecord;
+        return { value: { ballots: [], ...result } };
+      },
+      run: (operation) => run({ ...options, journal, input, question }, operation),
+    };
+  });
+}
+
+async function run(described: Ask, operation: Operation): Promise<End> {
+  const { journal } = described;
+  const { mailbox } = journal;
+  const { name, saved } = operation;
+  const hasRoom = (): boolean => mailbox.open.size < OPEN_CHILDREN_MAX;
+  const isMissing = !mailbox.votes.has(name) && !mailbox.open.has(name);
+  const moved = isMissing ? refusalOfMovedVote(journal, name, described.question) : null;
+  if (moved !== null) return journal.fail(moved, operation);
+  while (isMissing && !hasRoom())
+    await journal.park(operation, {
+      note: waitNotes.roomForVote(name),
+      keys: () => [],
+      arrivedAt: () => (hasRoom() ? 0 : null),
+    });
+  if (isMissing && journal.cancelledAt(operation) === null) open(described, operation);
+  const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;
+  await journal.park(operation, { note: waitNotes.vote(name), keys: () => [name], arrivedAt });
+  const { id, status, approved, ballots = [], number } = mailbox.votes.get(name) as MessageOf<'vote'>;
+  const reversed = operation.isAdded
+    ? refusalOfReversedVote(journal, name, described.question, approved)
+    : null;
+  if (reversed !== null) return journal.fail(reversed, operation);
+  const result = { id, status, approved, ...(ballots.length > 0 && { ballots }) };
+  // The record keeps what the voters were asked, whatever the code asks now.
+  const digest = isMissing ? described.question : questionIn(saved);
+  // After a rollback, release 0.4.0 would give the handler that field too.
+  const isKept = digest !== undefined && journal.attempt.reachableFormat >= formatFor.voteDigests;
+  const value = isKept ? { ...result, digest } : result;
+  return {
+    outcome: { value: { ballots: [], ...structuredClone(result) } },
+    record: { value },
+    changes: { read: [number] },
+    bytes: bytesOf(value),
+    stored: 'lazily',
+  };
+}
+
+function open({ journal, input, question, cancellable }: Ask, operation: Operation): void {
+  const { name, startedAt } = operation;
+  const proposal = input();
+  roundVoteTimeout(proposal);
+  const vote = { key: name, proposal: checkedInput(proposalValidator, proposal, 'proposal') };
+  const votes = [
+    cancellable === false && journal.isOrdered ? { ...vote, cancellable: false as const } : vote,
+  ];
+  journal.mailbox.open.add(name);
+  journal.outbox.add(
+    { values: [journal.recorder.open(operation, { since: startedAt, digest: question })], votes },
+    'soon',
+    bytesOf(proposal),
+  );
+}
