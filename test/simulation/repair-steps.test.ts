@@ -319,7 +319,7 @@ test.each([
 );
 
 test.each([
-  ['notify', [expect.stringMatching(/keep any answer that has come: ok;/)]],
+  ['notify', [expect.stringMatching(/keep any decision that has come: ok;/)]],
   ['ok', []],
 ])('a retry from %s warns of an expired vote that it keeps', async (from, expected) => {
   const expense = async (_, { ask, step }) => {

@@ -62,20 +62,18 @@ function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] 
   );
   const earlier = kept.filter(({ kind }) => hasEffect(kind));
   const plain = kept.filter(({ kind }) => kind === undefined);
-  // The end of a wait is recorded only with the next step's, so its answer may have come long ago.
-  const open = kept.filter(
+  // The end of a vote is recorded only with the next step's, so its decision may have come long ago.
+  const votes = kept.filter(
     ({ kind, journal }) =>
-      (kind === 'ask' || kind === 'call' || kind === 'request') &&
-      journal !== undefined &&
-      (journal.order ?? journal.mark) === undefined,
+      kind === 'ask' && journal !== undefined && (journal.order ?? journal.mark) === undefined,
   );
   const warnings = warningsOfMessages(
     task,
     [...saved.values()].filter(({ name }) => forgotten.has(name)),
   );
-  if (open.length > 0)
+  if (votes.length > 0)
     warnings.push(
-      `these waits began before ${discards.from} ended, so they are not repeated, and keep any answer that has come: ${listOf(open)}; to forget one, retry from its name`,
+      `these votes began before ${discards.from} ended, so they are not repeated, and keep any decision that has come: ${listOf(votes)}; to forget one, retry from its name`,
     );
   if (later.length > 0 && earlier.length > 0)
     warnings.push(
