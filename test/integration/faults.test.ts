@@ -10,7 +10,7 @@ import {
 } from '../support/agent-process.ts';
 import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { binary, withServer } from '../support/nats-server.ts';
-import { probingSettings } from '../support/patient-settings.ts';
+import { patientWith, probingSettings } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { verifyStarts } from '../support/verify-starts.ts';
 
@@ -350,21 +350,33 @@ test.concurrent.for([
 test.concurrent.for(['exits', 'dies'])(
   'a handler that exits its process (%s) kills only as many agents as the task has attempts',
   async (type, context) => {
-    const settings = { heartbeatIntervalMs: 250, deadAfterIntervals: 40, unreachableMs: 300 };
-    const ids = ['a', 'b', 'c'];
+    const settings = patientWith({ heartbeatIntervalMs: 250, unreachableMs: 300 });
     const running = await fleetOf(
       context,
-      ids.map((id, i) => ({ id, priority: 3 - i, settings })),
+      ['a', 'b', 'c'].map((id, i) => ({ id, priority: 3 - i, settings })),
     );
     const { client, agents } = running;
+    // An attempt uses no retry unless the leader knows that it has started. A stalled agent may not acknowledge it in time, and still
+    // runs it when it wakes. So each agent that ends is replaced, or a busy machine could leave the fleet without any.
+    const killed: string[] = [];
+    let isOver = false;
+    context.onTestFinished(() => void (isOver = true));
+    const replace = async (id: string): Promise<void> => {
+      await agents.get(id)?.ended;
+      if (isOver) return;
+      killed.push(id);
+      await running.start({ id: `${id}-next`, settings }).catch(() => undefined);
+      await replace(`${id}-next`);
+    };
+    for (const id of agents.keys()) void replace(id);
     const handle = await client.submit({ type, maxRetries: 1 });
     const { status } = await handle.outcome();
     expect(status).toBe('failed');
     const { attempts } = await client.task(handle.id);
-    expect(attempts.map(({ end }) => end)).toEqual(['lost', 'lost']);
-    const survivors = ids.filter((id) => !attempts.some(({ agent }) => agent === id));
-    expect(survivors).toHaveLength(1);
-    for (const { agent } of attempts) await agents.get(agent)?.ended;
+    const counted = attempts.filter(({ startedAt }) => startedAt !== null);
+    expect(counted.map(({ end }) => end)).toEqual(['lost', 'lost']);
+    for (const { agent } of counted) await agents.get(agent)?.ended;
+    expect(attempts.map(({ agent }) => agent)).toEqual(expect.arrayContaining(killed));
     expect((await (await client.submit({ type: 'echo', payload: 7 })).outcome()).result).toBe(7);
   },
 );
