@@ -56,6 +56,25 @@ describe('a transaction with inner steps', () => {
     },
   );
 
+  test.each([10, 195, 200])(
+    'is not begun again in a loop, by a step with a name of %i characters',
+    async (length) => {
+      const [working, failing] = [database({ failures: 0 }), database()];
+      const transfer = async (_, { step }) => {
+        for (const [name, db] of Object.entries({ a: working, b: failing }))
+          await step(name.repeat(length), () =>
+            db.transaction(async (tx) => {
+              await step('debit', () => tx.insert('debit'));
+              tx.insert('credit');
+            }),
+          );
+      };
+      const { status, error } = await (await stage({ transfer })).outcome('transfer');
+      expect([status, working.rows, failing.rows]).toEqual(['failed', ['debit', 'credit'], []]);
+      expect(error.message).toContain('would begin its transaction again');
+    },
+  );
+
   test('is reported by a run in which nothing fails', async () => {
     const db = database({ failures: 0 });
     const { fleet } = await stage({

@@ -3,6 +3,7 @@ import { namesAndRest } from '../../lib/name-list.ts';
 import type { Discards } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { forgottenBy, latestFailureOf } from '../workflows/forgetting.ts';
+import { isOpenWait } from '../workflows/rival-waits.ts';
 import { hasEffect, isStepKind, recordKinds } from '../workflows/step-kinds.ts';
 import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { blameOf, STEPS_LISTED } from './retry-advice.ts';
@@ -63,10 +64,7 @@ function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] 
   const earlier = kept.filter(({ kind }) => hasEffect(kind));
   const plain = kept.filter(({ kind }) => kind === undefined);
   // The end of a vote is recorded only with the next step's, so its decision may have come long ago.
-  const votes = kept.filter(
-    ({ kind, journal }) =>
-      kind === 'ask' && journal !== undefined && (journal.order ?? journal.mark) === undefined,
-  );
+  const votes = kept.filter((value) => value.kind === 'ask' && isOpenWait(value));
   const warnings = warningsOfMessages(
     task,
     [...saved.values()].filter(({ name }) => forgotten.has(name)),

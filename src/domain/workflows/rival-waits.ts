@@ -4,12 +4,15 @@ import type { DurableValue, WorkflowState } from './workflow-state.ts';
 
 type Saved = WorkflowState['saved'];
 
+/** Whether this is the record of a wait that has no recorded end, and was not given up. */
+export function isOpenWait({ kind, journal }: DurableValue): boolean {
+  return isWait(kind) && journal !== undefined && (journal.order ?? journal.mark) === undefined;
+}
+
 export function rivalWaits(saved: Saved, forgotten: ReadonlySet<string>): DurableValue[] {
-  const waits = [...saved.values()].filter(({ kind, journal }) => isWait(kind) && journal !== undefined);
+  const waits = [...saved.values()].filter(({ kind }) => isWait(kind));
   if (!waits.some(({ name, journal }) => forgotten.has(name) && journal?.order !== undefined)) return [];
-  return waits.filter(
-    ({ name, journal }) => !forgotten.has(name) && (journal?.order ?? journal?.mark) === undefined,
-  );
+  return waits.filter((wait) => !forgotten.has(wait.name) && isOpenWait(wait));
 }
 
 /**

@@ -5,7 +5,7 @@ import { failureName, recordKinds, type StepKind, isWait } from '../../../domain
 import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
-import { digestOf } from '../../../wire/encoding/digest.ts';
+import { DIGEST_LENGTH, digestOf } from '../../../wire/encoding/digest.ts';
 import { warnOfSharedKey } from '../warnings/repeated-steps.ts';
 import type { Operation, StepTry } from './operation.ts';
 import type { StepRecords } from './records.ts';
@@ -214,8 +214,15 @@ function beginsStep(text: string, name: string): boolean {
 function qualifiedName(outer: string, inner: string): string {
   const name = `${outer} > ${inner}`;
   if (name.length <= STEP_NAME_LENGTH_MAX) return name;
-  const digest = digestOf(name);
-  return firstCharacters(name, STEP_NAME_LENGTH_MAX - digest.length) + digest;
+  return firstCharacters(name, STEP_NAME_LENGTH_MAX - DIGEST_LENGTH) + digestOf(name);
+}
+
+/** The name that the code gave to a step inside `outer`. Null if the name of its record may have been shortened, which loses that. */
+export function givenNameOf(recorded: string, outer: string): string | null {
+  const prefix = qualifiedName(outer, '');
+  const hasPrefix = recorded.startsWith(firstCharacters(prefix, STEP_NAME_LENGTH_MAX - DIGEST_LENGTH));
+  if (hasPrefix && recorded.length >= STEP_NAME_LENGTH_MAX) return null;
+  return recorded.startsWith(prefix) ? recorded.slice(prefix.length) : recorded;
 }
 
 function usedTwice(name: string): Error {

@@ -21,7 +21,7 @@ import {
 } from './mistakes/unstable-values.ts';
 import { racesOfWaitsIn } from './races.ts';
 import { resultUsesIn, type ResultUse } from './result-uses.ts';
-import { transactionalStepsIn, warningsOfTransactions, type TransactionalStep } from './transactions.ts';
+import { transactionsIn, type TransactionalStep } from './transactions.ts';
 
 export interface HandlerFindings {
   /** Of the mistakes that the text alone shows. */
@@ -45,7 +45,6 @@ const checks = [
   plainTimersIn,
   childCodesIn,
   heldConnectionsIn,
-  warningsOfTransactions,
 ];
 
 /** `source` is the text of a function. Returns null if that cannot be analysed, as with a bound function. */
@@ -64,11 +63,12 @@ function analysed(text: string): HandlerFindings | null {
       checkPrivateFields: false,
     });
     const tree = new HandlerTree(program, text);
+    const transactions = transactionsIn(tree);
     return {
-      warnings: checks.flatMap((check) => check(tree)),
+      warnings: [...checks.flatMap((check) => check(tree)), ...transactions.warnings],
       alternatives: alternativesIn(tree),
       resultUses: resultUsesIn(tree),
-      transactionalSteps: transactionalStepsIn(tree),
+      transactionalSteps: transactions.steps,
       racesOfWaits: racesOfWaitsIn(tree),
       testsContextSignal: testsContextSignal(tree),
       hasCleanup: tree.stepCalls

@@ -29,31 +29,29 @@ const opener = /(?:^|\.)\$?(?:(?:with|in|run|runIn)?(?:transaction|tx)|begin)(?:
 const writing =
   /\b(?:insert|update|upsert|delete|create|save|increment|decrement)(?:Into|Table|From|One|Many)?\b/i;
 
-export function warningsOfTransactions(tree: HandlerTree): string[] {
-  return transactionsIn(tree).flatMap((transaction) =>
-    stepsIn(transaction, tree)
-      .slice(0, 1)
-      .map(
-        ({ name }) =>
-          `step ${tree.textOf(name)} uses the transaction of ${transaction.handle}, and would not run again after a rollback; make the whole transaction one step, without inner steps`,
-      ),
-  );
-}
-
-export function transactionalStepsIn(tree: HandlerTree): TransactionalStep[] {
-  return transactionsIn(tree).flatMap((transaction) => {
-    const outer = tree.stepOf(transaction.call);
-    if (outer === undefined || !isLastIn(outer.fn, transaction, tree)) return [];
-    const writes = stepsIn(transaction, tree)
-      .filter(({ fn }) => writing.test(tree.textOf(fn)))
-      .flatMap(({ name }) => patternFor(name) ?? []);
-    return writes.length === 0 ? [] : { fn: tree.textOf(outer.fn), writes };
-  });
-}
-
-function transactionsIn(tree: HandlerTree): Transaction[] {
+export function transactionsIn(tree: HandlerTree): { warnings: string[]; steps: TransactionalStep[] } {
   const calls = tree.nodes.filter((node) => node.type === 'CallExpression');
-  return calls.flatMap((call) => withCallback(call, tree) ?? withCommit(call, calls, tree) ?? []);
+  const found = calls.flatMap((call) => withCallback(call, tree) ?? withCommit(call, calls, tree) ?? []);
+  return {
+    warnings: found.flatMap((transaction) => warningOf(transaction, tree) ?? []),
+    steps: found.flatMap((transaction) => stepAround(transaction, tree) ?? []),
+  };
+}
+
+function warningOf(transaction: Transaction, tree: HandlerTree): string | null {
+  const [first] = stepsIn(transaction, tree);
+  return first === undefined
+    ? null
+    : `step ${tree.textOf(first.name)} uses the transaction of ${transaction.handle}, and would not run again after a rollback; make the whole transaction one step, without inner steps`;
+}
+
+function stepAround(transaction: Transaction, tree: HandlerTree): TransactionalStep | null {
+  const outer = tree.stepOf(transaction.call);
+  if (outer === undefined || !isLastIn(outer.fn, transaction, tree)) return null;
+  const writes = stepsIn(transaction, tree)
+    .filter(({ fn }) => writing.test(tree.textOf(fn)))
+    .flatMap(({ name }) => patternFor(name) ?? []);
+  return writes.length === 0 ? null : { fn: tree.textOf(outer.fn), writes };
 }
 
 /** `db.transaction(async (tx) => …)` */
