@@ -21,7 +21,7 @@ import { Waits } from './requests/waits.ts';
 
 export { lowerInSteps } from './fleet/lower-version.ts';
 export { openInstanceClient, type InstanceClient } from './instance-client.ts';
-export { decoded, untilTaken, type InstanceConnection } from './requests/instances.ts';
+export { decoded, NoInstance, untilTaken, type InstanceConnection } from './requests/instances.ts';
 export { Answers, Waits };
 export { Unanswered } from './steps/errors/unanswered.ts';
 export { answered } from '../runtime/messaging/answered.ts';

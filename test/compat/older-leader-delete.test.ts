@@ -1,4 +1,4 @@
-/** A deletion by filter shares the subject of `cancel`, so a real leader of release 0.4.0 must refuse it. */
+/** Newer requests that a real leader of release 0.4.0 must refuse, such as a deletion by filter, which shares the subject of `cancel`. */
 import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../../src/index.ts';
@@ -43,3 +43,23 @@ test.skipIf(release === null)(
     await expect(fleet.cancelMany({ type: 'idle', onVersion: 1 })).rejects.toThrow(/onVersion/);
   },
 );
+
+test.skipIf(release === null)('HTTP asks for an upgrade for the newer options of a retry', async () => {
+  const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
+  const address = { servers: server().url, fleet: 'retries', log: silentLog };
+  const leader = await old.joinFleet({ ...address, id: 'old' });
+  const http = await current.startHttpServer({ ...address, port: 0 });
+  onTestFinished(async () => {
+    await http.close();
+    await leader.leave();
+  });
+  const { id } = await leader.fleet.submit({ type: 'work' });
+  for (const body of [{ dry_run: true }, { only: 'ship' }]) {
+    const response = await fetch(`${http.url}/coordination/tasks/${id}/retry`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+    expect([response.status, await response.text()]).toEqual([409, expect.stringContaining('upgrade')]);
+  }
+});

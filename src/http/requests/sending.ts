@@ -3,8 +3,9 @@ import type { FastifyReply } from 'fastify';
 import { explainOlderPoll, explainOlderRequest } from '../../compat/older-leader.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { ConclaveError, invalidField, problemOf } from '../../domain/base/errors.ts';
+import { given } from '../../domain/base/fields.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
-import { Unanswered, untilTaken } from '../../sdk/client.ts';
+import { NoInstance, Unanswered, untilTaken } from '../../sdk/client.ts';
 import { invalidRequestIn } from '../../wire/messages/calls.ts';
 import { isIgnoredIn } from '../../wire/messages/ignored-events.ts';
 import {
@@ -39,7 +40,7 @@ export async function sendMessage(
   return receiptBody(backend, exchange.reply.code(201), await store(backend, exchange, outgoing));
 }
 
-/** Responds with 202 if the time runs out or the server shuts down first. */
+/** Responds with 202 if the time runs out or the server shuts down first, or if a workflow has taken the request as a plain message. */
 export async function sendRequest(
   backend: Backend,
   exchange: Exchange,
@@ -61,7 +62,9 @@ export async function sendRequest(
     return await outcomeOf(backend, waiting, receipt, outgoing.isFollowed === true).then(
       (body) => reads.answer(reply, body),
       (error: unknown) => {
-        if (!stop.signal.aborted || error instanceof Rejected || error instanceof ConclaveError) throw error;
+        const isGivenUp =
+          stop.signal.aborted && !(error instanceof Rejected || error instanceof ConclaveError);
+        if (!isGivenUp && !(error instanceof NoInstance)) throw error;
         return receiptBody(backend, reply.code(202), receipt);
       },
     );
@@ -96,7 +99,8 @@ function receiptBody({ reads }: Backend, reply: FastifyReply, { ticket: _, ...re
 
 /**
  * A snapshot needs no ticket. So its caller is still served, without an answer, in a fleet whose format has none, and if its idempotency
- * key has already stored the event as a plain message. Such a request must not raise the format either.
+ * key has already stored the event as a plain message. Such a request must not raise the format either. But a task that is known to
+ * be a workflow has no snapshots, so it must not get the request as a plain message, and act on it without an answer.
  */
 async function storeRequest(
   backend: Backend,
@@ -104,7 +108,13 @@ async function storeRequest(
   outgoing: MessageRequest,
 ): Promise<Receipt> {
   const isFollowed = outgoing.isFollowed === true;
-  if (isFollowed && !(await hasAnswers(backend, exchange))) return store(backend, exchange, outgoing);
+  const { id, type, name } = outgoing;
+  if (
+    isFollowed &&
+    !(await hasAnswers(backend, exchange)) &&
+    (await mayBeInstance(backend, given({ id, type, name })))
+  )
+    return store(backend, exchange, outgoing);
   const ticket = backend.freshKey();
   try {
     // After a repeated idempotency key, the receipt has the ticket of the first request.
@@ -141,7 +151,9 @@ async function outcomeOf(
   snapshot?.catch(() => undefined);
   const { id, value } = await replyTo(backend, waiting, ticket);
   const taken =
-    snapshot !== null && (await mayBeInstance(backend, id)) ? await snapshot.catch(unlessNoInstance) : null;
+    snapshot !== null && (await mayBeInstance(backend, { id }))
+      ? await snapshot.catch(unlessNoInstance)
+      : null;
   return { task_id: id, ...(taken && withSequence(taken)), answer: value };
 }
 
@@ -189,9 +201,12 @@ async function snapshotAfter(
 }
 
 /** False for a task that has saved only other things than a machine's state. No snapshot may ever come from such a workflow. */
-function mayBeInstance({ queries }: Backend, id: string): Promise<boolean> {
+function mayBeInstance(
+  { queries }: Backend,
+  address: { id?: string; type?: string; name?: string },
+): Promise<boolean> {
   return queries.cold
-    .completed(() => queries.workflow({ id, value: MACHINE, preview: 0 }))
+    .completed(() => queries.workflow({ ...address, value: MACHINE, preview: 0 }))
     .then(
       ({ saved, totals }) => saved.length > 0 || totals.saved === 0,
       () => true,

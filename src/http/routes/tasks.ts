@@ -19,7 +19,7 @@ import { addItem, addView, reading } from '../requests/read-route.ts';
 import { exactly, examples, shapes } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
-import { explainOlderDelete } from '../../compat/older-leader.ts';
+import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { whenOf } from '../schemas/moment-query.ts';
 import { refusingDryRun } from '../requests/stray-dry-run.ts';
@@ -290,7 +290,9 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
           key: freshKey(),
         })
         .catch((error: unknown) => {
-          throw request.identity?.scopes.includes('read') === false ? withoutStepNames(error) : error;
+          const explained = explainOlderRetry(error);
+          const isHidden = explained === error && request.identity?.scopes.includes('read') === false;
+          throw isHidden ? withoutStepNames(error) : explained;
         });
       const task = shapes.task.outward((await latestTask(queries, id)) ?? { id });
       return reads.answer(reply, { ...task, ...given({ warnings, plan }) });

@@ -47,6 +47,13 @@ export interface TakenRecord extends InstanceRecord {
   readonly number: number;
 }
 
+/** Unlike other conflicts, this is no refusal: the task has the message. */
+export class NoInstance extends ConclaveError {
+  constructor(id: string, number: number) {
+    super('CONFLICT', `task ${id} has read message ${number}, but is no instance of a statechart`);
+  }
+}
+
 /**
  * Resolves with the first snapshot that includes the message, decoded. Throws `ALREADY_ENDED` if the instance has ended or failed
  * without it, `INVALID` if it was dropped, `CONFLICT` if the task is no instance, or the signal's reason.
@@ -80,11 +87,7 @@ function snapshotIn({ id, number, status, snapshot }: MessageDelivery): Instance
     throw new ConclaveError('ALREADY_ENDED', text, { cause: error });
   }
   const taken = decoded(snapshot);
-  if (!isReadableState(taken.state))
-    throw new ConclaveError(
-      'CONFLICT',
-      `task ${id} has read message ${number}, but is no instance of a statechart`,
-    );
+  if (!isReadableState(taken.state)) throw new NoInstance(id, number);
   const dropped = taken.state.dropped?.find((each) => each.number === number);
   if (dropped !== undefined) throw new ConclaveError('INVALID', `${event} was dropped: ${dropped.reason}`);
   return taken;
