@@ -220,6 +220,7 @@ export function askAboutOneRun({ open, fleet, join, call }: Visitor, night: () =
     const { page, click } = await ask('payout-eu');
     await click(page.getByRole('button', { name: 'Retry from this step: cool-off' }));
     await page.getByRole('alertdialog').getByText('Can run again: cool-off, convert').waitFor();
+    await page.getByRole('alertdialog').getByText('These steps do not run again').waitFor();
     await click(page.getByRole('alertdialog').getByRole('button', { name: 'Retry' }));
     await rowOf(page, 'try 2').getByText('amount must be positive').waitFor();
     const after = await savedAt();

@@ -90,8 +90,8 @@ function Asked({ question }: { readonly question: Question }) {
         )}
       </div>
       <ul class="reasons" id="asked">
-        {points.map(({ glyph, tone, text, more }) => (
-          <li key={glyph}>
+        {points.map(({ glyph, tone, text, more }, index) => (
+          <li key={index}>
             <Icon of={glyph} tone={tone ?? ''} />
             <p>
               {text} {more !== undefined && <span>{more}</span>}

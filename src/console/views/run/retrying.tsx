@@ -51,8 +51,8 @@ export async function retryTask(task: Task, { request, name, detail, yes = 'Retr
 
 /** What cannot be found out, as from an older leader, is said so. That is a reason to ask, and none to prevent a repair. */
 async function consequencesOf(task: Task, request: Retry['request']): Promise<Point[]> {
-  const [repeats, since] = await Promise.all([
-    repeatsOf(task, request).catch(() => null),
+  const [plan, since] = await Promise.all([
+    planOf(task, request).catch(() => null),
     ranSince(task).catch(() => null),
   ]);
   const advice = task.retry_advice?.allows === 'any' ? task.retry_advice.text : null;
@@ -64,9 +64,12 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
       text: `Since the failure, ${since}.`,
       more: 'A retry does not undo that.',
     });
-  if (repeats !== null && repeats !== '') points.push({ glyph: 'again', text: `Can run again: ${repeats}` });
+  const { repeats = '', warnings = [] } = plan ?? {};
+  for (const text of warnings)
+    points.push({ glyph: 'attention', tone: 'warn', text: `${capitalised(text)}.` });
+  if (repeats !== '') points.push({ glyph: 'again', text: `Can run again: ${repeats}` });
   if (advice !== null) points.push({ glyph: 'cancelled', text: <Sentence text={capitalised(advice)} /> });
-  if (repeats === null || since === null)
+  if (plan === null || since === null)
     points.push({
       glyph: 'none',
       tone: 'warn',
@@ -75,11 +78,14 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
   return points;
 }
 
-async function repeatsOf(task: Task, request: Retry['request']): Promise<string> {
-  if (Object.keys(request).length === 0) return '';
+async function planOf(
+  task: Task,
+  request: Retry['request'],
+): Promise<{ repeats: string; warnings: readonly string[] }> {
+  if (Object.keys(request).length === 0) return { repeats: '', warnings: [] };
   const dryRun = { ...request, dry_run: true };
   const { plan } = await change<{ readonly plan: RetryPlan }>('POST', `tasks/${task.task_id}/retry`, dryRun);
-  return repeatedSteps(task, plan);
+  return { repeats: repeatedSteps(task, plan), warnings: plan.warnings };
 }
 
 async function ranSince(task: Task): Promise<string> {
