@@ -164,3 +164,18 @@ test.each([
   for (const amount of [5, 7]) await pass(60_000).then(() => task.send(amount));
   expect((await logOf(task)).match(/counts them twice/g) ?? []).toHaveLength(warnings);
 });
+
+test('a loop that continues from its checkpoint is not taken for changed code', async () => {
+  const rows = [];
+  const { fleet } = await stage({
+    work: async ({ attempt }, { saved, save, step }) => {
+      for (let i = Number(saved.next ?? 0); i < 3; i += 1) {
+        if (i === 2 && attempt === 1) throw new Error('down');
+        await step(`row-${i}`, () => rows.push(i));
+        await save('next', i + 1);
+      }
+    },
+  });
+  expect(await logOf(await fleet.submit({ type: 'work' }))).not.toContain('warning');
+  expect(rows).toEqual([0, 1, 2]);
+});

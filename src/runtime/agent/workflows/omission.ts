@@ -2,10 +2,13 @@
 import { hasEffect } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from './workflow-attempt.ts';
 
+/** A handler that continues from its own checkpoints need not ask for its earlier steps. */
+export function usesCheckpoints({ isSavedRead, saved }: WorkflowAttempt): boolean {
+  return isSavedRead && [...saved.values()].some(({ kind }) => kind === undefined);
+}
+
 export function warnOfOmission(attempt: WorkflowAttempt, step: string | undefined): void {
-  if (step === undefined) return;
-  // A handler that continues from its own checkpoints need not ask for its earlier steps.
-  if (attempt.isSavedRead && [...attempt.saved.values()].some(({ kind }) => kind === undefined)) return;
+  if (step === undefined || usesCheckpoints(attempt)) return;
   attempt.warn(
     `the handler has returned without ${step}, which has run before; if changed code has repeated, reversed or left half done what that did, guard such a change with startVersion`,
     { isAboutReplay: true },

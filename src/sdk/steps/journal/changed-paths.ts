@@ -3,6 +3,8 @@
  * has come. New work before recorded work is usually just an added step, so each check looks for a record that the new work contradicts.
  */
 import { failureName, hasEffect, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { usesCheckpoints } from '../../../runtime/agent/workflows/omission.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { AddedWork } from './added-work.ts';
 import { isClaimed, type Divergence } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
@@ -61,7 +63,7 @@ export class ChangedPaths {
    * A warning if the replay has left out a saved step, and done something else instead. That may be what a deployment intends, or what a
    * further try of the step `outer` should do, so it is not refused.
    */
-  replacement(outer: string | undefined): string | null {
+  replacement(attempt: WorkflowAttempt, outer: string | undefined): string | null {
     for (const { operation, position } of this.#added.all) {
       const replaced = this.#replacedBy(operation, position)?.name;
       if (replaced === undefined) continue;
@@ -71,7 +73,7 @@ export class ChangedPaths {
     const added = this.#addedEffects.find(({ hasFailed }) => !hasFailed);
     if (this.#history.unclaimed === 0 || (outer ?? added) === undefined || this.#added.hasWait) return null;
     const omitted = this.#history.entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind));
-    if (omitted === undefined) return null;
+    if (omitted === undefined || usesCheckpoints(attempt)) return null;
     return outer === undefined
       ? `this replay ran the new ${added?.kind} ${added?.name}, and left out ${omitted.name}, which has run before; if that repeats or reverses an effect, guard the change with startVersion, and decide only by the results of steps and waits`
       : `step ${outer} has succeeded without ${omitted.name}, which ran in an earlier try; if that undid other steps, they were not repeated: compensate outside the step, or add the try's number to the names of inner steps`;

@@ -263,7 +263,7 @@ export class ScopeSequencer {
     const { replay } = this;
     if (replay === null) return;
     const { attempt } = this.#parts;
-    const warning = replay.paths.replacement(this.#scope?.operation.name);
+    const warning = replay.paths.replacement(attempt, this.#scope?.operation.name);
     if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
     else if (hasReturned) warnOfOmittedWork(this.#parts, replay);
   }
