@@ -405,13 +405,13 @@ export class Fleet {
 
   /**
    * After a rollback, lets agents with this version continue the open and failed tasks of the type that need a higher one, and returns
-   * their number. The older code must be able to read what the newer one stored. Throws `NOT_FOUND` for an unknown `task`.
+   * their number. `warnings` counts the workflows that a higher version began, whose steps the older code may misread. Throws `NOT_FOUND` for an unknown `task`.
    */
   async lowerVersion(
     type: string | { readonly type: string },
     version: number,
     options: LowerVersionOptions = {},
-  ): Promise<{ readonly count: number }> {
+  ): Promise<{ readonly count: number; readonly warnings?: readonly string[] }> {
     return await lowerVersion(this.#session, type, version, options);
   }
 

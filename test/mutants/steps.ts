@@ -290,6 +290,28 @@ export const steps: readonly Mutant[] = [
   },
   {
     rule: 'workflows, failures',
+    breaks: 'a task that older code has refused loses the start version that the newer code needs',
+    file: 'src/domain/versions/apply-versions.ts',
+    find: 'isReversible ? { ...versions, begunBy } : versions',
+    replace: 'versions',
+    tests: of(
+      'workflows/rollbacks',
+      'a task that the older code refuses is finished by the newer (cleanupMs %s)',
+    ),
+  },
+  {
+    rule: 'workflows, failures',
+    breaks: 'newer code runs a guarded step that the older code has passed',
+    file: 'src/domain/versions/apply-versions.ts',
+    find: 'if (read.length + votes.length === 0 && values.every(isOnlyWaiting)) return;',
+    replace: 'return;',
+    tests: of(
+      'workflows/rollbacks',
+      'once the older code has gone on, the newer omits the guarded steps too',
+    ),
+  },
+  {
+    rule: 'workflows, failures',
     breaks: 'a transaction commits without the inner step that its rollback has undone',
     file: 'src/sdk/steps/journal/rollbacks.ts',
     find: 'if (saved !== undefined)',

@@ -1,5 +1,6 @@
 /** `fleet.tries` gives each try its own error and its own log lines. */
 import { expect, test } from 'vitest';
+import { defineTask } from '../../src/index.ts';
 import { MINUTE, SECOND, valueFleet } from './support/value-fleet.ts';
 
 const brief = ({ tries }) =>
@@ -48,6 +49,24 @@ test.each([
     ['refund', 1, 'completed', null],
   ]);
   expect((await fleet.tries(id, { step: 'ship' })).tries).toHaveLength(2);
+});
+
+test('the last try of a cleanup that fails is listed', async () => {
+  const release = flaky(9);
+  const rent = defineTask('rent', { cleanupMs: MINUTE }).handle((_, { sleep, step, log }) =>
+    sleep('use', MINUTE).finally(() =>
+      step('release', () => release(log), { cancellable: false, retries: 1 }),
+    ),
+  );
+  const { fleet, pass } = await valueFleet({ machines: [rent] });
+  const task = await fleet.submit({ type: 'rent' });
+  await pass(5 * SECOND);
+  await task.cancel();
+  await task.outcome();
+  expect(brief(await fleet.tries(task.id)).map((each) => each.slice(0, 5))).toEqual([
+    ['release', 1, 'failed', 'error 1', 'call 1'],
+    ['release', 2, 'failed', 'error 2', 'call 2'],
+  ]);
 });
 
 test('a last try that logs nothing does not get the lines of the one before', async () => {

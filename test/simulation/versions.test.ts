@@ -292,9 +292,13 @@ describe('after a rollback', () => {
 
   test('lowering the version lets the older code continue', async () => {
     const { fleet, begun, fresh } = await rolledBack();
-    expect(await fleet.lowerVersion('work', 1, { dryRun: true })).toEqual({ count: 2 });
+    const warnings = [expect.stringContaining('a higher version began 1 workflow of these')];
+    expect(await fleet.lowerVersion('work', 1, { dryRun: true })).toEqual({ count: 2, warnings });
     expect(await fleet.lowerVersion('other', 1)).toEqual({ count: 0 });
-    expect(await fleet.lowerVersion(v1, 1, { task: begun.id, reason: 'rolled back' })).toEqual({ count: 1 });
+    expect(await fleet.lowerVersion(v1, 1, { task: begun.id, reason: 'rolled back' })).toEqual({
+      count: 1,
+      warnings,
+    });
     expect(await begun.result()).toEqual({ version: 1, startVersion: 1 });
     expect(await fresh.status()).toBe('pending');
     expect(await fleet.lowerVersion('work', 1)).toEqual({ count: 1 });

@@ -7,10 +7,12 @@ import { counted } from '../../lib/counted.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { integer, name } from '../input/values.ts';
 import { idOrName, idOf } from '../input/task-argument.ts';
+import { printWarnings } from '../output/terminal.ts';
 
 const help = `
 It changes the open and failed tasks that need a higher version. Stop the newer agents and clients first, or they raise
-it again. The older code then reads the steps, states and messages of the newer, so check that it can.`;
+it again. The older code then reads the steps, states and messages of the newer, without the
+newer code's startVersion guards. --dry-run warns if a higher version began any of the workflows.`;
 
 export function addLowerVersion(program: Command): void {
   program
@@ -25,9 +27,14 @@ export function addLowerVersion(program: Command): void {
     .action(
       (type: string, version: number, { task, dryRun, reason }: LowerVersionOptions, command: Command) =>
         withFleet(command, async (connected) => {
-          const { fleet, print, warnOfUnknown } = connected;
+          const { fleet, shared, print, warnOfUnknown } = connected;
           const id = task === undefined ? undefined : await idOf(connected, task, type);
-          const { count } = await fleet.lowerVersion(type, version, given({ task: id, dryRun, reason }));
+          const { count, warnings = [] } = await fleet.lowerVersion(
+            type,
+            version,
+            given({ task: id, dryRun, reason }),
+          );
+          printWarnings(shared.isJson, warnings);
           if (count === 0) await warnOfUnknown({ type });
           const done = dryRun === true ? 'would be lowered' : 'lowered';
           print(

@@ -275,6 +275,8 @@ interface EventFields extends FeatureEventFields {
       readonly lingers?: true;
       /** Why its cleanup was not finished. Format 4. */
       readonly error?: TaskError;
+      /** The step that threw `error`. Format 5. */
+      readonly blame?: Blame;
     };
   'task.retried': OfTask &
     Asked &

@@ -239,7 +239,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       if (task.status === 'cancelling') {
         endAttempt(state, task, { end: 'cancelled', error: null, lingers: event.lingers === true });
       }
-      if (event.error !== undefined) noteCleanupError(task, event.error);
+      if (event.error !== undefined) noteCleanupError(task, event.error, event.blame);
       task.endedAt = state.at;
       break;
     case 'task.retried':
@@ -251,9 +251,11 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
 }
 
 /** A cancelled task has no error of its own. */
-function noteCleanupError(task: Task, error: TaskError): void {
+function noteCleanupError(task: Task, error: TaskError, blame: Blame | undefined): void {
   const attempt = currentAttempt(task);
-  if (attempt !== undefined) attempt.error = error;
+  if (attempt === undefined) return;
+  attempt.error = error;
+  if (blame !== undefined) attempt.blame = blame;
 }
 
 function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): void {
@@ -290,7 +292,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   if (member.status !== 'alive')
     throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
   if (mustRunAlone(task)) member.apart = task.spec.id;
-  noteAssigned(task, event.version);
+  noteAssigned(state, task, event.version);
   task.attempt = event.attempt;
   const attempt: Attempt = {
     attempt: event.attempt,

@@ -12,6 +12,7 @@ import { schedulesFeature } from '../schedules/schedules-feature.ts';
 import { incidentsFeature } from '../incidents/incidents-feature.ts';
 import { lifetimeFeature } from '../workflows/lifetime-feature.ts';
 import { messagesFeature } from '../messages/messages-feature.ts';
+import { noteSaved } from '../versions/apply-versions.ts';
 import { applyTask } from './apply-task.ts';
 import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
 import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
@@ -30,6 +31,7 @@ const workflowsFeature: Feature<'durable'> = {
     'task.saved': (state, event) => {
       settleAnswered(state, event);
       applySaved(state, event);
+      noteSaved(state, event);
       requestOutcome(state, event);
     },
     'task.messaged': applyMessaged,

@@ -7,6 +7,7 @@ import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
 import type { EventOf, TaskError } from '../base/events.ts';
 import { given } from '../base/fields.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { Task } from '../base/state.ts';
 import { endAtOnce, isActive } from './end-task.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
@@ -60,7 +61,14 @@ export function endCleanup(context: DecisionContext, task: Task, cleanup: Cleanu
   const problem = ending.error?.name === CANCELLED ? undefined : ending.error;
   if (problem !== undefined) context.logUnfinishedCleanup?.(task, errorText(problem));
   if (expiry === undefined) {
-    endAtOnce(context, task, given({ by, reason, error: problem, lingers: ending.lingers || undefined }));
+    // The blame only labels a try, which is not worth raising the format for.
+    const blame =
+      problem !== undefined && context.state.format >= formatFor.cleanupBlame ? ending.blame : undefined;
+    endAtOnce(
+      context,
+      task,
+      given({ by, reason, error: problem, blame, lingers: ending.lingers || undefined }),
+    );
     return;
   }
   const { message, name, code } = problem ?? {};

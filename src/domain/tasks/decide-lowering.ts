@@ -16,8 +16,14 @@ interface Lowering {
   readonly task?: TaskId | undefined;
 }
 
+export interface LoweredCounts {
+  readonly count: number;
+  /** The workflows among them that a higher version began, and whose steps the older code has therefore never seen. */
+  readonly begunAbove: number;
+}
+
 /** The tasks that need more than the version. Failed ones are included, because they can be retried. */
-export function* tasksAbove({ tasks }: FleetState, { type, version, task: id }: Lowering): Iterable<Task> {
+function* tasksAbove({ tasks }: FleetState, { type, version, task: id }: Lowering): Iterable<Task> {
   const all = (): Iterable<Task> =>
     tasks.where(({ shape }) => shape.isVersioned && shape.type === type && shape.status === 'suspended');
   for (const task of id === undefined ? all() : [tasks.get(id)])
@@ -38,16 +44,33 @@ export function refusalOfLowering(state: FleetState, { type, task: id }: Lowerin
     : refused('CONFLICT', `task ${id} is of type ${task.spec.type}, not ${type}`);
 }
 
+/** What the whole lowering would change. */
+export function countLowering(state: FleetState, lowering: Lowering): LoweredCounts {
+  let [count, begunAbove] = [0, 0];
+  for (const task of tasksAbove(state, lowering)) {
+    count += 1;
+    if (isWorkflowBegunAbove(task, lowering)) begunAbove += 1;
+  }
+  return { count, begunAbove };
+}
+
 /** Lowers up to `LOWERED_MAX` tasks, and returns how many. A repeat finds only the others. */
-export function decideLowering(context: DecisionContext, lowering: Lowering): Verdict<number> {
+export function decideLowering(context: DecisionContext, lowering: Lowering): Verdict<LoweredCounts> {
   const refusal = refusalOfLowering(context.state, lowering);
   if (refusal !== null) return refusal;
-  let count = 0;
-  for (const { spec } of tasksAbove(context.state, lowering)) {
+  let [count, begunAbove] = [0, 0];
+  for (const task of tasksAbove(context.state, lowering)) {
     context.mayBreak?.(valueBytes(context.asked));
-    context.emit({ type: 'task.lowered', id: spec.id, version: lowering.version, ...context.asked });
+    context.emit({ type: 'task.lowered', id: task.spec.id, version: lowering.version, ...context.asked });
     count += 1;
+    if (isWorkflowBegunAbove(task, lowering)) begunAbove += 1;
     if (count === LOWERED_MAX) break;
   }
-  return accepted(count);
+  return accepted({ count, begunAbove });
+}
+
+/** Machines and actors continue from a state, and do not replay their steps. */
+function isWorkflowBegunAbove({ versions, durable }: Task, { version }: Lowering): boolean {
+  const isWorkflow = durable !== undefined && durable.states.length === 0 && durable.isActor !== true;
+  return isWorkflow && (versions?.begunBy ?? versions?.start ?? version) > version;
 }

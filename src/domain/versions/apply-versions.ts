@@ -1,6 +1,9 @@
 /** How events change the versions of a task. Below format 4, no event carries one. */
 import { present } from '../../lib/assert.ts';
+import { formatFor } from '../base/format-table.ts';
 import { changeWorkflow } from '../workflows/apply-workflow.ts';
+import { hasEffect, isWait, recordKinds } from '../workflows/step-kinds.ts';
+import type { LoggedValue } from '../workflows/workflows-model.ts';
 import { lowerMessages } from '../workflows/workflow-state.ts';
 import { taskBytes } from '../base/bytes.ts';
 import type { EventOf } from '../base/events.ts';
@@ -17,16 +20,34 @@ function versionsOf({ versions, attempt }: Task): TaskVersions {
  * Call before the attempt is counted. An assignment counts as a run, since a lost attempt may have had effects.
  *
  * After a rollback, `start` falls to the version that continues the task: that code omits the guarded steps, so later replays must too.
+ * But it may be unable to follow the task, and then only the newer code with its guards can. So `begunBy` keeps the higher start for a while.
  */
-export function noteAssigned(task: Task, version = FIRST_VERSION): void {
+export function noteAssigned({ format }: FleetState, task: Task, version = FIRST_VERSION): void {
   if (version === FIRST_VERSION && task.versions === undefined) return;
-  const { start, ran, loweredTo } = versionsOf(task);
-  task.versions = {
-    start: Math.min(start ?? version, version),
+  const { start, ran, loweredTo, begunBy = start ?? version } = versionsOf(task);
+  const versions = {
+    start: Math.min(begunBy, version),
     ran: Math.max(ran, version),
     ranBefore: ran,
     loweredTo,
   };
+  const isReversible = begunBy > version && format >= formatFor.reversibleRollbacks;
+  task.versions = isReversible ? { ...versions, begunBy } : versions;
+}
+
+/** Once the older code has done something or taken a message, later replays must find that under its names and in its shapes. */
+export function noteSaved({ tasks }: FleetState, event: EventOf<'task.saved'>): void {
+  const task = tasks.get(event.id);
+  if (task?.versions?.begunBy === undefined) return;
+  const { values = [], read = [], votes = [] } = event;
+  if (read.length + votes.length === 0 && values.every(isOnlyWaiting)) return;
+  const { begunBy: _, ...versions } = task.versions;
+  task.versions = versions;
+}
+
+/** A replay that cannot follow may wait for a long time before it is refused. It then writes such records, and marks those that it misses. */
+function isOnlyWaiting({ kind, journal }: LoggedValue): boolean {
+  return kind === recordKinds.part || journal?.mark === 'dormant' || (isWait(kind) && !hasEffect(kind));
 }
 
 /** The latest attempt did not know the stored state, and so did not run the task. */
@@ -42,15 +63,17 @@ export function noteNeeded(task: Task, version: number): void {
 
 /** The task begins again, so it gets a new start version. */
 export function noteFresh(task: Task): void {
-  task.versions = { ...versionsOf(task), start: null };
+  const { begunBy: _, ...versions } = versionsOf(task);
+  task.versions = { ...versions, start: null };
 }
 
 export function applyLowered(state: FleetState, { id, version }: EventOf<'task.lowered'>): void {
   const task = present(state.tasks.get(id), 'task ', id);
-  const { start, ran, ranBefore, loweredTo } = versionsOf(task);
+  const versions = versionsOf(task);
+  const { ran, ranBefore, loweredTo } = versions;
   const before = taskBytes(task);
   task.versions = {
-    start,
+    ...versions,
     ran: Math.min(ran, version),
     ranBefore: Math.min(ranBefore, version),
     loweredTo: Math.min(loweredTo ?? version, version),

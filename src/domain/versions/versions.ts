@@ -51,6 +51,8 @@ export interface TaskVersions {
   readonly ranBefore: number;
   /** The version to which an operator has lowered it, or null. */
   readonly loweredTo: number | null;
+  /** The higher `start` from before a rollback. It applies again as long as the older code has only waited. Format 5. */
+  readonly begunBy?: number;
 }
 
 /** The fields with which the options of a task, or a message, ask for a version. See `TaskOptionValues`. */

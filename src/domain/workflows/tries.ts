@@ -198,7 +198,9 @@ function attemptTries({ attempts, saved, runningSteps }: TrySources, logged: Rea
     runningSteps === undefined &&
     attempts.every(({ blame }) => blame?.step === undefined);
   return attempts.flatMap(({ attempt, assignedAt, endedAt, end, error, blame, log }): Outcome | [] => {
-    const status = end === null ? 'running' : (statusAtEnd[end] ?? 'unfinished');
+    // A cancelled attempt has an error only if its cleanup has failed.
+    const outcome = end === 'cancelled' && error !== null ? 'failed' : end;
+    const status = outcome === null ? 'running' : (statusAtEnd[outcome] ?? 'unfinished');
     if ((!isPlain && status !== 'failed') || blame?.isStored === true) return [];
     const step = blame?.step ?? null;
     return {

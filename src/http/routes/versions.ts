@@ -13,7 +13,10 @@ const lowered = {
   required: ['count', 'as_of'],
   properties: {
     count: { type: 'integer', minimum: 0, description: 'tasks that were lowered, or would be' },
-    warnings: warningsJsonSchema,
+    warnings: {
+      ...warningsJsonSchema,
+      description: 'present only if the type is unknown, or a higher version began some of the workflows',
+    },
     as_of: asOf,
   },
 };

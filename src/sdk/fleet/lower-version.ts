@@ -1,6 +1,7 @@
 /** Lowers the version that tasks need, after a rollback. */
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
+import { counted } from '../../lib/counted.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { Caller } from '../requests/caller.ts';
 import { flag, positiveNumber } from '../options/option-values.ts';
@@ -21,7 +22,7 @@ export function lowerVersion(
   given: string | { readonly type: string },
   version: number,
   options: LowerVersionOptions,
-): Promise<{ readonly count: number }> {
+): Promise<{ readonly count: number; readonly warnings?: readonly string[] }> {
   checkNames<LowerVersionOptions>(options, { task: true, dryRun: flag, reason: true });
   const problem = positiveNumber(version);
   if (problem !== null) throw invalidField('version', problem);
@@ -33,12 +34,23 @@ export function lowerVersion(
 export async function lowerInSteps(
   ask: (body: Sendable<LowerMessage>) => Promise<AnswerTo<'lowerVersion'>>,
   request: Sendable<LowerMessage>,
-): Promise<{ readonly count: number }> {
-  for (let count = 0; ;) {
+): Promise<{ readonly count: number; readonly warnings?: readonly string[] }> {
+  for (let count = 0, begunAbove = 0; ;) {
     const answer = await ask(request).catch(explainOlderLeader);
     count += answer.count;
-    if (answer.isDone) return { count };
+    begunAbove += answer.begunAbove ?? 0;
+    if (!answer.isDone) continue;
+    return begunAbove === 0
+      ? { count }
+      : { count, warnings: [warningOfUnguarded(begunAbove, request.version)] };
   }
+}
+
+function warningOfUnguarded(count: number, version: number): string {
+  return (
+    `a higher version began ${counted(count, 'workflow')} of these, and its startVersion guards do not protect version ${version}: ` +
+    'that runs a renamed step again, and reads results in their newer shape; the newer code can finish them safely'
+  );
 }
 
 function explainOlderLeader(error: unknown): never {

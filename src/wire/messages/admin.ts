@@ -20,5 +20,9 @@ export const LowerSchema = Closed({
   reason,
 });
 export type LowerMessage = Static<typeof LowerSchema>;
-/** `isDone` means that no such tasks remain. */
-export const LoweredSchema = Type.Object({ count: Count, isDone: Type.Boolean() });
+/** `isDone` means that no such tasks remain. `begunAbove` counts the workflows among the lowered tasks that a higher version began. */
+export const LoweredSchema = Type.Object({
+  count: Count,
+  begunAbove: Type.Optional(Count),
+  isDone: Type.Boolean(),
+});

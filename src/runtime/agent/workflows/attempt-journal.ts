@@ -73,6 +73,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly version: number;
   readonly startVersion: number;
   readonly isLowered: boolean;
+  readonly begunBy: number | undefined;
   readonly charts: readonly string[];
   readonly shown: number;
   readonly late: string | null;
@@ -108,6 +109,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.version = versionIn(host.versions, assignment.type);
     this.startVersion = assignment.startVersion ?? FIRST_VERSION;
     this.isLowered = assignment.isLowered === true;
+    this.begunBy = assignment.begunBy;
     this.charts = assignment.charts ?? [];
     this.shown = assignment.durable?.shown ?? 0;
     this.late = assignment.durable?.late ?? null;

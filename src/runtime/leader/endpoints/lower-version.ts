@@ -1,10 +1,11 @@
 /** Handles an operator's request to lower the version that tasks need. It shares the subject of `resume`. */
 import type { TaskId } from '../../../domain/base/ids.ts';
 import {
+  countLowering,
   decideLowering,
   LOWERED_MAX,
   refusalOfLowering,
-  tasksAbove,
+  type LoweredCounts,
 } from '../../../domain/tasks/decide-lowering.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { LowerMessage } from '../../../wire/messages/admin.ts';
@@ -15,17 +16,17 @@ export function lowerVersion({ requestQueue, state }: Leader, body: LowerMessage
   const lowering = { type, version, task: body.task as TaskId | undefined };
   if (dryRun === true) {
     const refusal = refusalOfLowering(state, lowering);
-    const view = () => ({ count: [...tasksAbove(state, lowering)].length, isDone: true });
+    const view = () => ({ ...countLowering(state, lowering), isDone: true });
     if (refusal === null) requestQueue.read(message, view, false);
     else requestQueue.refuseLater(message, refusal.problem);
     return;
   }
-  requestQueue.decide<number>(message, {
+  requestQueue.decide<LoweredCounts>(message, {
     decide: (context) =>
       decideLowering(
         reason === undefined ? context : { ...context, asked: { ...context.asked, reason } },
         lowering,
       ),
-    view: (count) => ({ count, isDone: count < LOWERED_MAX }),
+    view: (counts) => ({ ...counts, isDone: counts.count < LOWERED_MAX }),
   });
 }

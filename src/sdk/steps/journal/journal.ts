@@ -14,6 +14,7 @@ import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
+import { warnOfRollback } from '../warnings/rolled-back.ts';
 import { ExaminedHandler } from '../warnings/examined-handler.ts';
 import { ChangedOrder } from '../warnings/changed-order.ts';
 import { GracefulCancellation } from './cancellation.ts';
@@ -61,6 +62,7 @@ export class Journal implements JournalParts {
     this.#definition = definition;
     this.attempt = attempt;
     this.handler = ExaminedHandler.of(code, attempt, definition());
+    warnOfRollback(attempt);
     this.work = new OpenWork(attempt);
     this.records = new StepRecords(attempt);
     this.names = new StepNames(attempt, this.records, workflowBoundsIn(attempt.reachableFormat));
