@@ -1,37 +1,9 @@
 /** A `catch` or `finally` compensates when plain code would, and otherwise the task is refused or its log says what was left out. */
 import { runInThisContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { defineTask } from '../../src/index.ts';
 import { findingsIn } from '../../src/sdk/steps/syntax/handler-text.ts';
-import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
-import { logOf } from './support/log.ts';
-
-const fails = () => Promise.reject(new Error('no stock'));
-
-/** After a minute, `isNew()` turns true, or the task is cancelled. `act(name)` is a step's function that has an effect. */
-async function run(handler, { cancelAfterMs = 0, ...options } = {}) {
-  const effects = [];
-  let isNew = false;
-  const type = defineTask('order', cancelAfterMs > 0 ? { cleanupMs: HOUR } : {});
-  const act =
-    (name, ms = 0) =>
-    () =>
-      simulation.sleep(ms).then(() => void effects.push(name));
-  const simulation = await stage(
-    [
-      type.handle(handler({ act, isNew: () => isNew, io: (ms) => simulation.sleep(ms) })),
-      defineTask('broken').handle(fails),
-      defineTask('child').handle((_, { sleep }) => sleep('work', 2 * HOUR)),
-    ],
-    options,
-  );
-  const task = await simulation.fleet.submit(type, null, { maxRetries: 1 });
-  await simulation.pass(cancelAfterMs || MINUTE);
-  if (cancelAfterMs > 0) await task.cancel();
-  isNew = true;
-  const { status, error } = await task.outcome();
-  return { task, fleet: simulation.fleet, status, error: error?.message, effects, log: await logOf(task) };
-}
+import { HOUR, MINUTE } from '../simulation/support/workflow-stage.ts';
+import { fails, run } from './support/order-run.ts';
 
 describe('a handler that throws', () => {
   test.each([0, 1])('first finishes a refund that it has not awaited (crashes: %i)', async (crashes) => {
@@ -60,6 +32,19 @@ describe('a handler that throws', () => {
     const { saved, messages } = await fleet.workflow(task.id);
     expect(saved.find(({ name }) => name === 'release').endedAt).toEqual(expect.any(Number));
     expect(messages).toEqual([]);
+  });
+
+  test('another error than it has caught gets advice that names the stored failure', async () => {
+    const { task, fleet } = await run(() => async (_, { step }) => {
+      await step('ship', fails).catch(async (error) => {
+        await step('refund', () => null);
+        throw new Error(`order failed: ${error.message}`);
+      });
+    });
+    expect((await fleet.task(task.id)).retryAdvice).toEqual({
+      allows: 'any',
+      text: expect.stringContaining('stored failure of step ship'),
+    });
   });
 
   test('is retried for such a refund if that fails, and never ships', async () => {

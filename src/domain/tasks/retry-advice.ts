@@ -5,7 +5,7 @@ import { forgottenBy, isForgottenKey } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { CHILD_FAILED, type Blame, type Discards } from '../base/events.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
-import { waitOf } from '../workflows/step-kinds.ts';
+import { recordKinds, waitOf } from '../workflows/step-kinds.ts';
 
 /** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from`, `fresh` or `only`. */
 export interface RetryAdvice {
@@ -25,8 +25,26 @@ export function isRetriedInBulk(state: FleetState, task: Task): boolean {
 export function retryAdviceOf(state: FleetState, task: Task): RetryAdvice | null {
   const obstacle = obstacleOf(state, task);
   if (obstacle !== null) return obstacle;
-  const warnings = warningsOf(state, task, descendantsOf(state, task, {}).stuck);
+  const warnings = [
+    ...warningsOf(state, task, descendantsOf(state, task, {}).stuck),
+    ...hintOfCaughtFailure(task),
+  ];
   return warnings.length === 0 ? null : { allows: 'any', text: warnings.join('; ') };
+}
+
+/** A `catch` that throws an error of its own, without a `cause`, leaves no trace of the stored failure that has led to it. */
+function hintOfCaughtFailure(task: Task): string[] {
+  const { step, message } = blameOf(task) ?? {};
+  if (currentAttempt(task)?.end !== 'failed' || (step ?? message) !== undefined) return [];
+  const caught = [...(task.durable?.saved.values() ?? [])].findLast(
+    ({ kind }) => kind === recordKinds.failure,
+  );
+  const name = caught?.journal?.of;
+  return name === undefined
+    ? []
+    : [
+        `a retry gets the stored failure of step ${name} again; if that has led to the error, retry with \`only\`, \`from\` or \`fresh\``,
+      ];
 }
 
 export function blameOf(task: Task): Blame | undefined {

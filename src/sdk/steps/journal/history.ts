@@ -2,7 +2,7 @@
  * The recorded operations of one scope. Each is an interval on the line of delivered ends: it began after the end `after`, and was itself
  * the end `order`. Two operations ran side by side if their intervals overlap, and only then does their order bind a replay.
  */
-import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { StepRecords } from './records.ts';
@@ -147,11 +147,12 @@ export class History {
     );
   }
 
-  /** Whether an unclaimed step has ended after this order, and before anything threw `Cancelled`. */
-  hasStepBeforeCancellation(after: number): boolean {
+  /** Whether an unclaimed effect, vote or message has ended after this order, and before anything threw `Cancelled`. */
+  hasResultBeforeCancellation(after: number): boolean {
     for (const { order, state, saved } of this.#ends) {
       if (saved.journal?.mark === 'cancelled') break;
-      if (state === 'unclaimed' && saved.kind === 'step' && (after <= 0 || order > after)) return true;
+      const isResult = hasEffect(saved.kind) || saved.kind === 'ask' || saved.journal?.message !== undefined;
+      if (state === 'unclaimed' && isResult && (after <= 0 || order > after)) return true;
     }
     return false;
   }

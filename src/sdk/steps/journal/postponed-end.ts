@@ -40,10 +40,9 @@ export class PostponedEnd {
   request(end: () => void): void {
     const { attempt, cancellation, work } = this.#parts;
     const { handler } = this.#scopes;
-    if (
-      attempt.interruption !== null ||
-      !(cancellation.handlerEnded(handler.causingEnd) || this.#hasUnawaitedWork)
-    ) {
+    // What a cancelled handler has just begun is either finished as a cleanup, or given up with a warning.
+    const hasWork = cancellation.hasThrown ? this.unawaited.length > 0 : this.#hasUnawaitedWork;
+    if (attempt.interruption !== null || !(cancellation.handlerEnded(handler.causingEnd) || hasWork)) {
       cancellation.warnOfUnfinishedWaits();
       end();
       return;
@@ -83,8 +82,15 @@ export class PostponedEnd {
     return true;
   }
 
-  /** A limiter's next job begins in the same turn as the throw too, but has been awaited by the end of that turn. */
+  /**
+   * A limiter's next job begins in the same turn as the throw too, but has been awaited by the end of that turn. So has the work of an
+   * async function that nobody awaits. Only the mark of a cleanup tells the two apart.
+   */
   get #hasUnawaitedWork(): boolean {
-    return this.unawaited.some(({ isOpen, awaits }) => isOpen && awaits === 0);
+    const { hasThrown } = this.#parts.cancellation;
+    return this.unawaited.some(
+      ({ isOpen, awaits, behaviour }) =>
+        isOpen && (awaits === 0 || (hasThrown && behaviour.cancellable === false)),
+    );
   }
 }

@@ -93,9 +93,9 @@ export class Replay {
     return (history.unclaimed > 0 && hasEnds) || history.unclaimedOpen.size > 0;
   }
 
-  /** Whether the handler has yet to reach a step that had ended before any `Cancelled`. */
-  get hasStepAhead(): boolean {
-    return this.history.hasStepBeforeCancellation(this.#lastOrder);
+  /** Whether the handler has yet to reach a result that it had before any `Cancelled`, and that its cleanup may need. */
+  get hasResultAhead(): boolean {
+    return this.history.hasResultBeforeCancellation(this.#lastOrder);
   }
 
   /** Whether an earlier attempt got further than the handler has now. */

@@ -181,7 +181,7 @@ export class ScopeSequencer {
     const { behaviour, saved } = operation;
     operation.state = 'running';
     this.replay?.starting(operation);
-    if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasStepAhead === true)
+    if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasResultAhead === true)
       cancellation.addedBefore(operation);
     if (saved === undefined && cancellation.timeFor(operation) !== null) void this.park(operation, notBegun);
     else if (saved === undefined && behaviour.signal?.aborted === true) this.#withdraw(operation);
