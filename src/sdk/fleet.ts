@@ -405,7 +405,7 @@ export class Fleet {
 
   /**
    * After a rollback, lets agents with this version continue the open and failed tasks of the type that need a higher one, and returns
-   * their number. `warnings` counts the workflows that a higher version began, whose steps the older code may misread. Throws `NOT_FOUND` for an unknown `task`.
+   * their number. `warnings` counts the workflows that a higher version has run, whose steps the older code may misread. Throws `NOT_FOUND` for an unknown `task`.
    */
   async lowerVersion(
     type: string | { readonly type: string },

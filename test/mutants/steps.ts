@@ -260,8 +260,8 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'a refund that a catch has not awaited is lost',
     file: 'src/sdk/steps/journal/postponed-end.ts',
-    find: 'isOpen && awaits === 0',
-    replace: 'false',
+    find: 'awaits === 0 ||',
+    replace: '',
     tests: of('workflows/compensation', 'first finishes a refund that it has not awaited (crashes: %i)'),
   },
   {
@@ -292,8 +292,8 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'a task that older code has refused loses the start version that the newer code needs',
     file: 'src/domain/versions/apply-versions.ts',
-    find: 'isReversible ? { ...versions, begunBy } : versions',
-    replace: 'versions',
+    find: 'beforeRollback?.start ?? start',
+    replace: 'start',
     tests: of(
       'workflows/rollbacks',
       'a task that the older code refuses is finished by the newer (cleanupMs %s)',

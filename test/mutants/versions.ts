@@ -30,8 +30,8 @@ export const versions: readonly Mutant[] = [
     rule: 'versions, start',
     breaks: 'a later version becomes the start version',
     file: 'src/domain/versions/apply-versions.ts',
-    find: 'Math.min(begunBy, version)',
-    replace: 'Math.max(begunBy, version)',
+    find: 'Math.min(beforeRollback?.start ?? start ?? version, version)',
+    replace: 'Math.max(beforeRollback?.start ?? start ?? version, version)',
     tests: of('simulation/versions'),
   },
   {

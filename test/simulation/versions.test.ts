@@ -292,7 +292,7 @@ describe('after a rollback', () => {
 
   test('lowering the version lets the older code continue', async () => {
     const { fleet, begun, fresh } = await rolledBack();
-    const warnings = [expect.stringContaining('a higher version began 1 workflow of these')];
+    const warnings = [expect.stringContaining('a higher version has run 1 workflow of these')];
     expect(await fleet.lowerVersion('work', 1, { dryRun: true })).toEqual({ count: 2, warnings });
     expect(await fleet.lowerVersion('other', 1)).toEqual({ count: 0 });
     expect(await fleet.lowerVersion(v1, 1, { task: begun.id, reason: 'rolled back' })).toEqual({

@@ -4,6 +4,8 @@ import { defineTask } from '../../src/index.ts';
 import { deployedFleet } from '../simulation/support/deployed-fleet.ts';
 import { logOf } from './support/log.ts';
 
+const HOUR = 3_600_000;
+
 /** Version `first` begins the task, version 2 gets its payment, and version 1 its next message. `redeploy` replaces the agent. */
 async function rolledBack(flow, { first = 2, cleanupMs } = {}) {
   const simulation = await deployedFleet();
@@ -12,9 +14,10 @@ async function rolledBack(flow, { first = 2, cleanupMs } = {}) {
   let agent;
   const redeploy = async (version) => {
     await agent?.leave();
-    const handler = defineTask('order', { version, cleanupMs }).handle(({ startVersion }, context) =>
+    const handler = defineTask('order', { version, cleanupMs }).handle(({ id, startVersion }, context) =>
       flow({
         ...context,
+        id,
         isNew: version >= 2 && startVersion >= 2,
         act: (name) => context.step(name, () => void effects.push(name)),
       }),
@@ -69,15 +72,38 @@ test.each([undefined, 60_000])(
 
 test('once the older code has gone on, the newer omits the guarded steps too', async () => {
   const { task, effects, redeploy, lowered } = await rolledBack(guardedStep);
-  expect(lowered.warnings).toEqual([expect.stringContaining('guards do not protect version 1')]);
+  expect(lowered.warnings).toEqual([expect.stringContaining('no guard protects version 1')]);
   await redeploy(2);
   await task.send({ type: 'arrived' });
-  expect(await logOf(task)).toContain('startVersion is 1 from now on, also for version 2');
+  expect(await logOf(task)).toContain('startVersion is 1, also for version 2');
   expect(effects).toEqual(['ship']);
 });
 
-test('a task that the older code began gets no warning', async () => {
-  const { task, effects, lowered } = await rolledBack(guardedStep, { first: 1 });
+test('a task that the older code began is warned of too, if the newer has run it', async () => {
+  const { task, lowered } = await rolledBack(guardedStep, { first: 1 });
   await task.send({ type: 'arrived' });
-  expect([lowered, await logOf(task), effects]).toEqual([{ count: 1 }, '', ['ship']]);
+  const warnings = (await logOf(task)).match(/version 2 has run this task/g);
+  expect([lowered.warnings?.length, warnings?.length]).toEqual([1, 1]);
+});
+
+test('the reminders that the newer code has set are lowered with their task', async () => {
+  const { task, effects, pass } = await rolledBack(async ({ id, receive, send, act }) => {
+    await send('remind', id, { type: 'ending' }, { delayMs: HOUR });
+    await receive('ending', { type: 'ending' });
+    await act('mail');
+  });
+  await pass(HOUR);
+  expect([await task.status(), effects]).toEqual(['completed', ['mail']]);
+});
+
+test('a task is lowered also if only a reminder of a newer client needs that', async () => {
+  const { fleet, deploy, pass } = await deployedFleet();
+  await deploy('old', { order: (_, { receive }) => receive('ending') });
+  const task = await fleet.submit({ type: 'order' });
+  await fleet.handle(task.id, defineTask('order', { version: 2 })).send('ending', { delayMs: HOUR });
+  await pass(HOUR / 2);
+  expect(await fleet.lowerVersion('order', 1)).toEqual({ count: 1 });
+  expect(await fleet.lowerVersion('order', 1)).toEqual({ count: 0 });
+  await pass(HOUR);
+  expect(await task.status()).toBe('completed');
 });

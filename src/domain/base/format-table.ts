@@ -106,7 +106,7 @@ export const formatTable = [
       keptFailures: 'a new step that does not reset the count of failures',
       failedTries: "the errors of a step's earlier tries",
       voteDigests: 'a digest of the proposal in the record of a decided vote',
-      reversibleRollbacks: 'the start version from before a rollback, while the older code only waits',
+      reversibleRollbacks: "a task's versions from before a rollback, while the older code only waits",
       cleanupBlame: 'the step that made a cleanup fail',
       singleRepairs: 'a retry of only the failed step',
       messageRepairs: 'overdue sleeps that a retry forgets',

@@ -292,7 +292,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   if (member.status !== 'alive')
     throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
   if (mustRunAlone(task)) member.apart = task.spec.id;
-  noteAssigned(state, task, event.version);
+  noteAssigned(task, event.version);
   task.attempt = event.attempt;
   const attempt: Attempt = {
     attempt: event.attempt,

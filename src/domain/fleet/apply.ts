@@ -2,6 +2,7 @@
  * The only code that changes fleet state. It handles every ledger event and is deterministic: it uses no clock, randomness or
  * settings. Status changes follow the charts (I3); an event that matches no transition breaks an invariant.
  */
+import { lowerReminders } from '../messages/messages-feature.ts';
 import { applyLowered } from '../versions/apply-versions.ts';
 import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
@@ -109,6 +110,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       break;
     case 'task.lowered':
       applyLowered(state, event);
+      lowerReminders(state, event.id, event.version);
       break;
     case 'task.approved':
     case 'task.due':

@@ -5,6 +5,7 @@ import { sumOf } from '../../lib/sum.ts';
 import { taskAt } from '../tasks/decide-send.ts';
 import type { Feature, InvariantCheck, TimerSource } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { largeValuesNeededBy } from '../base/stored-value.ts';
 import { releaseFirst } from './decide-messages.ts';
@@ -103,6 +104,18 @@ export function forgetReminders(state: FleetState, { spec, durable }: Task): voi
   if (state.backlogs.size === 0 || durable?.successor !== undefined) return;
   const key = remindersKeyOf(state, spec.id);
   for (const message of state.backlogs.get(key)?.messages.slice() ?? []) remove(state, key, message);
+}
+
+/** After a rollback, a reminder must not ask for the version that has set it. */
+export function lowerReminders(state: FleetState, id: TaskId, version: number): void {
+  const backlog = state.backlogs.get(remindersKeyOf(state, id));
+  if (backlog === undefined) return;
+  for (const [index, message] of backlog.messages.entries()) {
+    if ((message.minVersion ?? 0) <= version) continue;
+    const lowered = { ...message, minVersion: version };
+    backlog.messages[index] = lowered;
+    grow(state, backlog, delayedBytes(lowered) - delayedBytes(message));
+  }
 }
 
 function reminderIn({ backlogs }: FleetState, key: string, name?: string): DelayedMessage | undefined {

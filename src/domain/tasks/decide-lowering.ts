@@ -4,7 +4,8 @@ import { accepted, refused, type DecisionContext, type Refusal, type Verdict } f
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { noTask } from './missing-task.ts';
-import { neededVersion } from '../versions/task-versions.ts';
+import { remindedAbove } from './reminders.ts';
+import { neededVersion, ranVersion } from '../versions/task-versions.ts';
 
 /** Tasks that one decision lowers. */
 export const LOWERED_MAX = 1_000;
@@ -18,19 +19,24 @@ interface Lowering {
 
 export interface LoweredCounts {
   readonly count: number;
-  /** The workflows among them that a higher version began, and whose steps the older code has therefore never seen. */
-  readonly begunAbove: number;
+  /** The workflows among them that a higher version has run, and which may therefore have steps that the older code does not know. */
+  readonly ranAbove: number;
 }
 
-/** The tasks that need more than the version. Failed ones are included, because they can be retried. */
-function* tasksAbove({ tasks }: FleetState, { type, version, task: id }: Lowering): Iterable<Task> {
+/** The tasks that need more than the version, or will when a reminder is due. Failed ones are included, because they can be retried. */
+function* tasksAbove(state: FleetState, { type, version, task: id }: Lowering): Iterable<Task> {
+  const { tasks } = state;
+  const reminded = remindedAbove(state, version);
   const all = (): Iterable<Task> =>
-    tasks.where(({ shape }) => shape.isVersioned && shape.type === type && shape.status === 'suspended');
+    tasks.where(
+      ({ shape, id: each }) =>
+        shape.type === type && shape.status === 'suspended' && (shape.isVersioned || reminded.has(each)),
+    );
   for (const task of id === undefined ? all() : [tasks.get(id)])
     if (
       task?.spec.type === type &&
       (!isEnded(task) || task.status === 'failed') &&
-      neededVersion(task) > version
+      (neededVersion(task) > version || reminded.has(task.spec.id))
     )
       yield task;
 }
@@ -46,31 +52,32 @@ export function refusalOfLowering(state: FleetState, { type, task: id }: Lowerin
 
 /** What the whole lowering would change. */
 export function countLowering(state: FleetState, lowering: Lowering): LoweredCounts {
-  let [count, begunAbove] = [0, 0];
+  let [count, ranAbove] = [0, 0];
   for (const task of tasksAbove(state, lowering)) {
     count += 1;
-    if (isWorkflowBegunAbove(task, lowering)) begunAbove += 1;
+    if (isWorkflowRunAbove(task, lowering)) ranAbove += 1;
   }
-  return { count, begunAbove };
+  return { count, ranAbove };
 }
 
 /** Lowers up to `LOWERED_MAX` tasks, and returns how many. A repeat finds only the others. */
 export function decideLowering(context: DecisionContext, lowering: Lowering): Verdict<LoweredCounts> {
   const refusal = refusalOfLowering(context.state, lowering);
   if (refusal !== null) return refusal;
-  let [count, begunAbove] = [0, 0];
+  let [count, ranAbove] = [0, 0];
   for (const task of tasksAbove(context.state, lowering)) {
     context.mayBreak?.(valueBytes(context.asked));
-    context.emit({ type: 'task.lowered', id: task.spec.id, version: lowering.version, ...context.asked });
     count += 1;
-    if (isWorkflowBegunAbove(task, lowering)) begunAbove += 1;
+    if (isWorkflowRunAbove(task, lowering)) ranAbove += 1;
+    context.emit({ type: 'task.lowered', id: task.spec.id, version: lowering.version, ...context.asked });
     if (count === LOWERED_MAX) break;
   }
-  return accepted({ count, begunAbove });
+  return accepted({ count, ranAbove });
 }
 
 /** Machines and actors continue from a state, and do not replay their steps. */
-function isWorkflowBegunAbove({ versions, durable }: Task, { version }: Lowering): boolean {
+function isWorkflowRunAbove(task: Task, { version }: Lowering): boolean {
+  const { durable } = task;
   const isWorkflow = durable !== undefined && durable.states.length === 0 && durable.isActor !== true;
-  return isWorkflow && (versions?.begunBy ?? versions?.start ?? version) > version;
+  return isWorkflow && ranVersion(task) > version;
 }

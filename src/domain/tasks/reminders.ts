@@ -9,7 +9,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { ledgerForm, type DecidedValue } from '../base/stored-value.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { REMINDERS_BYTES_MAX, REMINDERS_MAX } from '../base/workflow-bounds.ts';
-import { firstIdOf } from '../workflows/chains.ts';
+import { firstIdOf, latestOf } from '../workflows/chains.ts';
 
 interface Reminder {
   readonly data: DecidedValue;
@@ -44,6 +44,17 @@ export function refusalOfReminders(
       );
   }
   return null;
+}
+
+/** The tasks that have a reminder which needs more than this version. */
+export function remindedAbove(state: FleetState, version: number): ReadonlySet<TaskId> {
+  const ids = new Set<TaskId>();
+  for (const { messages } of state.backlogs.values()) {
+    const newer = messages.find(({ dueAt, minVersion = 0 }) => dueAt !== undefined && minVersion > version);
+    const task = newer && latestOf(state, newer.id);
+    if (task !== undefined) ids.add(task.spec.id);
+  }
+  return ids;
 }
 
 export function hasReminder(state: FleetState, task: Task | undefined, name: string): task is Task {

@@ -20,28 +20,27 @@ function versionsOf({ versions, attempt }: Task): TaskVersions {
  * Call before the attempt is counted. An assignment counts as a run, since a lost attempt may have had effects.
  *
  * After a rollback, `start` falls to the version that continues the task: that code omits the guarded steps, so later replays must too.
- * But it may be unable to follow the task, and then only the newer code with its guards can. So `begunBy` keeps the higher start for a while.
+ * But it may be unable to follow the task, and then only the newer code with its guards can. So `beforeRollback` keeps the higher start.
  */
-export function noteAssigned({ format }: FleetState, task: Task, version = FIRST_VERSION): void {
+export function noteAssigned(task: Task, version = FIRST_VERSION): void {
   if (version === FIRST_VERSION && task.versions === undefined) return;
-  const { start, ran, loweredTo, begunBy = start ?? version } = versionsOf(task);
+  const { start, ran, loweredTo, beforeRollback } = versionsOf(task);
   const versions = {
-    start: Math.min(begunBy, version),
+    start: Math.min(beforeRollback?.start ?? start ?? version, version),
     ran: Math.max(ran, version),
     ranBefore: ran,
     loweredTo,
   };
-  const isReversible = begunBy > version && format >= formatFor.reversibleRollbacks;
-  task.versions = isReversible ? { ...versions, begunBy } : versions;
+  task.versions = beforeRollback === undefined ? versions : { ...versions, beforeRollback };
 }
 
 /** Once the older code has done something or taken a message, later replays must find that under its names and in its shapes. */
 export function noteSaved({ tasks }: FleetState, event: EventOf<'task.saved'>): void {
   const task = tasks.get(event.id);
-  if (task?.versions?.begunBy === undefined) return;
+  if (task?.versions?.beforeRollback === undefined) return;
   const { values = [], read = [], votes = [] } = event;
   if (read.length + votes.length === 0 && values.every(isOnlyWaiting)) return;
-  const { begunBy: _, ...versions } = task.versions;
+  const { beforeRollback: _, ...versions } = task.versions;
   task.versions = versions;
 }
 
@@ -63,16 +62,18 @@ export function noteNeeded(task: Task, version: number): void {
 
 /** The task begins again, so it gets a new start version. */
 export function noteFresh(task: Task): void {
-  const { begunBy: _, ...versions } = versionsOf(task);
+  const { beforeRollback: _, ...versions } = versionsOf(task);
   task.versions = { ...versions, start: null };
 }
 
 export function applyLowered(state: FleetState, { id, version }: EventOf<'task.lowered'>): void {
   const task = present(state.tasks.get(id), 'task ', id);
   const versions = versionsOf(task);
-  const { ran, ranBefore, loweredTo } = versions;
+  const { start, ran, ranBefore, loweredTo } = versions;
+  const isReversible = start !== null && ran > version && state.format >= formatFor.reversibleRollbacks;
   const before = taskBytes(task);
   task.versions = {
+    ...(isReversible && { beforeRollback: { start, ran } }),
     ...versions,
     ran: Math.min(ran, version),
     ranBefore: Math.min(ranBefore, version),

@@ -51,8 +51,8 @@ export interface TaskVersions {
   readonly ranBefore: number;
   /** The version to which an operator has lowered it, or null. */
   readonly loweredTo: number | null;
-  /** The higher `start` from before a rollback. It applies again as long as the older code has only waited. Format 5. */
-  readonly begunBy?: number;
+  /** Kept from a lowering until the task does more than wait. A higher version gets this `start` back. Format 5. */
+  readonly beforeRollback?: { readonly start: number; readonly ran: number };
 }
 
 /** The fields with which the options of a task, or a message, ask for a version. See `TaskOptionValues`. */

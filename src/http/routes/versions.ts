@@ -15,7 +15,7 @@ const lowered = {
     count: { type: 'integer', minimum: 0, description: 'tasks that were lowered, or would be' },
     warnings: {
       ...warningsJsonSchema,
-      description: 'present only if the type is unknown, or a higher version began some of the workflows',
+      description: 'present only if the type is unknown, or a higher version has run some of the workflows',
     },
     as_of: asOf,
   },

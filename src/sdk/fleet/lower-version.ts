@@ -35,21 +35,19 @@ export async function lowerInSteps(
   ask: (body: Sendable<LowerMessage>) => Promise<AnswerTo<'lowerVersion'>>,
   request: Sendable<LowerMessage>,
 ): Promise<{ readonly count: number; readonly warnings?: readonly string[] }> {
-  for (let count = 0, begunAbove = 0; ;) {
+  for (let count = 0, ranAbove = 0; ;) {
     const answer = await ask(request).catch(explainOlderLeader);
     count += answer.count;
-    begunAbove += answer.begunAbove ?? 0;
+    ranAbove += answer.ranAbove ?? 0;
     if (!answer.isDone) continue;
-    return begunAbove === 0
-      ? { count }
-      : { count, warnings: [warningOfUnguarded(begunAbove, request.version)] };
+    return ranAbove === 0 ? { count } : { count, warnings: [warningOfUnguarded(ranAbove, request.version)] };
   }
 }
 
 function warningOfUnguarded(count: number, version: number): string {
   return (
-    `a higher version began ${counted(count, 'workflow')} of these, and its startVersion guards do not protect version ${version}: ` +
-    'that runs a renamed step again, and reads results in their newer shape; the newer code can finish them safely'
+    `a higher version has run ${counted(count, 'workflow')} of these, and no guard protects version ${version} from what that did: ` +
+    'it runs a renamed step again, reads results in their newer shape, and leaves out what only the newer code would wait for or undo'
   );
 }
 

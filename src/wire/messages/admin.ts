@@ -20,9 +20,9 @@ export const LowerSchema = Closed({
   reason,
 });
 export type LowerMessage = Static<typeof LowerSchema>;
-/** `isDone` means that no such tasks remain. `begunAbove` counts the workflows among the lowered tasks that a higher version began. */
+/** `isDone` means that no such tasks remain. `ranAbove` counts the workflows among the lowered tasks that a higher version has run. */
 export const LoweredSchema = Type.Object({
   count: Count,
-  begunAbove: Type.Optional(Count),
+  ranAbove: Type.Optional(Count),
   isDone: Type.Boolean(),
 });

@@ -166,8 +166,8 @@ export const InboxSchema = Type.Union([
         version: Type.Optional(Count),
         /** An operator has lowered the task's version, so the agent may continue from what a higher one stored. */
         isLowered: Type.Optional(Type.Boolean()),
-        /** After a rollback, the higher version that began the task, as long as lower ones have only waited. */
-        begunBy: Type.Optional(Count),
+        /** After a rollback, the versions that had begun and last run the task, until it does more than wait. */
+        beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
         /** The task's option of that name. */
         keepOutput: Type.Optional(Type.Boolean()),
         /** Id of the task that submitted this one as its child. */

@@ -106,7 +106,7 @@ function LowerVersion({ task, why }: { readonly task: Task; readonly why: Explan
   const name = `Lower to version ${version}`;
   const question = {
     title: `Lower all tasks of ${type} to version ${version}?`,
-    detail: `Do this after a rollback. Version ${version} then continues every open or failed task of this type, and reads what the newer code has stored or sent. In a workflow that the newer code began, a renamed step runs again.`,
+    detail: `Do this after a rollback. Version ${version} then continues every open or failed task of this type, and reads what the newer code has stored or sent. In a workflow that the newer code has run, a renamed step runs again, and an added one is not undone.`,
     yes: name,
     no: 'Leave them',
     command: `conclave lower-version ${type} ${version}`,

@@ -73,7 +73,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly version: number;
   readonly startVersion: number;
   readonly isLowered: boolean;
-  readonly begunBy: number | undefined;
+  readonly beforeRollback: WorkflowAttempt['beforeRollback'];
   readonly charts: readonly string[];
   readonly shown: number;
   readonly late: string | null;
@@ -109,7 +109,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.version = versionIn(host.versions, assignment.type);
     this.startVersion = assignment.startVersion ?? FIRST_VERSION;
     this.isLowered = assignment.isLowered === true;
-    this.begunBy = assignment.begunBy;
+    this.beforeRollback = assignment.beforeRollback;
     this.charts = assignment.charts ?? [];
     this.shown = assignment.durable?.shown ?? 0;
     this.late = assignment.durable?.late ?? null;

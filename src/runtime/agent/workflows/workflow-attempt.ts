@@ -94,8 +94,8 @@ export interface WorkflowAttempt {
   readonly startVersion: number;
   /** An operator has lowered the task's version, so this agent may continue from what a higher one stored. */
   readonly isLowered: boolean;
-  /** The version that began the task, if that is higher than this agent's and lower ones have only waited since. */
-  readonly begunBy: number | undefined;
+  /** The versions that had begun and last run the task when it was lowered, if it has only waited since. */
+  readonly beforeRollback: { readonly start: number; readonly ran: number } | undefined;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
   /** Only for an instance of a statechart, and not from a leader before 0.5.0. */

@@ -77,7 +77,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (versions !== undefined) {
     assignment.version = versions.ran;
     if (versions.start !== null) assignment.startVersion = versions.start;
-    if (versions.begunBy !== undefined) assignment.begunBy = versions.begunBy;
+    if (versions.beforeRollback !== undefined) assignment.beforeRollback = versions.beforeRollback;
     if (versions.loweredTo !== null) assignment.isLowered = true;
   }
   const charts = knownDigests(draft.state, type, now);
