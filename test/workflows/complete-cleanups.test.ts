@@ -33,6 +33,18 @@ describe('a cancelled handler that rethrows without awaiting its cleanup', () =>
     }
   });
 
+  test('does not claim to have lost a task that it has started', async () => {
+    const { fleet, log } = await run(
+      () =>
+        async (_, { start, receive }) => {
+          const notify = async () => (await start('notify', { type: 'child' })).id;
+          await receive('packed').finally(() => void notify());
+        },
+      { cancelAfterMs: MINUTE },
+    );
+    expect([(await fleet.tasks({ type: 'child' })).tasks.length, log]).toEqual([1, '']);
+  });
+
   test.each(Object.entries(slips))('names the unmarked steps of %s', async (_name, slip) => {
     const { effects, log } = await cancelled(slip, {});
     expect([effects, log]).toEqual([[], expect.stringContaining('step refund-a does not run')]);

@@ -11,8 +11,8 @@ import { printWarnings } from '../output/terminal.ts';
 
 const help = `
 It changes the open and failed tasks that need a higher version. Stop the newer agents and clients first, or they raise
-it again. The older code then reads the steps, states and messages of the newer, without the
-newer code's startVersion guards. --dry-run warns if a higher version has run any of the workflows.`;
+it again. The older code then reads the steps, states and messages of the newer, without its startVersion guards.
+--dry-run warns if a higher version has run any of the workflows.`;
 
 export function addLowerVersion(program: Command): void {
   program

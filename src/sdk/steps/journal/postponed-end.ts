@@ -40,9 +40,19 @@ export class PostponedEnd {
   request(end: () => void): void {
     const { attempt, cancellation, work } = this.#parts;
     const { handler } = this.#scopes;
-    // What a cancelled handler has just begun is either finished as a cleanup, or given up with a warning.
-    const hasWork = cancellation.hasThrown ? this.unawaited.length > 0 : this.#hasUnawaitedWork;
-    if (attempt.interruption !== null || !(cancellation.handlerEnded(handler.causingEnd) || hasWork)) {
+    if (
+      attempt.interruption !== null ||
+      !(cancellation.handlerEnded(handler.causingEnd) || this.#hasUnawaitedWork)
+    ) {
+      // A `send` or `start` is in the outbox already, and still happens.
+      for (const each of this.unawaited)
+        if (
+          cancellation.isUnmarked(each) &&
+          each.running === null &&
+          !each.hasRecordedEnd &&
+          stepKinds[each.kind].atReturn !== 'finished'
+        )
+          this.#warnOfUnmarked(each);
       cancellation.warnOfUnfinishedWaits();
       end();
       return;
@@ -73,13 +83,16 @@ export class PostponedEnd {
 
   /** Once a cancelled handler has ended, only marked cleanups begin. Returns whether this operation was given up for that reason. */
   dropIfUnmarked(operation: Operation): boolean {
-    const { attempt, cancellation } = this.#parts;
-    if (this.#end === null || !cancellation.isUnmarked(operation)) return false;
-    attempt.warn(
-      `${operation.kind} ${operation.name} does not run, because the cancelled handler has ended; if it is a cleanup, give it { cancellable: false }`,
-    );
+    if (this.#end === null || !this.#parts.cancellation.isUnmarked(operation)) return false;
+    this.#warnOfUnmarked(operation);
     this.#scopes.drop(operation, lost);
     return true;
+  }
+
+  #warnOfUnmarked({ kind, name }: Operation): void {
+    this.#parts.attempt.warn(
+      `${kind} ${name} does not run, because the cancelled handler has ended; if it is a cleanup, give it { cancellable: false }`,
+    );
   }
 
   /**
