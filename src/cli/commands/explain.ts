@@ -2,9 +2,8 @@
 import type { Command } from 'commander';
 import type { ExplanationView } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { factsOf, tableOf, type Cell } from '../output/output.ts';
+import { factsOf, type Fact, tableOf, type Cell } from '../output/output.ts';
 import { paragraphs, type Printable } from '../output/styled.ts';
-import { blockerFacts } from '../output/workflow-text.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
 
@@ -20,17 +19,20 @@ async function explain({ fleet, shared, print }: Connected, id: string): Promise
   const explanation = await fleet.explain(id);
   const last = explanation.blockers?.at(-1);
   const unplaced = last?.status === 'pending' && !shared.isJson ? await fleet.explain(last.id) : explanation;
-  print(explanation, () => textOf(explanation, unplaced, shared.fleet));
+  const { blockerFacts } = await import('../output/workflow-text.ts');
+  const blockers = blockerFacts(explanation.blockers ?? []);
+  print(explanation, () => textOf(explanation, blockers, unplaced, shared.fleet));
 }
 
 /** The second explanation is that of the task for which the agents are listed. */
 function textOf(
-  { id, status, text, blockers = [] }: ExplanationView,
+  { id, status, text }: ExplanationView,
+  blockers: readonly Fact[],
   { agents, agentsLeftOut }: ExplanationView,
   fleet: string,
 ): Printable {
   const parts: Printable[] = [`task ${id} (${status}) ${withFleetOption(text, fleet)}`];
-  if (blockers.length > 0) parts.push(factsOf(blockerFacts(blockers)));
+  if (blockers.length > 0) parts.push(factsOf(blockers));
   if (agents.length > 0)
     parts.push(
       tableOf(

@@ -29,7 +29,6 @@ import { OUTLINE_PREVIEW_LENGTH } from '../../domain/workflows/workflow-outline.
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
-import { blockerFacts, instanceFacts, shownChildren, workflowText } from '../output/workflow-text.ts';
 import type { PreviewView } from '../../wire/views/views.ts';
 
 interface Options extends TaskFilter {
@@ -183,6 +182,7 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
     print(task, () => taskText(task));
     return;
   }
+  const { blockerFacts, instanceFacts, workflowText } = await import('../output/workflow-text.ts');
   const descendants = shared.isJson ? new Map<string, Workflow>() : await descendantsOf(fleet, workflow);
   const why = task.status === 'suspended' && !shared.isJson ? await fleet.explain(id) : null;
   const ending = task.status === 'cancelled' && !shared.isJson ? (await fleet.explain(id)).text : '';
@@ -206,6 +206,7 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
 }
 
 async function descendantsOf(fleet: Connected['fleet'], root: Workflow): Promise<Map<string, Workflow>> {
+  const { shownChildren } = await import('../output/workflow-text.ts');
   const found = new Map<string, Workflow>();
   // A child that has ended may have been dropped.
   const lookUp = (id: string): Promise<Workflow | null> =>
