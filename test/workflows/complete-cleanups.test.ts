@@ -45,6 +45,22 @@ describe('a cancelled handler that rethrows without awaiting its cleanup', () =>
     expect([(await fleet.tasks({ type: 'child' })).tasks.length, log]).toEqual([1, '']);
   });
 
+  test('nor does it claim that while another branch cleans up', async () => {
+    const { fleet, log, effects } = await run(
+      ({ act }) =>
+        async (_, { start, step, receive }) => {
+          const notify = async () => (await start('notify', { type: 'child' })).id;
+          const refund = () => step('refund', act('refund', MINUTE), { cancellable: false });
+          await Promise.all([
+            receive('paid', { type: 'paid' }).finally(refund),
+            receive('packed', { type: 'packed' }).finally(() => void notify()),
+          ]);
+        },
+      { cancelAfterMs: MINUTE },
+    );
+    expect([(await fleet.tasks({ type: 'child' })).tasks.length, effects, log]).toEqual([1, ['refund'], '']);
+  });
+
   test.each(Object.entries(slips))('names the unmarked steps of %s', async (_name, slip) => {
     const { effects, log } = await cancelled(slip, {});
     expect([effects, log]).toEqual([[], expect.stringContaining('step refund-a does not run')]);

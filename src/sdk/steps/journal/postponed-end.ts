@@ -44,15 +44,8 @@ export class PostponedEnd {
       attempt.interruption !== null ||
       !(cancellation.handlerEnded(handler.causingEnd) || this.#hasUnawaitedWork)
     ) {
-      // A `send` or `start` is in the outbox already, and still happens.
       for (const each of this.unawaited)
-        if (
-          cancellation.isUnmarked(each) &&
-          each.running === null &&
-          !each.hasRecordedEnd &&
-          stepKinds[each.kind].atReturn !== 'finished'
-        )
-          this.#warnOfUnmarked(each);
+        if (cancellation.isUnmarked(each) && isYetToRun(each)) this.#warnOfUnmarked(each);
       cancellation.warnOfUnfinishedWaits();
       end();
       return;
@@ -60,12 +53,7 @@ export class PostponedEnd {
     this.#end = end;
     // A limiter begins its next job while the error is on its way out of the handler.
     for (const each of work.operations)
-      if (
-        each.deliveries === handler.deliveries &&
-        each.running === null &&
-        each.awaits > 0 &&
-        !each.hasRecordedEnd
-      )
+      if (each.deliveries === handler.deliveries && each.awaits > 0 && isYetToRun(each))
         this.dropIfUnmarked(each);
     handler.schedule();
   }
@@ -106,4 +94,9 @@ export class PostponedEnd {
         isOpen && (awaits === 0 || (hasThrown && behaviour.cancellable === false)),
     );
   }
+}
+
+/** Whether giving it up would prevent its effect. A `send` or `start` is in the outbox as soon as it has begun, and still happens. */
+function isYetToRun({ kind, running, hasRecordedEnd }: Operation): boolean {
+  return running === null && !hasRecordedEnd && stepKinds[kind].atReturn !== 'finished';
 }
