@@ -274,6 +274,14 @@ export const steps: readonly Mutant[] = [
   },
   {
     rule: 'workflows, failures',
+    breaks: 'a raised limit pays an expense that has been rejected',
+    file: 'src/sdk/steps/journal/changed-branches.ts',
+    find: '() => isClaimed(decision) || isClaimed(missed)',
+    replace: '() => true',
+    tests: of('workflows/changed-conditions', 'a raised limit does not pay a rejected expense'),
+  },
+  {
+    rule: 'workflows, failures',
     breaks: 'an added fallback ships an order that has been refunded',
     file: 'src/sdk/steps/journal/changed-branches.ts',
     find: '() => isClaimed(undone)',

@@ -2,14 +2,15 @@
  * Notices that a replay takes a branch which contradicts work that has succeeded. Changed code may throw on a field that an old result
  * lacks, so that its `catch` refunds an order which has shipped. Or an added approval may time out, and reject an expense which is paid.
  * To the records, the refund and the rejection look like any added step. Only the handler's text shows that they run instead of a step that
- * has already run. The reverse happens too: an added fallback swallows a stored failure, and ships an order which has been refunded.
+ * has already run. The reverse happens too: an added fallback swallows a stored failure, and ships an order which has been refunded. Or a
+ * raised limit leads past an approval, and pays an expense which has been rejected.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { hasEffect, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { Alternative } from '../syntax/alternatives.ts';
 import { isAmong, itemOf } from '../syntax/name-patterns.ts';
 import { isClaimed, stepOf } from './divergence.ts';
-import type { RecordedWork } from './history.ts';
+import type { History, RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 import type { Replay } from './replay.ts';
 
@@ -26,6 +27,7 @@ export class ChangedBranches {
   beganNew(operation: Operation, cause: Operation | null, replay: Replay): void {
     if (replay.history.unclaimed === 0 || replay.history.begunBy(operation.name) !== undefined) return;
     this.#checkOtherBranch(operation, cause, replay);
+    this.#checkBypassedDecision(operation, replay);
     if (cause !== null && (cause.hasFailed || cause.isAdded)) this.#checkFallback(operation, cause, replay);
   }
 
@@ -39,16 +41,7 @@ export class ChangedBranches {
       const item = itemOf(name, alternative.taken);
       if (item === null || isAmong(name, alternative.others) || !this.#isSuspect(alternative, cause))
         continue;
-      // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
-      const items = new Set<string | null>(alternative.isInLoop ? [item] : [item, '']);
-      const missed = history.entries.find(
-        (each) =>
-          !isClaimed(each) &&
-          !each.isSkipped &&
-          each.order < Infinity &&
-          hasEffect(each.saved.kind) &&
-          items.has(itemOf(each.name, alternative.skipped)),
-      );
+      const missed = missedEffectAmong(alternative.skipped, item, alternative, history);
       if (missed === undefined) continue;
       const what =
         alternative.kind === 'catch'
@@ -58,6 +51,27 @@ export class ChangedBranches {
         // Another branch of a `Promise.all`, or a later round of a loop, may still reach it.
         isResolved: () => isClaimed(missed),
         error: () => new ConclaveError('CONFLICT', `${what} with startVersion, and retry the task`),
+      });
+    }
+  }
+
+  /** Doubts new work that runs instead of a branch which the run has taken after a message or vote, if the replay has not passed that. */
+  #checkBypassedDecision({ kind, name }: Operation, { history, divergence }: Replay): void {
+    for (const alternative of this.#alternatives) {
+      const { taken, skipped, others } = alternative;
+      const item = alternative.kind === 'catch' || isAmong(name, taken) ? null : itemOf(name, skipped);
+      const missed = item === null ? undefined : missedEffectAmong(taken, item, alternative, history);
+      if (missed === undefined || isAmong(missed.name, others)) continue;
+      const decision = missedDecisionBefore(missed, taken);
+      if (decision === undefined) continue;
+      const what = `the replay begins ${kind} ${name} without ${decision.name}, which has led to ${missed.name} instead`;
+      divergence.raise({
+        isResolved: () => isClaimed(decision) || isClaimed(missed),
+        error: () =>
+          new ConclaveError(
+            'CONFLICT',
+            `${what}; guard the changed condition with startVersion, and retry the task`,
+          ),
       });
     }
   }
@@ -93,6 +107,33 @@ export class ChangedBranches {
     if (cause?.hasFailed === true && !cause.isAdded) this.#explained.add(alternative);
     return !this.#explained.has(alternative);
   }
+}
+
+/** An effect with one of these names that has ended, and that the replay has not reached. `item` has the placeholders of the new work. */
+function missedEffectAmong(
+  names: readonly RegExp[],
+  item: string,
+  { isInLoop }: Alternative,
+  history: History,
+): RecordedWork | undefined {
+  // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
+  const items = new Set<string | null>(isInLoop ? [item] : [item, '']);
+  return history.entries.find(
+    (each) =>
+      !isClaimed(each) &&
+      !each.isSkipped &&
+      each.order < Infinity &&
+      hasEffect(each.saved.kind) &&
+      items.has(itemOf(each.name, names)),
+  );
+}
+
+/** The latest `receive` or `ask` outside the block that has led to this entry, if the replay has reached nothing from there on. */
+function missedDecisionBefore(entry: RecordedWork, block: readonly RegExp[]): RecordedWork | undefined {
+  for (let each = entry.cause; each?.state === 'unclaimed'; each = each.cause)
+    if ((each.saved.kind === 'receive' || each.saved.kind === 'ask') && !isAmong(each.name, block))
+      return each;
+  return undefined;
 }
 
 /** Whether the replay has delivered a failure, and has begun none of the `undoing` work that leads from there to this entry. */

@@ -9,7 +9,7 @@ import { callsAmong, contains, isLoop, lastStatementOf } from './step-calls.ts';
 
 /**
  * - `catch`: the `catch` and `finally` of a statement, against its `try` block.
- * - `exit`: a branch of an `if` that ends with `return` or `throw`, against the other branch and the rest of the enclosing block.
+ * - `exit`: a branch of an `if` that ends with `return` or `throw`, against the other branch and the statements that this leaves out.
  * - `branch`: any other branch of an `if`, against the other branch.
  */
 type AlternativeKind = 'catch' | 'exit' | 'branch';
@@ -43,7 +43,7 @@ interface Block {
 }
 
 export function alternativesIn(tree: HandlerTree): Alternative[] {
-  const { nodes, parents } = tree;
+  const { nodes } = tree;
   const names = callsAmong(nodes, isStepKind).flatMap(({ arguments: [node] }) => {
     const pattern = node === undefined ? null : patternFor(node);
     return node === undefined || pattern === null ? [] : { node, pattern };
@@ -53,7 +53,7 @@ export function alternativesIn(tree: HandlerTree): Alternative[] {
       .filter(({ node }) => blocks.some((block) => contains(block, node)) === isInside)
       .map(({ pattern }) => pattern);
   return nodes
-    .flatMap((node) => blocksOf(node, parents.get(node), tree))
+    .flatMap((node) => blocksOf(node, tree))
     .map(({ kind, taken, skipped, final = [], statement }) => ({
       kind,
       isInLoop: taken.some((each) => [each, ...tree.ancestorsOf(each)].some(isLoop)),
@@ -70,7 +70,7 @@ export function alternativesIn(tree: HandlerTree): Alternative[] {
     .filter(({ taken, skipped }) => taken.length > 0 && skipped.length > 0);
 }
 
-function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree): Block[] {
+function blocksOf(node: AnyNode, tree: HandlerTree): Block[] {
   if (node.type === 'TryStatement') {
     const taken = [node.handler, node.finalizer].flatMap((each) => each ?? []);
     // Work that is left open by the handler's own `try` block, or by a race within the block, keeps no `finally` from running.
@@ -82,12 +82,24 @@ function blocksOf(node: AnyNode, parent: AnyNode | undefined, tree: HandlerTree)
   }
   if (node.type !== 'IfStatement' && node.type !== 'ConditionalExpression') return [];
   const branches = [node.consequent, node.alternate].flatMap((each) => each ?? []);
-  const rest = parent?.type === 'BlockStatement' ? parent.body.filter(({ start }) => start >= node.end) : [];
   return branches.map((branch) => {
     const other = branches.filter((each) => each !== branch);
     const last = lastStatementOf(branch);
     return last?.type === 'ReturnStatement' || last?.type === 'ThrowStatement'
-      ? { kind: 'exit', taken: [branch], skipped: [...other, ...rest] }
+      ? { kind: 'exit', taken: [branch], skipped: [...other, ...statementsLeftOutBy(last, tree)] }
       : { kind: 'branch', taken: [branch], skipped: other };
   });
+}
+
+/** The later statements of each block around a `return` or `throw`, up to its function, or to a `try` block that may catch the error. */
+function statementsLeftOutBy(exit: AnyNode, tree: HandlerTree): AnyNode[] {
+  const statements: AnyNode[] = [];
+  for (const node of tree.ancestorsOf(exit)) {
+    const mayCatch = node.type === 'TryStatement' && Boolean(node.handler) && contains(node.block, exit);
+    if (node.type.includes('Function') || (mayCatch && exit.type === 'ThrowStatement')) break;
+    if (node.type === 'BlockStatement')
+      statements.push(...node.body.filter(({ start }) => start >= exit.end));
+  }
+  // A function that is declared further down may be called from anywhere.
+  return statements.filter(({ type }) => type !== 'FunctionDeclaration');
 }

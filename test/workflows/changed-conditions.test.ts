@@ -1,0 +1,109 @@
+/** A changed limit for an approval neither pays an expense that is rejected, nor rejects one that is paid. */
+import { describe, expect, test } from 'vitest';
+import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
+
+/** Runs an expense of 300 under one limit and then under another. `answer` is sent first, and 'no' after the deployment. */
+async function expense(handler, [before, after], answer, options = {}) {
+  const effects = [];
+  let limit = before;
+  const act = (name) => () => void effects.push(name);
+  const { fleet, pass } = await stage({ expense: handler(() => limit < 300, act) }, options);
+  const task = await fleet.submit({ type: 'expense', maxRetries: 1 });
+  if (answer !== undefined) await task.send({ type: answer });
+  await pass(10 * MINUTE);
+  limit = after;
+  if (answer === undefined) await task.send({ type: 'no' });
+  const { status, error } = await task.outcome();
+  const restore = async () => {
+    limit = before;
+    await fleet.retry(task.id);
+    return (await task.outcome()).status;
+  };
+  return { status, error: error?.message, effects, log: await logOf(task), restore };
+}
+
+const forms = {
+  'a nested return':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      if (needsApproval()) {
+        const answer = await receive('approval');
+        if (answer.type === 'no') {
+          await step('reject', act('reject'));
+          await sleep('appeal', HOUR);
+          return;
+        }
+      }
+      await step('pay', act('pay'));
+      await sleep('settle', HOUR);
+    },
+  'an else':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      const isApproved = !needsApproval() || (await receive('approval')).type === 'yes';
+      if (isApproved) await step('pay', act('pay'));
+      else await step('reject', act('reject'));
+      await sleep('archive', HOUR);
+    },
+  'a loop':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      for (const item of ['taxi']) {
+        const answer = needsApproval() ? await receive(`approval-${item}`) : { type: 'yes' };
+        if (answer.type === 'no') await step(`reject-${item}`, act('reject'));
+        else await step(`pay-${item}`, act('pay'));
+      }
+      await sleep('archive', HOUR);
+    },
+};
+
+describe.each(Object.entries(forms))('with %s', (_name, handler) => {
+  test('a raised limit does not pay a rejected expense', async () => {
+    const { status, error, effects, restore } = await expense(handler, [100, 500], 'no');
+    expect([status, effects]).toEqual(['failed', ['reject']]);
+    expect(error).toMatch(/begins step pay\S* without approval\S*, which has led to reject.*startVersion/);
+    expect([await restore(), effects]).toEqual(['completed', ['reject']]);
+  });
+
+  test('a raised limit pays an approved expense once', async () => {
+    const { status, effects } = await expense(handler, [100, 500], 'yes');
+    expect([status, effects]).toEqual(['completed', ['pay']]);
+  });
+
+  test('a raised limit pays an expense whose approval is open', async () => {
+    const { status, effects } = await expense(handler, [100, 500]);
+    expect([status, effects]).toEqual(['completed', ['pay']]);
+  });
+
+  test('a lowered limit does not reject a paid expense', async () => {
+    const { status, error, effects } = await expense(handler, [500, 100]);
+    expect([status, effects]).toEqual(['failed', ['pay']]);
+    expect(error).toMatch(/instead of pay\S*, which has succeeded/);
+  });
+
+  test('crashes alone are never refused', async () => {
+    const { status, effects } = await expense(handler, [100, 100], 'no', { crashes: 1 });
+    expect([status, [...new Set(effects)]]).toEqual(['completed', ['reject']]);
+  });
+});
+
+test('an added throw that the handler catches leaves out nothing after its try statement', async () => {
+  const { status, effects } = await expense(
+    (needsApproval, act) =>
+      async (_, { step, sleep }) => {
+        try {
+          if (needsApproval() && (await step('audit', () => true))) {
+            await step('flag', act('flag'));
+            throw new Error('flagged');
+          }
+        } catch {
+          await step('note', act('note'));
+        }
+        await step('pay', act('pay'));
+        await sleep('settle', HOUR);
+      },
+    [500, 100],
+  );
+  expect([status, effects]).toEqual(['completed', ['pay', 'flag', 'note']]);
+});
