@@ -276,9 +276,28 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'a raised limit pays an expense that has been rejected',
     file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '() => isClaimed(decision) || isClaimed(missed)',
+    find: '() => isClaimed(answer) || isClaimed(missed)',
     replace: '() => true',
     tests: of('workflows/changed-conditions', 'a raised limit does not pay a rejected expense'),
+  },
+  {
+    rule: 'workflows, failures',
+    breaks: 'a cancellation pays an expense that has been rejected',
+    file: 'src/sdk/steps/journal/changed-branches.ts',
+    find: 'operation.contradictsRun = doubts.length > 0',
+    replace: 'operation.contradictsRun = false',
+    tests: of(
+      'workflows/changed-conditions',
+      'a cancellation does not pay the expense either, and its cleanup runs',
+    ),
+  },
+  {
+    rule: 'workflows, failures',
+    breaks: 'newer code repeats, under another name, a step that older code was stopped in',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'attempt.beforeRollback !== undefined',
+    replace: 'false',
+    tests: of('workflows/rollbacks', 'a step that the older code was stopped in counts as run'),
   },
   {
     rule: 'workflows, failures',
@@ -311,7 +330,7 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'newer code runs a guarded step that the older code has passed',
     file: 'src/domain/versions/apply-versions.ts',
-    find: 'if (read.length + votes.length === 0 && values.every(isOnlyWaiting)) return;',
+    find: 'if (read.length === 0 && votes.length <= passed.length && values.every(isOnlyWaiting)) return;',
     replace: 'return;',
     tests: of(
       'workflows/rollbacks',

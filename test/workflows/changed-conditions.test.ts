@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
+import { run } from './support/order-run.ts';
 
 /** Runs an expense of 300 under one limit and then under another. `answer` is sent first, and 'no' after the deployment. */
 async function expense(handler, [before, after], answer, options = {}) {
@@ -56,6 +57,39 @@ const forms = {
       }
       await sleep('archive', HOUR);
     },
+  'a continue':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      for (const item of ['taxi']) {
+        if (needsApproval() && (await receive(`approval-${item}`)).type === 'no') {
+          await step(`reject-${item}`, act('reject'));
+          continue;
+        }
+        await step(`pay-${item}`, act('pay'));
+      }
+      await sleep('archive', HOUR);
+    },
+  'a switch':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      switch (needsApproval() ? (await receive('approval')).type : 'small') {
+        case 'small':
+        case 'yes':
+          await step('pay', act('pay'));
+          break;
+        default:
+          await step('reject', act('reject'));
+      }
+      await sleep('archive', HOUR);
+    },
+  'a step between the answer and the condition':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      const isApproved = !needsApproval() || (await receive('approval')).type === 'yes';
+      await step('record', () => null);
+      await (isApproved ? step('pay', act('pay')) : step('reject', act('reject')));
+      await sleep('archive', HOUR);
+    },
 };
 
 describe.each(Object.entries(forms))('with %s', (_name, handler) => {
@@ -106,4 +140,89 @@ test('an added throw that the handler catches leaves out nothing after its try s
     [500, 100],
   );
   expect([status, effects]).toEqual(['completed', ['pay', 'flag', 'note']]);
+});
+
+test.each(['yes', 'no'])(
+  'small expenses with a step of their own are not paid after a %s',
+  async (answer) => {
+    const { status, effects } = await expense(
+      (needsApproval, act) =>
+        async (_, { step, receive, sleep }) => {
+          if (!needsApproval()) await step('pay-small', act('pay'));
+          else if ((await receive('approval')).type === 'yes') await step('pay-approved', act('pay'));
+          else await step('reject', act('reject'));
+          await sleep('archive', HOUR);
+        },
+      [100, 500],
+      answer,
+    );
+    expect([status, effects]).toEqual(['failed', [answer === 'yes' ? 'pay' : 'reject']]);
+  },
+);
+
+test('a step that follows any answer is no decision, and may be replaced', async () => {
+  const { status, effects } = await expense(
+    (needsApproval, act) =>
+      async (_, { step, receive, sleep }) => {
+        if (needsApproval()) await receive('approval').then(() => step('thank', () => null));
+        else await step('look-up', () => null);
+        await sleep('payday', HOUR);
+        await step('pay', act('pay'));
+      },
+    [100, 500],
+    'yes',
+  );
+  expect([status, effects]).toEqual(['completed', ['pay']]);
+});
+
+test('a loop over states may get a new state before one that it has had', async () => {
+  const { status, effects } = await expense(
+    (needsApproval, act) =>
+      async (_, { step, receive, sleep }) => {
+        for (const state of needsApproval() ? ['review', 'pay'] : ['pay'])
+          switch (state) {
+            case 'review':
+              await receive('comment');
+              await step('file', act('file'));
+              break;
+            default:
+              await step('pay', act('pay'));
+          }
+        await sleep('archive', HOUR);
+      },
+    [500, 100],
+  );
+  expect([status, effects]).toEqual(['completed', ['pay', 'file']]);
+});
+
+test('an answer that a raised limit leaves out is reported, although it has led to no step yet', async () => {
+  const { log } = await expense(
+    (needsApproval, act) =>
+      async (_, { step, receive, sleep }) => {
+        const isApproved = !needsApproval() || (await receive('approval')).type === 'yes';
+        await sleep('payday', HOUR);
+        if (isApproved) await step('pay', act('pay'));
+      },
+    [100, 500],
+    'no',
+  );
+  expect(log).toContain('returned without approval, which had ended');
+});
+
+test('a cancellation does not pay the expense either, and its cleanup runs', async () => {
+  const { status, effects } = await run(
+    ({ act, isNew }) =>
+      async ({ id }, { step, send, receive, sleep }) => {
+        try {
+          await send('refuse', id, 'no');
+          if (isNew() || (await receive('approval')).type === 'yes') await step('pay', act('pay'));
+          else await step('reject', act('reject'));
+          await sleep('archive', HOUR);
+        } finally {
+          await step('close', act('close'), { cancellable: false });
+        }
+      },
+    { cancelAfterMs: MINUTE },
+  );
+  expect([status, effects]).toEqual(['cancelled', ['reject', 'close']]);
 });

@@ -1,4 +1,5 @@
 /** Older code continues, after a rollback, the workflows that newer code with guards has run. */
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { deployedFleet } from '../simulation/support/deployed-fleet.ts';
@@ -70,6 +71,30 @@ test.each([undefined, 60_000])(
   },
 );
 
+test('an approval that only the older code asks for does not keep the newer from finishing', async () => {
+  const { fleet, deploy, pass } = await deployedFleet();
+  const effects = [];
+  const expense = (version) =>
+    defineTask('expense', { version }).handle(async ({ startVersion }, { step, ask, sleep }) => {
+      if (startVersion >= 2 || (await ask('approval', { type: 'expense', people: ['finance'] })).approved)
+        await step('pay', () => effects.push('pay'));
+      else await step('reject', () => effects.push('reject'));
+      await sleep('settle', HOUR);
+      await step('archive', () => effects.push('archive'));
+    });
+  const newer = await deploy('newer', [expense(2)]);
+  const task = await fleet.submit({ type: 'expense' });
+  await pass(5_000);
+  await newer.leave();
+  const older = await deploy('older', [expense(1)]);
+  await fleet.lowerVersion('expense', 1);
+  expect((await task.outcome()).status).toBe('failed');
+  await older.leave();
+  await deploy('again', [expense(2)]);
+  await fleet.retry(task.id);
+  expect([(await task.outcome()).status, effects]).toEqual(['completed', ['pay', 'archive']]);
+});
+
 test('once the older code has gone on, the newer omits the guarded steps too', async () => {
   const { task, effects, redeploy, lowered } = await rolledBack(guardedStep);
   expect(lowered.warnings).toEqual([expect.stringContaining('no guard protects version 1')]);
@@ -77,6 +102,19 @@ test('once the older code has gone on, the newer omits the guarded steps too', a
   await task.send({ type: 'arrived' });
   expect(await logOf(task)).toContain('startVersion is 1, also for version 2');
   expect(effects).toEqual(['ship']);
+});
+
+test('a step that the older code was stopped in counts as run', async () => {
+  const charges = [];
+  const { task, redeploy } = await rolledBack(async ({ isNew, receive, step, signal }) => {
+    await receive('packed', { type: 'packed' });
+    const name = isNew ? 'charge-card' : 'charge';
+    await step(name, async ({ key }) => {
+      if (charges.push(key) === 1) await once(signal, 'abort').then(() => signal.throwIfAborted());
+    });
+  });
+  await redeploy(2);
+  expect([(await task.outcome()).status, charges.length, new Set(charges).size]).toEqual(['completed', 2, 1]);
 });
 
 test('a task that the older code began is warned of too, if the newer has run it', async () => {

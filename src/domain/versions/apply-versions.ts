@@ -34,12 +34,14 @@ export function noteAssigned(task: Task, version = FIRST_VERSION): void {
   task.versions = beforeRollback === undefined ? versions : { ...versions, beforeRollback };
 }
 
-/** Once the older code has done something or taken a message, later replays must find that under its names and in its shapes. */
+/** Once the older code has begun an effect or taken a message, later replays must find that under its names and in its shapes. */
 export function noteSaved({ tasks }: FleetState, event: EventOf<'task.saved'>): void {
   const task = tasks.get(event.id);
   if (task?.versions?.beforeRollback === undefined) return;
   const { values = [], read = [], votes = [] } = event;
-  if (read.length + votes.length === 0 && values.every(isOnlyWaiting)) return;
+  // A vote in a place that the newer code has passed is one that this code has done without, and so will not open again.
+  const passed = values.filter(({ kind, journal }) => kind === 'ask' && journal?.isAdded === true);
+  if (read.length === 0 && votes.length <= passed.length && values.every(isOnlyWaiting)) return;
   const { beforeRollback: _, ...versions } = task.versions;
   task.versions = versions;
 }

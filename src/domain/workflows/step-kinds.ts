@@ -82,6 +82,11 @@ export function hasEffect(kind: string | null | undefined): boolean {
   return isStepKind(kind) && stepKinds[kind].atReturn !== 'withdrawn';
 }
 
+/** Whether its result is what someone outside has decided. */
+export function isAnswer(kind: string | undefined): boolean {
+  return kind === 'receive' || kind === 'ask';
+}
+
 /** The kinds of the other values that the SDK saves. */
 export const recordKinds = {
   /** A step that has begun and not ended: its tries so far. */

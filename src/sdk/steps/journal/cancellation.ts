@@ -113,7 +113,7 @@ export class GracefulCancellation {
   /** Call for work that a deployment has added before steps that need cleaning up. A wait for a time or a person could outlast the cleanup. */
   addedBefore(operation: Operation): void {
     const { kind, name } = operation;
-    operation.precedesCancellation = (waitOf(kind) ?? 'children') === 'children';
+    operation.precedesCancellation = !operation.contradictsRun && (waitOf(kind) ?? 'children') === 'children';
     if (!operation.precedesCancellation)
       this.#attempt.warn(
         `the new ${kind} ${name} throws Cancelled, so the cleanup does not know of the steps that had run after it`,
@@ -139,7 +139,7 @@ export class GracefulCancellation {
       traitsOf(operation).filter((trait) => this.#parallelWork?.delete(trait) === true).length > 0
     )
       this.#attempt.warn(
-        `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted()`,
+        `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted(), and the cleanup with await Promise.allSettled(jobs)`,
       );
     this.#informed?.set(operation, this.#branchOf(cause) ?? operation);
     this.#hasBegunCleanup = true;

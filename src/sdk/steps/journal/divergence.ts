@@ -6,7 +6,7 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { RecordedWork } from './history.ts';
 
-interface Doubt {
+export interface Doubt {
   readonly isResolved: () => boolean;
   readonly error: () => ConclaveError;
 }

@@ -83,9 +83,8 @@ export class Journal implements JournalParts {
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
     const { alternatives } = this.handler.findings;
-    // A cancelled task cannot be retried, so its cleanup is never refused.
-    const isChecked = alternatives.length > 0 && attempt.saved.size > 0 && attempt.cancellation === null;
-    this.#branches = isChecked ? new ChangedBranches(alternatives) : null;
+    const isChecked = alternatives.length > 0 && attempt.saved.size > 0;
+    this.#branches = isChecked ? new ChangedBranches(alternatives, attempt.cancellation !== null) : null;
     const { replay } = this.scopes.handler;
     this.#order = replay && new ChangedOrder(attempt, replay.history, alternatives);
   }

@@ -141,6 +141,8 @@ export class Operation implements PromiseUse {
   isAdded = false;
   /** It was added before work that had ended when the task was cancelled. It runs, so that the replay reaches that work's cleanup. */
   precedesCancellation = false;
+  /** It was added to a cancelled task, and would run instead of work that has succeeded. */
+  contradictsRun = false;
   /** Null unless it is `waiting`. */
   wait: OpenWait | null = null;
   /** The latest call of a step's function. */

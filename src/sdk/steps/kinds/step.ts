@@ -92,9 +92,12 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (attempt.shouldHandBack && operation.scope === null) return attempt.handBack();
     // After a crash, a cancellation must know that the step may have had its effect, and wait for its result.
     // Likewise, a replay must know if a plain timer has led to the step, or the work beside it could win instead.
+    // And after a rollback, the newer code must know that the older has begun a step, or it could do the same under another name.
     const isAnnounced =
       operation.scope === null &&
-      (journal.definition.cleanupMs !== undefined || (operation.isUnprompted && journal.isOrdered));
+      (journal.definition.cleanupMs !== undefined ||
+        (operation.isUnprompted && journal.isOrdered) ||
+        (attempt.beforeRollback !== undefined && !journal.lifecycle.hasRunStep));
     if (isAnnounced && (until !== undefined || operation.saved === undefined))
       noteTries(journal, operation, tries - 1, {});
     const barrier = outbox.beforeEffect();

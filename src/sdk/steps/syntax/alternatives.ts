@@ -1,5 +1,5 @@
 /** Finds the blocks of a handler that run instead of other steps, by the names of their steps and waits. A name that is not written out is unknown. */
-import type { AnyNode, TryStatement } from 'acorn';
+import type { AnyNode, SwitchStatement, TryStatement } from 'acorn';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { HandlerTree } from './handler-tree.ts';
 import { patternFor } from './name-patterns.ts';
@@ -9,8 +9,8 @@ import { callsAmong, contains, isLoop, lastStatementOf } from './step-calls.ts';
 
 /**
  * - `catch`: the `catch` and `finally` of a statement, against its `try` block.
- * - `exit`: a branch of an `if` that ends with `return` or `throw`, against the other branch and the statements that this leaves out.
- * - `branch`: any other branch of an `if`, against the other branch.
+ * - `exit`: a branch of an `if` or `switch` that ends with `return` or `throw`, against the other branches and the statements that this leaves out.
+ * - `branch`: any other branch, against the other branches and the statements that its `break` or `continue` leaves out.
  */
 type AlternativeKind = 'catch' | 'exit' | 'branch';
 
@@ -80,26 +80,65 @@ function blocksOf(node: AnyNode, tree: HandlerTree): Block[] {
     const final = mayStayOpen && node.finalizer ? [node.finalizer] : [];
     return [{ kind: 'catch', taken, skipped: [node.block], final, statement: node }];
   }
-  if (node.type !== 'IfStatement' && node.type !== 'ConditionalExpression') return [];
-  const branches = [node.consequent, node.alternate].flatMap((each) => each ?? []);
-  return branches.map((branch) => {
-    const other = branches.filter((each) => each !== branch);
-    const last = lastStatementOf(branch);
-    return last?.type === 'ReturnStatement' || last?.type === 'ThrowStatement'
-      ? { kind: 'exit', taken: [branch], skipped: [...other, ...statementsLeftOutBy(last, tree)] }
-      : { kind: 'branch', taken: [branch], skipped: other };
+  const branches = branchesOf(node);
+  return branches.map((taken) => {
+    const others = branches.filter((each) => each !== taken).flat();
+    const jump = jumpAtEndOf(taken);
+    return {
+      kind: jump !== undefined && leavesFunction(jump) ? 'exit' : 'branch',
+      taken,
+      skipped: jump === undefined ? others : [...others, ...statementsLeftOutBy(jump, tree)],
+    };
   });
 }
 
-/** The later statements of each block around a `return` or `throw`, up to its function, or to a `try` block that may catch the error. */
-function statementsLeftOutBy(exit: AnyNode, tree: HandlerTree): AnyNode[] {
+/** The parts of a conditional statement or expression, of which at most one runs. */
+function branchesOf(node: AnyNode): AnyNode[][] {
+  if (node.type === 'SwitchStatement') return casesOf(node);
+  if (node.type !== 'IfStatement' && node.type !== 'ConditionalExpression') return [];
+  return [node.consequent, node.alternate].flatMap((each) => (each ? [[each]] : []));
+}
+
+/** A case that falls through is one branch with the next. */
+function casesOf({ cases }: SwitchStatement): AnyNode[][] {
+  const branches: AnyNode[][] = [];
+  for (const { consequent } of cases) {
+    const previous = branches.at(-1);
+    if (previous !== undefined && jumpAtEndOf(previous) === undefined) previous.push(...consequent);
+    else branches.push([...consequent]);
+  }
+  return branches;
+}
+
+function jumpAtEndOf(statements: readonly AnyNode[]): AnyNode | undefined {
+  const final = statements.at(-1);
+  const last = final && lastStatementOf(final);
+  return last !== undefined && /^(?:Return|Throw|Break|Continue)Statement$/.test(last.type)
+    ? last
+    : undefined;
+}
+
+function leavesFunction({ type }: AnyNode): boolean {
+  return type === 'ReturnStatement' || type === 'ThrowStatement';
+}
+
+/** The later statements of each block that a jump leaves. */
+function statementsLeftOutBy(jump: AnyNode, tree: HandlerTree): AnyNode[] {
   const statements: AnyNode[] = [];
-  for (const node of tree.ancestorsOf(exit)) {
-    const mayCatch = node.type === 'TryStatement' && Boolean(node.handler) && contains(node.block, exit);
-    if (node.type.includes('Function') || (mayCatch && exit.type === 'ThrowStatement')) break;
-    if (node.type === 'BlockStatement')
-      statements.push(...node.body.filter(({ start }) => start >= exit.end));
+  for (const node of tree.ancestorsOf(jump)) {
+    if (mayEnd(jump, node)) break;
+    if (node.type === 'BlockStatement') statements.push(...node.body);
+    if (node.type === 'SwitchCase') statements.push(...node.consequent);
   }
   // A function that is declared further down may be called from anywhere.
-  return statements.filter(({ type }) => type !== 'FunctionDeclaration');
+  return statements.filter(({ type, start }) => start >= jump.end && type !== 'FunctionDeclaration');
+}
+
+/** Whether the code may go on in or right after this node, which is around the jump. */
+function mayEnd(jump: AnyNode, node: AnyNode): boolean {
+  if (node.type.includes('Function')) return true;
+  if (node.type === 'TryStatement')
+    return jump.type === 'ThrowStatement' && Boolean(node.handler) && contains(node.block, jump);
+  if (node.type === 'SwitchStatement') return jump.type === 'BreakStatement';
+  return !leavesFunction(jump) && (isLoop(node) || node.type === 'LabeledStatement');
 }

@@ -2,10 +2,17 @@
  * Finds work of earlier attempts without which a handler has returned. A deployment may have removed it on purpose. But even then its effect
  * stays, and the code that would have completed or undone that effect may be gone too.
  */
-import { hasEffect, isWait, recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
-import { warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
+import {
+  hasEffect,
+  isAnswer,
+  isWait,
+  recordKinds,
+  type TryRecord,
+} from '../../../domain/workflows/step-kinds.ts';
+import { usesCheckpoints, warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isClaimed } from '../journal/divergence.ts';
+import type { RecordedWork } from '../journal/history.ts';
 import type { StepNames } from '../journal/names.ts';
 import type { Operation } from '../journal/operation.ts';
 import type { StepRecords } from '../journal/records.ts';
@@ -24,6 +31,19 @@ export function warnOfOmittedWork(parts: Parts, { history, paths }: Replay): voi
     entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind))?.name ?? omittedTry(parts);
   if (step !== undefined) warnOfOmission(parts.attempt, step);
   else if (paths.firstAddedEffect !== undefined) warnOfBypassedWait(parts, paths.firstAddedEffect);
+  else warnOfIgnoredAnswer(parts.attempt, entries);
+}
+
+/** The steps that an answer decides may come long after it, when the replay has caught up and nothing looks added. */
+function warnOfIgnoredAnswer(attempt: WorkflowAttempt, entries: readonly RecordedWork[]): void {
+  const answer = entries.find(
+    (each) => !isClaimed(each) && each.order < Infinity && isAnswer(each.saved.kind),
+  );
+  if (answer !== undefined && !usesCheckpoints(attempt))
+    attempt.warn(
+      `the handler has returned without ${answer.name}, which had ended; if its answer was to decide later steps, guard such a change with startVersion`,
+      { isAboutReplay: true },
+    );
 }
 
 /** A changed condition may lead past an approval that is open, or that has refused what the added work does. */

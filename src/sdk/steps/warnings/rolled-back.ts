@@ -6,7 +6,7 @@ export function warnOfRollback(attempt: WorkflowAttempt): void {
   if (ran <= version || attempt.saved.size === 0) return;
   const fall =
     start > version
-      ? `; once it runs a step or takes a message, startVersion is ${version}, also for version ${ran}`
+      ? `; once it begins a step or takes a message, startVersion is ${version}, also for version ${ran}`
       : '';
   attempt.warn(
     `version ${ran} has run this task, and version ${version} continues it without a guard: it runs a renamed step again, reads results in their newer shape, ` +
