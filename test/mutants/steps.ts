@@ -301,6 +301,17 @@ export const steps: readonly Mutant[] = [
   },
   {
     rule: 'workflows, failures',
+    breaks: 'the path of a repaired step is taken for changed code',
+    file: 'src/sdk/steps/journal/history.ts',
+    find: 'return this.#orphans.has(first);',
+    replace: 'return false;',
+    tests: of(
+      'workflows/changed-conditions',
+      'a step that a repair runs again may lead to the other branch of %s',
+    ),
+  },
+  {
+    rule: 'workflows, failures',
     breaks: 'an added fallback ships an order that has been refunded',
     file: 'src/sdk/steps/journal/changed-branches.ts',
     find: '() => isClaimed(undone)',

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
-import { run } from './support/order-run.ts';
+import { fails, run } from './support/order-run.ts';
 
 /** Runs an expense of 300 under one limit and then under another. `answer` is sent first, and 'no' after the deployment. */
 async function expense(handler, [before, after], answer, options = {}) {
@@ -88,6 +88,14 @@ const forms = {
       const isApproved = !needsApproval() || (await receive('approval')).type === 'yes';
       await step('record', () => null);
       await (isApproved ? step('pay', act('pay')) : step('reject', act('reject')));
+      await sleep('archive', HOUR);
+    },
+  'a payment in two places':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      if (!needsApproval()) await step('pay', act('pay'));
+      else if ((await receive('approval')).type === 'yes') await step('pay', act('pay'));
+      else await step('reject', act('reject'));
       await sleep('archive', HOUR);
     },
 };
@@ -225,4 +233,51 @@ test('a cancellation does not pay the expense either, and its cleanup runs', asy
     { cancelAfterMs: MINUTE },
   );
   expect([status, effects]).toEqual(['cancelled', ['reject', 'close']]);
+});
+
+test('a step of the rejection that the main path has too is no other branch', async () => {
+  const { status, effects } = await expense(
+    (needsApproval, act) =>
+      async (_, { step, receive, sleep }) => {
+        if (needsApproval()) {
+          if ((await receive('approval')).type === 'no') await step('stamp', act('stamp'));
+          else return step('notify', act('notify'));
+        }
+        await step('notify', act('notify'));
+        await sleep('archive', HOUR);
+      },
+    [500, 100],
+  );
+  expect([status, effects]).toEqual(['completed', ['notify', 'stamp']]);
+});
+
+test.each([
+  [
+    'a wait',
+    (pay, act) =>
+      async (_, { step, receive }) => {
+        const isPaid = await step('pay', pay).then(Boolean, () => receive('by-hand', { timeoutMs: HOUR }));
+        if (isPaid === null) await step('flag', act('flag'));
+        else await step('mail', act('mail'));
+        if (isPaid === null) throw new Error('not paid');
+      },
+  ],
+  [
+    'an early return',
+    (pay, act) =>
+      async (_, { step }) => {
+        if (await step('pay', pay).then(Boolean, () => false)) return step('mail', act('mail'));
+        await step('flag', act('flag'));
+        throw new Error('not paid');
+      },
+  ],
+])('a step that a repair runs again may lead to the other branch of %s', async (_name, handler) => {
+  const effects = [];
+  const act = (name) => () => effects.push(name);
+  const pay = () => (effects.length === 0 ? fails() : effects.push('pay'));
+  const { fleet } = await stage({ payout: handler(pay, act) });
+  const task = await fleet.submit({ type: 'payout', maxRetries: 0 });
+  expect((await task.outcome()).status).toBe('failed');
+  await fleet.retry(task.id, { only: 'pay' });
+  expect([(await task.outcome()).status, effects]).toEqual(['completed', ['flag', 'pay', 'mail']]);
 });

@@ -145,3 +145,23 @@ test('a task is lowered also if only a reminder of a newer client needs that', a
   await pass(HOUR);
   expect(await task.status()).toBe('completed');
 });
+
+test.each([undefined, HOUR])(
+  'a rollback during the first step is warned of (cleanupMs %s)',
+  async (cleanupMs) => {
+    const { fleet, deploy, pass, sleep } = await deployedFleet();
+    const order = (version) =>
+      defineTask('order', { version, cleanupMs }).handle((_, { step }) =>
+        version === 2 ? step('charge-card', () => sleep(HOUR)) : step('charge', () => null),
+      );
+    const newer = await deploy('newer', [order(2)]);
+    const task = await fleet.submit({ type: 'order' });
+    await pass(5_000);
+    await newer.leave();
+    await fleet.lowerVersion('order', 1);
+    await deploy('older', [order(1)]);
+    const log = await logOf(task);
+    expect(log).toContain('version 2 has run this task');
+    expect(log.includes('returned without charge-card')).toBe(cleanupMs !== undefined);
+  },
+);

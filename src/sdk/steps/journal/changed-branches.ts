@@ -7,7 +7,7 @@
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { hasEffect, isAnswer, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import type { Alternative } from '../syntax/alternatives.ts';
+import { areExclusive, type Alternative } from '../syntax/alternatives.ts';
 import { isAmong, itemOf } from '../syntax/name-patterns.ts';
 import { isClaimed, stepOf, type Doubt } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
@@ -54,7 +54,8 @@ export class ChangedBranches {
     if (alternative.kind === 'catch' ? this.#isExplained(alternative, cause) : decider === undefined)
       return null;
     const missed = missedEffectAmong(alternative.skipped, item, alternative, history);
-    if (missed === undefined) return null;
+    if (missed === undefined || (alternative.kind !== 'catch' && !this.#contradicts(name, missed, history)))
+      return null;
     const what =
       alternative.kind === 'catch'
         ? `the replay begins ${kind} ${name} in a catch or finally without reaching ${missed.name}, which has succeeded; if changed code throws before that, as on the older shape of a saved result, correct it or guard it`
@@ -65,15 +66,23 @@ export class ChangedBranches {
 
   /** Doubts new work that runs instead of a block which the run has entered after a message or vote, if the replay has left that out. */
   #doubtBypassedAnswer({ kind, name }: Operation, alternative: Alternative, history: History): Doubt | null {
-    const { taken, skipped, others } = alternative;
-    const item = alternative.kind === 'catch' || isAmong(name, taken) ? null : itemOf(name, skipped);
-    const missed = item === null ? undefined : missedEffectAmong(taken, item, alternative, history);
-    const answer = missed === undefined || isAmong(missed.name, others) ? undefined : this.#answerFor(missed);
+    if (alternative.kind === 'catch') return null;
+    const { taken, skipped } = alternative;
+    const [own, other] = isAmong(name, taken) ? [taken, skipped] : [skipped, taken];
+    const item = itemOf(name, own);
+    const missed = item === null ? undefined : missedEffectAmong(other, item, alternative, history);
+    const answer =
+      missed !== undefined && this.#contradicts(name, missed, history) ? this.#answerFor(missed) : undefined;
     if (missed === undefined || answer === undefined) return null;
     return doubtOf(
       `the replay begins ${kind} ${name} without ${answer.name}, which has led to ${missed.name} instead; guard the changed condition`,
       () => isClaimed(answer) || isClaimed(missed),
     );
+  }
+
+  /** Whether this work and that effect exclude each other, and no operator has asked for the other path. */
+  #contradicts(name: string, missed: RecordedWork, history: History): boolean {
+    return areExclusive(name, missed.name, this.#alternatives) && !history.followsRepairedStep(missed);
   }
 
   /** The latest `receive` or `ask` that the replay has left out, and after which the run has chosen a branch with this effect. */

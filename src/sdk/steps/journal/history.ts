@@ -47,6 +47,8 @@ export class History {
   /** Sorted by `after`, latest first. They move to `#overdue` as the replay proceeds, so that it never scans the whole history. */
   readonly #upcoming: RecordedWork[];
   readonly #overdue = new Set<RecordedWork>();
+  /** The entries whose cause a repair has forgotten. */
+  readonly #orphans = new Set<RecordedWork>();
   #entries: readonly RecordedWork[] | undefined;
 
   constructor(records: StepRecords, names: ReadonlySet<string>) {
@@ -71,9 +73,12 @@ export class History {
     this.#ends.sort((a, b) => a.order - b.order);
     this.#upcoming = [...this.#byName.values()].sort((a, b) => b.after - a.after);
     const byOrder = new Map(this.#ends.map((end) => [end.order, end]));
+    // The plain steps at the start of a task have had the first orders, but have no journal entry that says so.
+    const plainSteps = this.#ends.filter(({ order }) => order < 0).length;
     for (const entry of this.#upcoming) {
       if (entry.after <= 0 || records.supplemented(entry.name).isAdded === true) continue;
       entry.cause = byOrder.get(entry.after);
+      if (entry.cause === undefined && entry.after > plainSteps) this.#orphans.add(entry);
       if (!entry.isUnprompted) entry.cause?.followers.push(entry);
     }
   }
@@ -84,6 +89,13 @@ export class History {
     const named = names.get(step);
     const listed = digests.size === 0 ? undefined : digests.get(stepDigestOf(step));
     return listed === undefined ? named : Math.min(listed, named ?? listed);
+  }
+
+  /** Whether it follows from a step that `retry --only` runs again. Unchanged code may then take another path. */
+  followsRepairedStep(entry: RecordedWork): boolean {
+    let first = entry;
+    while (first.cause !== undefined) first = first.cause;
+    return this.#orphans.has(first);
   }
 
   /** Whether a step that was cut off, and so has no entry, is not among these. */

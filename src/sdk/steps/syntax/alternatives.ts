@@ -14,7 +14,7 @@ import { callsAmong, contains, isLoop, lastStatementOf } from './step-calls.ts';
  */
 type AlternativeKind = 'catch' | 'exit' | 'branch';
 
-/** Each pattern matches whole names, and has a group for each placeholder of a template. */
+/** Each pattern stands for one place in the text. It matches whole names, and has a group for each placeholder of a template. */
 export interface Alternative {
   readonly kind: AlternativeKind;
   readonly isInLoop: boolean;
@@ -68,6 +68,17 @@ export function alternativesIn(tree: HandlerTree): Alternative[] {
       others: patternsOf(taken, false),
     }))
     .filter(({ taken, skipped }) => taken.length > 0 && skipped.length > 0);
+}
+
+/** Whether the text has these two names only in places of which a handler reaches at most one. A name may be written in several. */
+export function areExclusive(first: string, second: string, alternatives: readonly Alternative[]): boolean {
+  const { taken: inside = [], others: outside = [] } = alternatives[0] ?? {};
+  const placesOf = (name: string): RegExp[] => [...inside, ...outside].filter((each) => each.test(name));
+  const leavesOut = (a: RegExp, b: RegExp): boolean =>
+    alternatives.some(
+      ({ kind, taken, skipped }) => kind !== 'catch' && taken.includes(a) && skipped.includes(b),
+    );
+  return placesOf(first).every((a) => placesOf(second).every((b) => leavesOut(a, b) || leavesOut(b, a)));
 }
 
 function blocksOf(node: AnyNode, tree: HandlerTree): Block[] {

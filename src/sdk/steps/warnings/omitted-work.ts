@@ -2,13 +2,7 @@
  * Finds work of earlier attempts without which a handler has returned. A deployment may have removed it on purpose. But even then its effect
  * stays, and the code that would have completed or undone that effect may be gone too.
  */
-import {
-  hasEffect,
-  isAnswer,
-  isWait,
-  recordKinds,
-  type TryRecord,
-} from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isAnswer, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { usesCheckpoints, warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isClaimed } from '../journal/divergence.ts';
@@ -58,13 +52,12 @@ function warnOfBypassedWait({ attempt, records, names }: Parts, added: Operation
     );
 }
 
-/** A step that was between two tries has no entry in the history, although a try may have had its effect. */
+/** A step that was cut off, or between two tries, has no entry in the history, although a try may have had its effect. */
 function omittedTry({ records, names }: Parts): string | undefined {
   for (const name of records.namesIn(null) ?? []) {
     const saved = records.get(name);
     if (saved?.kind !== recordKinds.try || names.usesOf(name) > 0) continue;
-    if ((saved.value as TryRecord).error !== undefined && records.openUseOf(name, saved) !== null)
-      return name;
+    if (records.openUseOf(name, saved) !== null) return name;
   }
   return undefined;
 }

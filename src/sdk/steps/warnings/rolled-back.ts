@@ -3,7 +3,7 @@ import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-
 
 export function warnOfRollback(attempt: WorkflowAttempt): void {
   const { version, beforeRollback: { start = version, ran = version } = {} } = attempt;
-  if (ran <= version || attempt.saved.size === 0) return;
+  if (ran <= version) return;
   const fall =
     start > version
       ? `; once it begins a step or takes a message, startVersion is ${version}, also for version ${ran}`
