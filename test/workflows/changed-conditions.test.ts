@@ -98,6 +98,18 @@ const forms = {
       else await step('reject', act('reject'));
       await sleep('archive', HOUR);
     },
+  'a step that both outcomes have':
+    (needsApproval, act) =>
+    async (_, { step, receive, sleep }) => {
+      if (needsApproval() && (await receive('approval')).type === 'no') {
+        await step('close', () => null);
+        await step('reject', act('reject'));
+        return sleep('appeal', HOUR);
+      }
+      await step('pay', act('pay'));
+      await step('close', () => null);
+      return sleep('settle', HOUR);
+    },
 };
 
 describe.each(Object.entries(forms))('with %s', (_name, handler) => {
@@ -280,4 +292,20 @@ test.each([
   expect((await task.outcome()).status).toBe('failed');
   await fleet.retry(task.id, { only: 'pay' });
   expect([(await task.outcome()).status, effects]).toEqual(['completed', ['flag', 'pay', 'mail']]);
+});
+
+test('a checkpoint may lead past an answer into another branch', async () => {
+  const { status, effects } = await expense(
+    (_, act) =>
+      async (_task, { step, receive, save, saved }) => {
+        if (saved['booked'] === true) return step('pay', act('pay'));
+        if ((await receive('approval')).type === 'no') return step('reject', act('reject'));
+        else await step('book', act('book'));
+        await save('booked', true);
+        throw new Error('the bank is closed');
+      },
+    [100, 100],
+    'yes',
+  );
+  expect([status, effects]).toEqual(['completed', ['book', 'pay']]);
 });

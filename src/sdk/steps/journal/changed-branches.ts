@@ -7,6 +7,7 @@
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { hasEffect, isAnswer, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { areExclusive, type Alternative } from '../syntax/alternatives.ts';
 import { isAmong, itemOf } from '../syntax/name-patterns.ts';
 import { isClaimed, stepOf, type Doubt } from './divergence.ts';
@@ -15,14 +16,16 @@ import type { Operation } from './operation.ts';
 import type { Replay } from './replay.ts';
 
 export class ChangedBranches {
+  readonly #attempt: WorkflowAttempt;
   readonly #alternatives: readonly Alternative[];
   readonly #isCancelled: boolean;
   /** Each `catch` or `finally` that has followed the failure of work which the run had too. */
   readonly #explained = new Set<Alternative>();
 
-  constructor(alternatives: readonly Alternative[], isCancelled: boolean) {
+  constructor(attempt: WorkflowAttempt, alternatives: readonly Alternative[]) {
+    this.#attempt = attempt;
     this.#alternatives = alternatives;
-    this.#isCancelled = isCancelled;
+    this.#isCancelled = attempt.cancellation !== null;
   }
 
   /** Call when the handler begins work that has no record. `cause` is the end that it is reacting to. */
@@ -53,9 +56,10 @@ export class ChangedBranches {
     const decider = deciderOf(alternative, cause) ?? paths.addedAnswer;
     if (alternative.kind === 'catch' ? this.#isExplained(alternative, cause) : decider === undefined)
       return null;
-    const missed = missedEffectAmong(alternative.skipped, item, alternative, history);
-    if (missed === undefined || (alternative.kind !== 'catch' && !this.#contradicts(name, missed, history)))
-      return null;
+    const missed = missedEffectsAmong(alternative.skipped, item, alternative, history).find(
+      (each) => alternative.kind === 'catch' || this.#contradicts(name, each, history),
+    );
+    if (missed === undefined) return null;
     const what =
       alternative.kind === 'catch'
         ? `the replay begins ${kind} ${name} in a catch or finally without reaching ${missed.name}, which has succeeded; if changed code throws before that, as on the older shape of a saved result, correct it or guard it`
@@ -70,9 +74,11 @@ export class ChangedBranches {
     const { taken, skipped } = alternative;
     const [own, other] = isAmong(name, taken) ? [taken, skipped] : [skipped, taken];
     const item = itemOf(name, own);
-    const missed = item === null ? undefined : missedEffectAmong(other, item, alternative, history);
-    const answer =
-      missed !== undefined && this.#contradicts(name, missed, history) ? this.#answerFor(missed) : undefined;
+    if (item === null) return null;
+    const missed = missedEffectsAmong(other, item, alternative, history).find((each) =>
+      this.#contradicts(name, each, history),
+    );
+    const answer = missed && this.#answerFor(missed);
     if (missed === undefined || answer === undefined) return null;
     return doubtOf(
       `the replay begins ${kind} ${name} without ${answer.name}, which has led to ${missed.name} instead; guard the changed condition`,
@@ -80,9 +86,13 @@ export class ChangedBranches {
     );
   }
 
-  /** Whether this work and that effect exclude each other, and no operator has asked for the other path. */
+  /** Whether this work and that effect exclude each other, and neither a repair nor a checkpoint explains the other path. */
   #contradicts(name: string, missed: RecordedWork, history: History): boolean {
-    return areExclusive(name, missed.name, this.#alternatives) && !history.followsRepairedStep(missed);
+    return (
+      areExclusive(name, missed.name, this.#alternatives) &&
+      !history.followsRepairedStep(missed) &&
+      !this.#attempt.isSavedRead
+    );
   }
 
   /** The latest `receive` or `ask` that the replay has left out, and after which the run has chosen a branch with this effect. */
@@ -142,18 +152,18 @@ function deciderOf({ kind }: Alternative, cause: Operation | null): Operation | 
   return decides ? cause : undefined;
 }
 
-/** An effect with one of these names that has ended, and that the replay has not reached. `item` has the placeholders of the new work. */
-function missedEffectAmong(
+/** The effects with one of these names that have ended, and that the replay has not reached. `item` has the placeholders of the new work. */
+function missedEffectsAmong(
   names: readonly RegExp[],
   item: string,
   { kind, isInLoop }: Alternative,
   history: History,
-): RecordedWork | undefined {
-  // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
+): RecordedWork[] {
   // Fixed names say nothing of the round: a loop over states takes one branch after the other.
-  if (kind === 'branch' && isInLoop && item === '') return undefined;
+  if (kind === 'branch' && isInLoop && item === '') return [];
+  // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
   const items = new Set<string | null>(isInLoop ? [item] : [item, '']);
-  return history.entries.find(
+  return history.entries.filter(
     (each) =>
       !isClaimed(each) &&
       !each.isSkipped &&

@@ -84,7 +84,7 @@ export class Journal implements JournalParts {
     attempt.onCancellation = () => this.#cancelRunning();
     const { alternatives } = this.handler.findings;
     const isChecked = alternatives.length > 0 && attempt.saved.size > 0;
-    this.#branches = isChecked ? new ChangedBranches(alternatives, attempt.cancellation !== null) : null;
+    this.#branches = isChecked ? new ChangedBranches(attempt, alternatives) : null;
     const { replay } = this.scopes.handler;
     this.#order = replay && new ChangedOrder(attempt, replay.history, alternatives);
   }
