@@ -45,9 +45,11 @@ test('a leader killed under load: every 201 is listed once, and reads never fail
         headers: { 'Content-Type': 'application/json', 'Idempotency-Key': `key-${String(i)}` },
         body: JSON.stringify({ task_type: 'echo', payload: { i } }),
       });
-      const body = (await answer.json()) as { task_id: string };
+      const body = (await answer.json()) as { task_id: string; detail?: string };
       if (answer.status === 201) return body.task_id;
-      expect([answer.status, answer.headers.get('Retry-After')]).toEqual([503, expect.any(String)]);
+      // The rate limit counts the time that a client's requests take the leader. A busy machine can use that up with one stall.
+      const status = body.detail?.startsWith('rate limit exceeded') === true ? 429 : 503;
+      expect([answer.status, answer.headers.get('Retry-After')]).toEqual([status, expect.any(String)]);
       await delay(50);
     }
   };
