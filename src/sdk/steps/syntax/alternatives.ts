@@ -72,6 +72,7 @@ export function alternativesIn(tree: HandlerTree): Alternative[] {
 
 /** Whether the text has these two names only in places of which a handler reaches at most one. A name may be written in several. */
 export function areExclusive(first: string, second: string, alternatives: readonly Alternative[]): boolean {
+  // Each alternative lists every place of the text, either inside its block or outside.
   const { taken: inside = [], others: outside = [] } = alternatives[0] ?? {};
   const placesOf = (name: string): RegExp[] => [...inside, ...outside].filter((each) => each.test(name));
   const leavesOut = (a: RegExp, b: RegExp): boolean =>
