@@ -180,6 +180,36 @@ test.each(['yes', 'no'])(
   },
 );
 
+test('a lowered limit does not reject an expense that a branch of its own has paid', async () => {
+  const { status, effects } = await expense(
+    (needsApproval, act) =>
+      async (_, { step, receive, sleep }) => {
+        if (!needsApproval()) {
+          await step('pay-small', act('pay'));
+          return sleep('archive', HOUR);
+        }
+        if ((await receive('approval')).type === 'yes') return step('pay', act('pay'));
+        return step('reject', act('reject'));
+      },
+    [500, 100],
+  );
+  expect([status, effects]).toEqual(['failed', ['pay']]);
+});
+
+test('a handler without steps is checked too', async () => {
+  const { status, error } = await expense(
+    (needsApproval) =>
+      async ({ id }, { send, receive, sleep }) => {
+        if (!needsApproval() || (await receive('approval')).type === 'yes') await send('pay', id, 'paid');
+        else await send('reject', id, 'rejected');
+        await sleep('archive', HOUR);
+      },
+    [100, 500],
+    'no',
+  );
+  expect([status, error]).toEqual(['failed', expect.stringContaining('begins send pay without approval')]);
+});
+
 test('a step that follows any answer is no decision, and may be replaced', async () => {
   const { status, effects } = await expense(
     (needsApproval, act) =>
@@ -308,4 +338,18 @@ test('a checkpoint may lead past an answer into another branch', async () => {
     'yes',
   );
   expect([status, effects]).toEqual(['completed', ['book', 'pay']]);
+});
+
+test('a handler that reads saved, but has no checkpoint, is refused like any other', async () => {
+  const { status, effects } = await expense(
+    (needsApproval, act) =>
+      async (_task, { step, receive, sleep, saved }) => {
+        if (needsApproval() && (await receive('approval')).type === 'no')
+          return step('reject', act('reject'));
+        await step('pay', act('pay'));
+        return sleep('settle', saved['ms'] ?? HOUR);
+      },
+    [500, 100],
+  );
+  expect([status, effects]).toEqual(['failed', ['pay']]);
 });

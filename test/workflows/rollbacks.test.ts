@@ -162,6 +162,6 @@ test.each([undefined, HOUR])(
     await deploy('older', [order(1)]);
     const log = await logOf(task);
     expect(log).toContain('version 2 has run this task');
-    expect(log.includes('returned without charge-card')).toBe(cleanupMs !== undefined);
+    expect(log).toContain('returned without charge-card');
   },
 );

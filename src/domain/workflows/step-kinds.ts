@@ -107,6 +107,12 @@ export interface TryRecord {
   readonly until?: number;
   /** Why the last one failed. */
   readonly error?: string;
+  /** A try has begun, and has not failed. If a later attempt finds this, that try was cut off, and may have had its effect. */
+  readonly isRunning?: true;
+}
+
+export function isRunningTry(value: unknown): boolean {
+  return isRecord(value) && value['isRunning' satisfies keyof TryRecord] === true;
 }
 
 /** Whether this value of a `try` record follows a failure. Without an error, it only announces that a try begins. */

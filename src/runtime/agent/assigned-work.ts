@@ -171,7 +171,7 @@ export class AssignedWork {
   drained(): void {
     this.#drainedAt = Math.min(this.#drainedAt, this.#options.clock.now());
     for (const assignment of this.#tooLate.splice(0)) this.attempts.turnAway(assignment);
-    this.attempts.actors.release();
+    this.attempts.drained();
   }
 
   /** Stops starting handlers and sending reports. */

@@ -168,6 +168,8 @@ export const InboxSchema = Type.Union([
         isLowered: Type.Optional(Type.Boolean()),
         /** After a rollback, the versions that had begun and last run the task, until it does more than wait. */
         beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
+        /** The lower version that ran the previous attempt, if that was lost. */
+        lostVersion: Type.Optional(Count),
         /** The task's option of that name. */
         keepOutput: Type.Optional(Type.Boolean()),
         /** Id of the task that submitted this one as its child. */

@@ -12,7 +12,7 @@ import type { Log } from '../../messaging/log.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../../heartbeats/progress.ts';
 import { listedSteps, type RunningSteps } from '../../heartbeats/running-steps.ts';
-import { AttemptJournal, type JournalHost } from '../workflows/attempt-journal.ts';
+import { AttemptJournal, HAND_BACK_AFTER_MS, type JournalHost } from '../workflows/attempt-journal.ts';
 import { completionOf } from '../reports/stored-changes.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
@@ -62,6 +62,7 @@ export class Attempts {
   readonly #ended = new RecentKeys(ENDED_KEPT);
   readonly #thrownForParent: ThrownForParent;
   readonly #sayTimer: Timeout;
+  readonly #leaveTimer: Timeout;
   readonly #host: ContextHost = {
     progress: (running, share, note) => this.#progressed(running, share, note),
     durable: (running) => {
@@ -87,6 +88,7 @@ export class Attempts {
     this.#options = options;
     this.#thrownForParent = new ThrownForParent(options.log);
     this.#sayTimer = new Timeout(options.clock);
+    this.#leaveTimer = new Timeout(options.clock);
     this.#journalHost = {
       ...options,
       end: (report) => this.#end(report),
@@ -212,6 +214,15 @@ export class Attempts {
       if (assignment.actor === undefined) listener?.onMessage();
   }
 
+  /** Call when the leader knows that this agent is leaving. */
+  drained(): void {
+    this.actors.release();
+    if (this.#isStopped || this.#leaveTimer.isSet) return;
+    this.#leaveTimer.set(HAND_BACK_AFTER_MS, () => {
+      for (const { durable } of this.#running.values()) durable?.supervisor?.leaving?.();
+    });
+  }
+
   abortAll(reason: string): void {
     for (const running of this.#running.values()) stop(running, reason, false);
   }
@@ -226,6 +237,7 @@ export class Attempts {
   stop(): void {
     this.#isStopped = true;
     this.#sayTimer.clear();
+    this.#leaveTimer.clear();
     for (const running of this.#running.values()) {
       const durable = this.#workflowOf(running);
       durable.close(STOPPED);

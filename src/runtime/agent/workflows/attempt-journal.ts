@@ -62,7 +62,7 @@ const REFUSAL_RETRY_MS = 1_000;
 /** Longest time that a failure waits for steps that are still running, so that their results are not lost. */
 const UNFINISHED_MS_MAX = 10_000;
 /** A leaving agent starts steps for this long, so that short workflows finish. The rest of its grace is for the steps that run. */
-const HAND_BACK_AFTER_MS = 1_000;
+export const HAND_BACK_AFTER_MS = 1_000;
 
 export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly at: number;
@@ -74,6 +74,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly startVersion: number;
   readonly isLowered: boolean;
   readonly beforeRollback: WorkflowAttempt['beforeRollback'];
+  readonly lostVersion: number | undefined;
   readonly charts: readonly string[];
   readonly shown: number;
   readonly late: string | null;
@@ -110,6 +111,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.startVersion = assignment.startVersion ?? FIRST_VERSION;
     this.isLowered = assignment.isLowered === true;
     this.beforeRollback = assignment.beforeRollback;
+    this.lostVersion = assignment.lostVersion;
     this.charts = assignment.charts ?? [];
     this.shown = assignment.durable?.shown ?? 0;
     this.late = assignment.durable?.late ?? null;

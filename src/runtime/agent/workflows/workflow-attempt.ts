@@ -31,6 +31,8 @@ export interface Supervisor {
   threw(thrown: unknown): 'postponed' | undefined;
   /** A failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
   unfinished(): Promise<void> | null;
+  /** The agent is leaving, and begins no more steps: see `WorkflowAttempt.shouldHandBack`. */
+  leaving?(): void;
   /** See `WorkflowAttempt.interruption`. */
   aborted(reason: Error): void;
   /** Nothing more of the attempt can be stored. */
@@ -96,6 +98,8 @@ export interface WorkflowAttempt {
   readonly isLowered: boolean;
   /** The versions that had begun and last run the task when it was lowered, if it has only waited since. */
   readonly beforeRollback: { readonly start: number; readonly ran: number } | undefined;
+  /** The lower version that ran the previous attempt, if that was lost. */
+  readonly lostVersion: number | undefined;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
   /** Only for an instance of a statechart, and not from a leader before 0.5.0. */

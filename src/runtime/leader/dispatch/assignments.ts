@@ -79,6 +79,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     if (versions.start !== null) assignment.startVersion = versions.start;
     if (versions.beforeRollback !== undefined) assignment.beforeRollback = versions.beforeRollback;
     if (versions.loweredTo !== null) assignment.isLowered = true;
+    if (versions.ranBefore < versions.ran && task.attempts.at(-2)?.end === 'lost')
+      assignment.lostVersion = versions.ranBefore;
   }
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;

@@ -4,14 +4,17 @@
  * To the records, the refund and the rejection look like any added step. Only the handler's text shows that they run instead of a step that
  * has already run. The reverse happens too: an added fallback swallows a stored failure, and ships an order which has been refunded. Or a
  * raised limit leads past an approval, and pays an expense which has been rejected.
+ *
+ * A step that was cut off counts like one that has succeeded, if it has a record (`try-records.ts`).
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { hasEffect, isAnswer, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { usesCheckpoints } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { areExclusive, type Alternative } from '../syntax/alternatives.ts';
 import { isAmong, itemOf } from '../syntax/name-patterns.ts';
 import { isClaimed, stepOf, type Doubt } from './divergence.ts';
-import type { History, RecordedWork } from './history.ts';
+import { wasCutOff, type History, type RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 import type { Replay } from './replay.ts';
 
@@ -21,6 +24,10 @@ export class ChangedBranches {
   readonly #isCancelled: boolean;
   /** Each `catch` or `finally` that has followed the failure of work which the run had too. */
   readonly #explained = new Set<Alternative>();
+  /** The recorded effects that the replay had not reached when the handler last began new work. Null before that. */
+  #missed: RecordedWork[] | null = null;
+  /** Each `receive` and `ask` that the handler has begun. */
+  readonly #answers: Operation[] = [];
 
   constructor(attempt: WorkflowAttempt, alternatives: readonly Alternative[]) {
     this.#attempt = attempt;
@@ -28,61 +35,117 @@ export class ChangedBranches {
     this.#isCancelled = attempt.cancellation !== null;
   }
 
+  /** Call when the handler begins any work. */
+  begun(operation: Operation): void {
+    if (isAnswer(operation.kind)) this.#answers.push(operation);
+  }
+
   /** Call when the handler begins work that has no record. `cause` is the end that it is reacting to. */
-  beganNew(operation: Operation, cause: Operation | null, replay: Replay): void {
-    const { history, divergence } = replay;
-    if (history.unclaimed === 0 || history.begunBy(operation.name) !== undefined) return;
-    const doubts = this.#alternatives.flatMap((each) =>
-      [
-        this.#doubtOtherBranch(operation, each, cause, replay),
-        this.#doubtBypassedAnswer(operation, each, history),
-        doubtFallback(operation, each, cause, history),
-      ].filter((doubt) => doubt !== null),
-    );
+  beganNew(operation: Operation, cause: Operation | null, { history, divergence }: Replay): void {
+    this.#missed = (this.#missed ?? effectsIn(history)).filter((each) => !isClaimed(each));
+    const missed = this.#missed;
+    if (missed.length === 0 || history.begunBy(operation.name) !== undefined) return;
+    const doubts = this.#alternatives
+      .flatMap((each) =>
+        each.kind === 'catch'
+          ? [
+              this.#doubtEarlyCatch(operation, each, cause, history),
+              doubtFallback(operation, each, cause, missed),
+            ]
+          : this.#doubtOtherBranch(operation, each, cause, history),
+      )
+      .filter((doubt) => doubt !== null);
     // A cancelled task cannot be retried, so a refusal would cost it its cleanup. The work throws `Cancelled` instead.
     if (this.#isCancelled) operation.contradictsRun = doubts.length > 0;
     else for (const doubt of doubts) divergence.raise(doubt);
   }
 
-  /** Doubts new work in a block that runs instead of work which has succeeded. */
+  /** Doubts new work in a `catch` or `finally`, if the replay has not reached an effect of its `try` block. */
+  #doubtEarlyCatch(
+    { kind, name }: Operation,
+    alternative: Alternative,
+    cause: Operation | null,
+    history: History,
+  ): Doubt | null {
+    const item = itemOf(name, alternative.taken);
+    if (item === null || isAmong(name, alternative.others) || this.#isExplained(alternative, cause))
+      return null;
+    // No later record shows that the code has gone on without a step that was cut off. The success of the work in its place does.
+    const isReplaced = (effect: RecordedWork): boolean =>
+      cause?.hasFailed === false && replacesCutOff(cause, effect, history);
+    const missed = this.#missedAmong(alternative.skipped, item, alternative).find(
+      (each) => !isReplaced(each),
+    );
+    if (missed === undefined) return null;
+    // Another branch of a `Promise.all`, or a later round of a loop, may still reach it.
+    return doubtOf(
+      `the replay begins ${kind} ${name} in a catch or finally without reaching ${described(missed)}; if changed code throws before that, as on the older shape of a saved result, correct it or guard it`,
+      () => isClaimed(missed),
+    );
+  }
+
+  /**
+   * Doubts new work on one side of a condition, if the run has had an effect on the other, and a decision was added or left out. Any other
+   * change of a condition may be meant for open tasks too.
+   */
   #doubtOtherBranch(
     { kind, name }: Operation,
     alternative: Alternative,
     cause: Operation | null,
-    { history, paths }: Replay,
+    history: History,
   ): Doubt | null {
-    const item = itemOf(name, alternative.taken);
-    if (item === null || isAmong(name, alternative.others)) return null;
-    const decider = deciderOf(alternative, cause) ?? paths.addedAnswer;
-    if (alternative.kind === 'catch' ? this.#isExplained(alternative, cause) : decider === undefined)
-      return null;
-    const missed = missedEffectsAmong(alternative.skipped, item, alternative, history).find(
-      (each) => alternative.kind === 'catch' || this.#contradicts(name, each, history),
-    );
-    if (missed === undefined) return null;
-    const what =
-      alternative.kind === 'catch'
-        ? `the replay begins ${kind} ${name} in a catch or finally without reaching ${missed.name}, which has succeeded; if changed code throws before that, as on the older shape of a saved result, correct it or guard it`
-        : `${decider?.isAdded === true ? 'the new' : 'the failure of'} ${decider?.kind} ${decider?.name} leads to ${kind} ${name} instead of ${missed.name}, which has succeeded; guard the new decision`;
-    // Another branch of a `Promise.all`, or a later round of a loop, may still reach it.
-    return doubtOf(what, () => isClaimed(missed));
+    const { taken, skipped } = alternative;
+    const isInside = isAmong(name, taken);
+    const item = itemOf(name, isInside ? taken : skipped);
+    if (item === null) return null;
+    for (const missed of this.#missedAmong(isInside ? skipped : taken, item, alternative)) {
+      if (!this.#contradicts(name, missed, history)) continue;
+      const decider = this.#addedDecision(missed, alternative, isInside ? cause : null, history);
+      if (decider !== null)
+        return doubtOf(
+          `${decider} leads to ${kind} ${name} instead of ${described(missed)}; guard the new decision`,
+          () => isClaimed(missed),
+        );
+      const answer = this.#answerFor(missed);
+      if (answer !== undefined)
+        return doubtOf(
+          `the replay begins ${kind} ${name} without ${answer.name}, which has led to ${missed.name} instead; guard the changed condition`,
+          () => isClaimed(answer) || isClaimed(missed),
+        );
+    }
+    return null;
   }
 
-  /** Doubts new work that runs instead of a block which the run has entered after a message or vote, if the replay has left that out. */
-  #doubtBypassedAnswer({ kind, name }: Operation, alternative: Alternative, history: History): Doubt | null {
-    if (alternative.kind === 'catch') return null;
-    const { taken, skipped } = alternative;
-    const [own, other] = isAmong(name, taken) ? [taken, skipped] : [skipped, taken];
-    const item = itemOf(name, own);
-    if (item === null) return null;
-    const missed = missedEffectsAmong(other, item, alternative, history).find((each) =>
-      this.#contradicts(name, each, history),
-    );
-    const answer = missed && this.#answerFor(missed);
-    if (missed === undefined || answer === undefined) return null;
-    return doubtOf(
-      `the replay begins ${kind} ${name} without ${answer.name}, which has led to ${missed.name} instead; guard the changed condition`,
-      () => isClaimed(answer) || isClaimed(missed),
+  /**
+   * Describes the decision that has led away from the missed effect. Any added `receive` or `ask` counts, and another added wait if it is the
+   * `cause` of the branch. An added step may only read a switch between two ways of doing the same. So that counts, like a stored failure,
+   * only if it is the cause of a branch that ends the handler.
+   */
+  #addedDecision(
+    missed: RecordedWork,
+    { kind }: Alternative,
+    cause: Operation | null,
+    history: History,
+  ): string | null {
+    const isNew = (each: Operation): boolean => each.isAdded || replacesCutOff(each, missed, history);
+    if (kind === 'exit' && cause?.hasFailed === true && !cause.isAdded)
+      return `the failure of ${cause.kind} ${cause.name}`;
+    const isDirect = cause !== null && (kind === 'exit' || isWait(cause.kind)) && isNew(cause);
+    const decider = isDirect
+      ? cause
+      : this.#answers.findLast((each) => each.state === 'settled' && isNew(each));
+    return decider === undefined ? null : `the new ${decider.kind} ${decider.name}`;
+  }
+
+  /** The missed effects with one of these names that have ended or were cut off. `item` has the placeholders of the new work. */
+  #missedAmong(names: readonly RegExp[], item: string, { kind, isInLoop }: Alternative): RecordedWork[] {
+    // Fixed names say nothing of the round: a loop over states takes one branch after the other.
+    if (kind === 'branch' && isInLoop && item === '') return [];
+    // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
+    const items = new Set<string | null>(isInLoop ? [item] : [item, '']);
+    return (this.#missed ?? []).filter(
+      (each) =>
+        !each.isSkipped && (each.order < Infinity || wasCutOff(each)) && items.has(itemOf(each.name, names)),
     );
   }
 
@@ -91,7 +154,7 @@ export class ChangedBranches {
     return (
       areExclusive(name, missed.name, this.#alternatives) &&
       !history.followsRepairedStep(missed) &&
-      !this.#attempt.isSavedRead
+      !usesCheckpoints(this.#attempt)
     );
   }
 
@@ -120,12 +183,11 @@ function doubtFallback(
   { kind, name }: Operation,
   { recovering, undoing, others }: Alternative,
   cause: Operation | null,
-  history: History,
+  missed: readonly RecordedWork[],
 ): Doubt | null {
   if (cause === null || !(cause.hasFailed || cause.isAdded) || !isAmong(name, recovering)) return null;
-  const undone = history.entries.find(
-    (each) =>
-      hasEffect(each.saved.kind) && !isAmong(each.name, others) && isMissedAfterFailure(each, undoing, cause),
+  const undone = missed.find(
+    (each) => !isAmong(each.name, others) && isMissedAfterFailure(each, undoing, cause),
   );
   if (undone === undefined) return null;
   // The new work may be the next job of a limiter, while the failure's own branch still reaches the compensation.
@@ -142,35 +204,22 @@ function doubtOf(what: string, isResolved: () => boolean): Doubt {
   };
 }
 
-/**
- * A changed condition may be meant for open tasks too, and an added step may read a switch between two ways of doing the same. So a branch
- * counts only after an added wait, or if it makes the handler end after an added step or a stored failure.
- */
-function deciderOf({ kind }: Alternative, cause: Operation | null): Operation | undefined {
-  if (cause === null) return undefined;
-  const decides = kind === 'exit' ? cause.isAdded || cause.hasFailed : cause.isAdded && isWait(cause.kind);
-  return decides ? cause : undefined;
+/** Once the replay has reached all entries, a long history need not be sorted. */
+function effectsIn(history: History): RecordedWork[] {
+  const entries = history.unclaimed === 0 ? [] : history.entries;
+  return [
+    ...entries.filter(({ saved }) => hasEffect(saved.kind)),
+    ...history.unfinishedSteps.filter(wasCutOff),
+  ];
 }
 
-/** The effects with one of these names that have ended, and that the replay has not reached. `item` has the placeholders of the new work. */
-function missedEffectsAmong(
-  names: readonly RegExp[],
-  item: string,
-  { kind, isInLoop }: Alternative,
-  history: History,
-): RecordedWork[] {
-  // Fixed names say nothing of the round: a loop over states takes one branch after the other.
-  if (kind === 'branch' && isInLoop && item === '') return [];
-  // In a loop, the steps of later rounds still lie ahead, so only one with the same placeholders counts.
-  const items = new Set<string | null>(isInLoop ? [item] : [item, '']);
-  return history.entries.filter(
-    (each) =>
-      !isClaimed(each) &&
-      !each.isSkipped &&
-      each.order < Infinity &&
-      hasEffect(each.saved.kind) &&
-      items.has(itemOf(each.name, names)),
-  );
+/** Whether this work has ended after a step began that was cut off. If the run had got no further than that step, it is not marked as added. */
+function replacesCutOff({ name }: Operation, effect: RecordedWork, history: History): boolean {
+  return wasCutOff(effect) && (history.get(name)?.order ?? Infinity) > effect.after;
+}
+
+function described(effect: RecordedWork): string {
+  return `${effect.name}, which ${wasCutOff(effect) ? 'was cut off and may have had its effect' : 'has succeeded'}`;
 }
 
 /** Whether the replay has delivered a failure, and has begun none of the `undoing` work that leads from there to this entry. */

@@ -2,7 +2,7 @@
  * Notices that one branch of a replay decides again what the run has decided: whether a step has failed for good, and whether a message
  * has come. New work before recorded work is usually just an added step, so each check looks for a record that the new work contradicts.
  */
-import { failureName, hasEffect, isAnswer, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { failureName, hasEffect, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { usesCheckpoints } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { AddedWork } from './added-work.ts';
@@ -13,8 +13,6 @@ import type { Operation } from './operation.ts';
 export class ChangedPaths {
   /** The first added effect or vote that has ended, in this attempt or in an earlier one. */
   firstAddedEffect: Operation | undefined;
-  /** Likewise, the latest added `receive` or `ask`. */
-  addedAnswer: Operation | undefined;
   readonly #history: History;
   readonly #added: AddedWork;
   readonly #divergence: Divergence;
@@ -56,7 +54,6 @@ export class ChangedPaths {
   /** Call when added work has ended. A `receive` may be a renamed one, whose message is gone: then it must lead to the same work. */
   deliveredAdded(operation: Operation, position: number): void {
     if (hasEffect(operation.kind) || operation.kind === 'ask') this.firstAddedEffect ??= operation;
-    if (isAnswer(operation.kind)) this.addedAnswer = operation;
     if (hasEffect(operation.kind) && operation.state !== 'replaying') this.#addedEffects.push(operation);
     const replaced = operation.kind === 'receive' ? this.#replacedBy(operation, position) : undefined;
     if (replaced !== undefined) this.#divergence.overtook({ by: operation.name, rivals: [replaced] });

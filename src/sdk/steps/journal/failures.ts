@@ -130,7 +130,10 @@ export class Failures {
         this.#attempt.warn(
           `the input of one ${operation.kind} was refused, and the handler goes on as if that work had failed: ${errorMessage(error)}`,
         );
-      else if (store?.(next) === true) this.#stored.set(error, operation.name);
+      else if (store?.(next) === true) {
+        this.#stored.set(error, operation.name);
+        if (next !== null) next.followsFailure = true;
+      }
     }
     return this.#attempt.isEnding === wasEnding;
   }

@@ -2,7 +2,7 @@
  * The recorded operations of one scope. Each is an interval on the line of delivered ends: it began after the end `after`, and was itself
  * the end `order`. Two operations ran side by side if their intervals overlap, and only then does their order bind a replay.
  */
-import { hasEffect, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isRunningTry, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { StepRecords } from './records.ts';
@@ -42,6 +42,8 @@ export class History {
   /** Steps that were running when another record was written, by name and by digest, with the lowest order of such a record. */
   readonly #begun = { names: new Map<string, number>(), digests: new Map<string, number>() };
   readonly #byName = new Map<string, RecordedWork>();
+  /** Steps that have a record of their tries, but no end. They bind no order, and so are not among the entries. */
+  readonly #unfinished = new Map<string, RecordedWork>();
   /** Sorted by order. Those that are done are removed from the back. */
   readonly #ends: RecordedWork[] = [];
   /** Sorted by `after`, latest first. They move to `#overdue` as the replay proceeds, so that it never scans the whole history. */
@@ -57,6 +59,10 @@ export class History {
       const entry = entryOf(records, name, (position += 1));
       if (entry === null) continue;
       const { kind, journal } = entry.saved;
+      if (kind === recordKinds.try && !entry.isUnprompted) {
+        this.#unfinished.set(name, entry);
+        continue;
+      }
       this.#byName.set(name, entry);
       // A step that ran only beside added work may itself be added.
       if (journal?.beside !== undefined && records.supplemented(name).isAdded !== true) {
@@ -75,11 +81,11 @@ export class History {
     const byOrder = new Map(this.#ends.map((end) => [end.order, end]));
     // The plain steps at the start of a task have had the first orders, but have no journal entry that says so.
     const plainSteps = this.#ends.filter(({ order }) => order < 0).length;
-    for (const entry of this.#upcoming) {
+    for (const entry of [...this.#upcoming, ...this.#unfinished.values()]) {
       if (entry.after <= 0 || records.supplemented(entry.name).isAdded === true) continue;
       entry.cause = byOrder.get(entry.after);
       if (entry.cause === undefined && entry.after > plainSteps) this.#orphans.add(entry);
-      if (!entry.isUnprompted) entry.cause?.followers.push(entry);
+      if (!entry.isUnprompted && !this.#unfinished.has(entry.name)) entry.cause?.followers.push(entry);
     }
   }
 
@@ -115,6 +121,13 @@ export class History {
     return this.#entries;
   }
 
+  /** The steps without an end that were not given up, and that the handler has yet to begin. One of their tries may have had its effect. */
+  get unfinishedSteps(): RecordedWork[] {
+    return [...this.#unfinished.values(), ...this.unclaimedOpen].filter(
+      ({ state, saved }) => state === 'unclaimed' && saved.kind === recordKinds.try,
+    );
+  }
+
   /** The highest order that has yet to be delivered, or null. */
   get pendingOrder(): number | null {
     while (this.#ends.at(-1)?.state === 'done') this.#ends.pop();
@@ -133,6 +146,8 @@ export class History {
 
   /** Registers that the handler has begun the operation of this record. Returns nothing if the record is not one of this scope. */
   claim(name: string, state: 'claimed' | 'done'): RecordedWork | undefined {
+    const unfinished = this.#unfinished.get(name);
+    if (unfinished !== undefined) unfinished.state = state;
     const entry = this.#byName.get(name);
     if (entry?.state !== 'unclaimed') return entry?.order === Infinity ? entry : undefined;
     entry.state = state;
@@ -206,6 +221,11 @@ function keepLowest(orders: Map<string, number>, key: string, order: number): vo
   orders.set(key, Math.min(order, orders.get(key) ?? order));
 }
 
+/** Whether this is a step that was running when its attempt ended. */
+export function wasCutOff({ saved }: RecordedWork): boolean {
+  return saved.kind === recordKinds.try && isRunningTry(saved.value);
+}
+
 /** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */
 export function markSkipped(begun: RecordedWork): void {
   let isCertain = true;
@@ -222,7 +242,7 @@ function entryOf(records: StepRecords, name: string, position: number): Recorded
   if (saved === undefined) return null;
   const { kind, journal } = saved;
   const isUnprompted = records.supplemented(name).isUnprompted === true;
-  if (kind === recordKinds.try && !(isUnprompted && records.openUseOf(name, saved) !== null)) return null;
+  if (kind === recordKinds.try && records.openUseOf(name, saved) === null) return null;
   const order =
     journal === undefined ? (kind === 'sleep' ? EARLIER_SLEEP_ORDER : position) : (journal.order ?? Infinity);
   // Release 0.4.0 could number its ends from 1 again after steps without an entry.

@@ -14,7 +14,7 @@ import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
 import type { UserFunction } from '../../tasks/handler-version.ts';
-import { warnOfRollback } from '../warnings/rolled-back.ts';
+import { warnOfLostVersion, warnOfRollback } from '../warnings/changed-version.ts';
 import { ExaminedHandler } from '../warnings/examined-handler.ts';
 import { ChangedOrder } from '../warnings/changed-order.ts';
 import { GracefulCancellation } from './cancellation.ts';
@@ -63,6 +63,7 @@ export class Journal implements JournalParts {
     this.attempt = attempt;
     this.handler = ExaminedHandler.of(code, attempt, definition());
     warnOfRollback(attempt);
+    warnOfLostVersion(attempt, definition());
     this.work = new OpenWork(attempt);
     this.records = new StepRecords(attempt);
     this.names = new StepNames(attempt, this.records, workflowBoundsIn(attempt.reachableFormat));
@@ -223,6 +224,7 @@ export class Journal implements JournalParts {
     if (saved !== undefined) this.#restore(operation, recordName, saved);
     if (scope === null) {
       this.#order?.begun(operation, sequencer.causingEnd);
+      this.#branches?.begun(operation);
       this.lifecycle.begun(operation, saved);
     } else this.#openInner(operation, scope, recordName);
     const { journal } = saved ?? {};

@@ -20,6 +20,7 @@ import { Scopes } from './scopes.ts';
 import type { Delivery, JournalParts, ScopeListener, ScopeSequencer } from './sequencer.ts';
 import { SignalTiming } from './signal-timing.ts';
 import { suspend } from './suspension.ts';
+import { announceRunningSteps } from './try-records.ts';
 import { noteBeginning, noteDelivery } from './withheld-output.ts';
 
 /**
@@ -236,6 +237,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
   unfinished(): Promise<void> | null {
     this.#handler.storeResults();
     return this.#isUnfinished ? new Promise((resolve) => (this.#onFinished = resolve)) : null;
+  }
+
+  leaving(): void {
+    announceRunningSteps(this.#parts);
   }
 
   aborted(reason: Error): void {

@@ -1,6 +1,6 @@
 /** One use of a step or wait in an attempt: the promise that the handler holds, and what the journal knows of the work behind it. */
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
-import type { StepKind } from '../../../domain/workflows/step-kinds.ts';
+import type { StepKind, TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { Cancelled } from '../errors/cancelled.ts';
@@ -137,6 +137,8 @@ export class Operation implements PromiseUse {
   isUnprompted = false;
   /** If it `isUnprompted`: the oldest step that was running then. */
   beside: string | undefined;
+  /** It is the first work after a failure that this attempt has stored. */
+  followsFailure = false;
   /** It had no record when it began although later work had, so a deployment has added it. */
   isAdded = false;
   /** It was added before work that had ended when the task was cancelled. It runs, so that the replay reaches that work's cleanup. */
@@ -149,6 +151,8 @@ export class Operation implements PromiseUse {
   running: StepTry | null = null;
   /** Removes its listener or timer. */
   release: (() => void) | undefined;
+  /** The latest record of a step's tries that this attempt has written. */
+  tryRecord: TryRecord | undefined;
   /** This attempt has recorded its beginning. */
   isRecorded = false;
   hasRecordedEnd = false;

@@ -1,7 +1,6 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { TRY_ERROR_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { defaultSettings } from '../../../domain/settings/settings.ts';
 import { backoffMs } from '../../../lib/backoff.ts';
@@ -23,6 +22,7 @@ import { forever, type End, type Operation, type StepOutcome, type StepTry } fro
 import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
+import { announceTry, recordPause, retractTry } from '../journal/try-records.ts';
 import type { StepOptions, TryInfo } from '../steps.ts';
 import { isError, restored, storedInResult, withoutClasses } from '../errors/stored-error.ts';
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
@@ -90,16 +90,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
   for (let tries = (operation.saved?.journal?.tries ?? 0) + 1; ; tries += 1) {
     if (until !== undefined) await pause(journal, operation, until);
     if (attempt.shouldHandBack && operation.scope === null) return attempt.handBack();
-    // After a crash, a cancellation must know that the step may have had its effect, and wait for its result.
-    // Likewise, a replay must know if a plain timer has led to the step, or the work beside it could win instead.
-    // And after a rollback, the newer code must know that the older has begun a step, or it could do the same under another name.
-    const isAnnounced =
-      operation.scope === null &&
-      (journal.definition.cleanupMs !== undefined ||
-        (operation.isUnprompted && journal.isOrdered) ||
-        (attempt.beforeRollback !== undefined && !journal.lifecycle.hasRunStep));
-    if (isAnnounced && (until !== undefined || operation.saved === undefined))
-      noteTries(journal, operation, tries - 1, {});
+    if (needsAnnouncement(journal, operation)) announceTry(journal, operation, tries - 1);
     const barrier = outbox.beforeEffect();
     if (barrier !== null) await barrier;
     if (isDropped(operation) || (attempt.isEnding && operation.scope === null)) return forever();
@@ -125,7 +116,10 @@ async function run(step: Step, operation: Operation): Promise<End> {
       error = isAnswerToCancellation(current, thrown) ? current.signal.reason : thrown;
     }
     if (isDropped(operation)) return forever();
-    if (deferralOf(error) !== null) return journal.fail(error, operation);
+    if (deferralOf(error) !== null) {
+      retractTry(journal, operation, tries - 1);
+      return journal.fail(error, operation);
+    }
     if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
     let askedMs: number | false | undefined;
@@ -142,6 +136,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
       const end = { ...failedEnd(error, tries), writer: current };
+      if (attempt.cancellation === null) retractTry(journal, operation, tries - 1);
       if (tries > 1 && isCancellation(error) && journal.cancelledAt(operation) !== null)
         attempt.warn(warningOfEarlierTry(operation.name), { isAboutReplay: true });
       if (isCancellation(error)) await journal.cancellation.givingUp(operation);
@@ -151,8 +146,22 @@ async function run(step: Step, operation: Operation): Promise<End> {
     until = attempt.now() + (typeof askedMs === 'number' ? askedMs : pauseMs(step, tries));
     if (askedMs !== undefined) tries -= 1;
     const message = firstCharacters(taskErrorOf(error).message, TRY_ERROR_LENGTH_MAX);
-    noteTries(journal, operation, tries, { until, error: message }, current);
+    recordPause(journal, current, tries, { until, error: message });
   }
+}
+
+/** Whether the beginning of each try is stored before the try runs. */
+function needsAnnouncement(journal: Journal, operation: Operation): boolean {
+  if (operation.scope !== null) return false;
+  return (
+    // After a crash, a cancellation must know that the step may have had its effect, and wait for its result.
+    journal.definition.cleanupMs !== undefined ||
+    // A replay must know if a plain timer has led to the step, or the work beside it could win instead.
+    // And it must know of a compensation, or a new fallback could ship what is refunded. That record shares the failure's write.
+    ((operation.isUnprompted || operation.followsFailure) && journal.isOrdered) ||
+    // After a rollback, the newer code must know that the older has begun a step, or it could do the same under another name.
+    (journal.attempt.beforeRollback !== undefined && !journal.lifecycle.hasRunStep)
+  );
 }
 
 const scopeKey = Symbol('scope');
@@ -285,22 +294,6 @@ function isDropped({ state }: Operation): boolean {
 function isOuterAborted(operation: Operation): boolean {
   const { scope } = operation;
   return scope?.isAborted === true && !operation.ignores(scope.signal.reason);
-}
-
-function noteTries(
-  journal: Journal,
-  operation: Operation,
-  tries: number,
-  more: Partial<TryRecord>,
-  failed?: StepTry,
-): void {
-  const value: TryRecord = { use: operation.use, generation: journal.attempt.generation, ...more };
-  const { attempt } = journal;
-  const entry =
-    more.error !== undefined && attempt.reachableFormat >= formatFor.failedTries
-      ? { tries, errors: [{ at: attempt.now(), message: more.error, ...failed?.try }] }
-      : { tries };
-  journal.outbox.add({ values: [journal.recorder.open(operation, value, entry)] }, 'beforeEffects');
 }
 
 /** An inner step cannot suspend, because its outer one is running. */

@@ -38,7 +38,8 @@ export class ExaminedHandler {
 
   private constructor(source: string) {
     this.source = source;
-    this.findings = (/\b(?:step|call)\b/.test(source) ? findingsIn(source) : null) ?? NO_FINDINGS;
+    this.findings =
+      (/\b(?:step|call|start|send|request)\b/.test(source) ? findingsIn(source) : null) ?? NO_FINDINGS;
   }
 
   /** The first call for a handler parses its text, and warns of what that shows. */

@@ -2,7 +2,7 @@
  * Finds work of earlier attempts without which a handler has returned. A deployment may have removed it on purpose. But even then its effect
  * stays, and the code that would have completed or undone that effect may be gone too.
  */
-import { hasEffect, isAnswer, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, isAnswer, isWait } from '../../../domain/workflows/step-kinds.ts';
 import { usesCheckpoints, warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isClaimed } from '../journal/divergence.ts';
@@ -22,8 +22,8 @@ interface Parts {
 export function warnOfOmittedWork(parts: Parts, { history, paths }: Replay): void {
   const entries = history.unclaimed === 0 ? [] : history.entries;
   const step =
-    entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind))?.name ?? omittedTry(parts);
-  if (step !== undefined) warnOfOmission(parts.attempt, step);
+    entries.find((each) => !isClaimed(each) && hasEffect(each.saved.kind)) ?? history.unfinishedSteps[0];
+  if (step !== undefined) warnOfOmission(parts.attempt, step.name);
   else if (paths.firstAddedEffect !== undefined) warnOfBypassedWait(parts, paths.firstAddedEffect);
   else warnOfIgnoredAnswer(parts.attempt, entries);
 }
@@ -50,14 +50,4 @@ function warnOfBypassedWait({ attempt, records, names }: Parts, added: Operation
       `the handler has run the new ${added.kind} ${added.name}, and returned without ${wait}, in which the task had waited; if that wait was to delay or decide it, guard such a change with startVersion`,
       { isAboutReplay: true },
     );
-}
-
-/** A step that was cut off, or between two tries, has no entry in the history, although a try may have had its effect. */
-function omittedTry({ records, names }: Parts): string | undefined {
-  for (const name of records.namesIn(null) ?? []) {
-    const saved = records.get(name);
-    if (saved?.kind !== recordKinds.try || names.usesOf(name) > 0) continue;
-    if (records.openUseOf(name, saved) !== null) return name;
-  }
-  return undefined;
 }

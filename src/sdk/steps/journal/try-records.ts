@@ -1,0 +1,62 @@
+/**
+ * The record that a step has before its end. It counts the tries that have failed, and may say that a try is running. A plain step has
+ * none, because that would double its writes. So if a crash cuts a plain step off, the next attempt does not know that it had begun.
+ */
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { isRunningTry, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import type { Operation, StepTry } from './operation.ts';
+import type { JournalParts } from './sequencer.ts';
+
+/** Records that a try is about to run, or is running. `tries` have failed before it. */
+export function announceTry(parts: JournalParts, operation: Operation, tries: number): void {
+  if (!isAnnounced(operation)) addRecord(parts, operation, tries, { isRunning: true });
+}
+
+/** Records that the try `failed` is followed by a pause. */
+export function recordPause(
+  parts: JournalParts,
+  failed: StepTry,
+  tries: number,
+  pause: Required<Pick<TryRecord, 'until' | 'error'>>,
+): void {
+  addRecord(parts, failed.operation, tries, pause, failed);
+}
+
+/**
+ * Call when a try has thrown, and no pause follows. Its failure is stored only if the handler goes on. Otherwise an announced try would
+ * look cut off, and a deployment that leads around the failing step would be refused.
+ */
+export function retractTry(parts: JournalParts, operation: Operation, tries: number): void {
+  if (!isAnnounced(operation) || parts.attempt.interruption !== null) return;
+  addRecord(parts, operation, tries, {});
+  void parts.outbox.flush();
+}
+
+/** Call when the agent is leaving. It may cut off the steps that still run, and their next attempt often has newer code. */
+export function announceRunningSteps(parts: JournalParts): void {
+  const { attempt, work, recorder, outbox } = parts;
+  if (attempt.isEnding || attempt.interruption !== null || !recorder.isOrdered) return;
+  const steps = [...work.executing].filter((each) => each.scope === null && !isAnnounced(each));
+  for (const step of steps) announceTry(parts, step, (step.running?.try?.number ?? 1) - 1);
+  if (steps.length > 0) void outbox.flush();
+}
+
+function isAnnounced({ tryRecord, saved }: Operation): boolean {
+  return isRunningTry(tryRecord ?? saved?.value);
+}
+
+function addRecord(
+  { attempt, recorder, outbox }: JournalParts,
+  operation: Operation,
+  tries: number,
+  more: Partial<TryRecord>,
+  failed?: StepTry,
+): void {
+  const value: TryRecord = { use: operation.use, generation: attempt.generation, ...more };
+  const entry =
+    more.error !== undefined && attempt.reachableFormat >= formatFor.failedTries
+      ? { tries, errors: [{ at: attempt.now(), message: more.error, ...failed?.try }] }
+      : { tries };
+  operation.tryRecord = value;
+  outbox.add({ values: [recorder.open(operation, value, entry)] }, 'beforeEffects');
+}
