@@ -297,7 +297,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/kinds/step.ts',
     find: 'attempt.beforeRollback !== undefined',
     replace: 'false',
-    tests: of('workflows/rollbacks', 'a step that the older code was stopped in counts as run'),
+    tests: of('workflows/rollbacks', 'a step that the older code was stopped in counts as run: %s'),
   },
   {
     rule: 'workflows, failures',

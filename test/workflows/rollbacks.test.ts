@@ -14,7 +14,7 @@ async function rolledBack(flow, { first = 2, cleanupMs } = {}) {
   const effects = [];
   let agent;
   const redeploy = async (version) => {
-    await agent?.leave();
+    if (agent !== undefined && simulation.hostOf(agent.id).isAlive) await agent.leave();
     const handler = defineTask('order', { version, cleanupMs }).handle(({ id, startVersion }, context) =>
       flow({
         ...context,
@@ -104,15 +104,16 @@ test('once the older code has gone on, the newer omits the guarded steps too', a
   expect(effects).toEqual(['ship']);
 });
 
-test('a step that the older code was stopped in counts as run', async () => {
+test.each(['leave', 'crash'])('a step that the older code was stopped in counts as run: %s', async (how) => {
   const charges = [];
-  const { task, redeploy } = await rolledBack(async ({ isNew, receive, step, signal }) => {
+  const { task, redeploy, hostOf } = await rolledBack(async ({ isNew, receive, step, signal }) => {
     await receive('packed', { type: 'packed' });
     const name = isNew ? 'charge-card' : 'charge';
     await step(name, async ({ key }) => {
       if (charges.push(key) === 1) await once(signal, 'abort').then(() => signal.throwIfAborted());
     });
   });
+  if (how === 'crash') hostOf('version1').crash();
   await redeploy(2);
   expect([(await task.outcome()).status, charges.length, new Set(charges).size]).toEqual(['completed', 2, 1]);
 });
