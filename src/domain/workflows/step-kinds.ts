@@ -115,7 +115,7 @@ export function isRunningTry(value: unknown): boolean {
   return isRecord(value) && value['isRunning' satisfies keyof TryRecord] === true;
 }
 
-/** Whether this value of a `try` record follows a failure. Without an error, it only announces that a try begins. */
+/** Whether this value of a `try` record follows a failure. Without an error, it only announces a try, or retracts that announcement. */
 export function followsFailedTry(value: unknown): boolean {
   return isRecord(value) && typeof value['error' satisfies keyof TryRecord] === 'string';
 }
