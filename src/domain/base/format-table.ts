@@ -122,6 +122,13 @@ export const formatTable = [
       roomForParts: "room for the SDK's own records beside a task's saved values",
     },
   },
+  {
+    format: 6,
+    release: '0.6.0',
+    adds: {
+      restores: 'the record of a restore from a backup',
+    },
+  },
 ] as const satisfies readonly FormatRow[];
 
 type Row = (typeof formatTable)[number];

@@ -18,6 +18,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   3: [requeueEnded, adoptKeys],
   4: [requeueEnded, adoptKeys],
   5: [countPromisesAsWaits],
+  6: [],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {
