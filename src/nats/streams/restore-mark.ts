@@ -1,0 +1,35 @@
+/**
+ * What `conclave restore` writes into the metadata of each stream that it restores. The mark tells the streams of an interrupted restore
+ * from those of a fleet that has lost its ledger, and the leader copies it from the ledger's stream into the fleet's history.
+ */
+import { objectAt } from './jetstream-api.ts';
+import type { StreamConfig } from './stream-config.ts';
+
+export interface RestoreMark {
+  /** Random, and the same on all streams of one restore. */
+  readonly id: string;
+  /** When the restore began, in Unix milliseconds. */
+  readonly at: number;
+  /** When the backup began, in Unix milliseconds. */
+  readonly backupAt: number;
+  /** Who ran the restore, as far as the command knew. */
+  readonly by: string;
+}
+
+const PREFIX = 'conclave.restore.';
+
+/** The configuration with this mark in place of any earlier one. */
+export function withRestoreMark(config: StreamConfig, mark: RestoreMark): StreamConfig {
+  const fields = Object.entries(mark).map(([name, value]) => [PREFIX + name, String(value)] as const);
+  return { ...config, metadata: { ...objectAt(config, 'metadata'), ...Object.fromEntries(fields) } };
+}
+
+/** Null for a stream that `conclave restore` did not create. */
+export function restoreMarkIn(config: StreamConfig): RestoreMark | null {
+  const metadata = objectAt(config, 'metadata');
+  const [id, by] = [metadata[`${PREFIX}id`], metadata[`${PREFIX}by`]];
+  const [at, backupAt] = [Number(metadata[`${PREFIX}at`]), Number(metadata[`${PREFIX}backupAt`])];
+  const isWhole =
+    typeof id === 'string' && typeof by === 'string' && [at, backupAt].every(Number.isSafeInteger);
+  return isWhole ? { id, at, backupAt, by } : null;
+}
