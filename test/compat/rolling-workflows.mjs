@@ -1,11 +1,11 @@
-/** Workflows and machines for agents of 0.3.0 and of the working tree. Steps and actions return the version that ran them. */
+/** Workflows, machines and an actor for agents from 0.3.0 on. Steps and actions return the version that ran them. */
 import { appendFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
 
 // Resolved from the running command, so that each agent uses the library of its own release.
 const require = createRequire(process.argv[1]);
-const { VERSION, defineTask } = require('conclave');
+const { VERSION, defineActor, defineTask } = require('conclave');
 const { defineMachine, fromTask } = require('conclave/machines');
 const { assign, setup } = require('xstate');
 
@@ -107,6 +107,20 @@ const journaled = () => [
   }),
 ];
 
+/** Releases before 0.5.0 have no actors. */
+const guestBook = defineActor?.('guest-book', {
+  state: () => ({ opened: new Date(0), versions: [] }),
+  methods: {
+    sign: ({ state }) => state.versions.push(VERSION),
+    remind: ({ reminders }, name) => void reminders.set(name, { method: 'sign', delayMs: DAY_MS }),
+    async visit({ state, step, call }, gate) {
+      const before = await step('before', version);
+      await call('wait', { type: 'gate', name: gate });
+      return [before, await step('after', version), state.opened.getTime()];
+    },
+  },
+});
+
 const noted = assign({ versions: ({ context }) => [...context.versions, VERSION] });
 const machine = (type, config) =>
   defineMachine(
@@ -141,6 +155,7 @@ export const tasks = Object.fromEntries(
   [
     ...Object.entries(workflows).map(([type, run]) => defineTask(type).handle(run)),
     ...(VERSION === '0.3.0' ? [] : journaled()),
+    ...(guestBook === undefined ? [] : [guestBook.handle()]),
     ...machines.map((each) => each.handle()),
   ].map(({ type, handler }) => [type, handler]),
 );

@@ -1,68 +1,28 @@
-/** Real processes of releases 0.3.0 and 0.4.0 beside those of the working tree, with open workflows and machines. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
+/** Real processes of releases 0.3.0 to 0.5.0 beside those of the working tree, with open workflows and machines. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { startConclave, type Running } from '../support/command.ts';
+import type { Running } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { mixedFleet, type Deployment } from './mixed-fleet.ts';
 
 const OLD = '0.3.0';
 const NEW = current.VERSION;
 const release = await oldRelease(OLD);
-const PREVIOUS = '0.4.0';
-const previous = await oldRelease(PREVIOUS);
+const laterReleases = [
+  { version: '0.4.0', oldFormat: 4, previous: await oldRelease('0.4.0') },
+  { version: '0.5.0', oldFormat: 5, previous: await oldRelease('0.5.0') },
+];
 const server = withServer();
 const OPEN = { type: 'open' };
 
-/** Frequent snapshots and purges make each release start from the other's snapshots. */
-const variables = {
-  CONCLAVE_SETTINGS_SNAPSHOT_ENTRIES: '20',
-  CONCLAVE_SETTINGS_SNAPSHOT_LOOK_MS: '100',
-  CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '0',
-  CONCLAVE_SETTINGS_FORMAT_DELAY_MS: '100',
-};
-
-interface Deployment {
-  readonly version: string;
-  readonly formatMax?: number;
-}
-
-/** A fleet with a client of each release. Every agent has its id as a capability. */
 async function fleetNamed(fleet: string, earlier = release, settings: Record<string, string> = {}) {
-  const old = createRequire(import.meta.url)(earlier?.index ?? '') as typeof current;
-  const address = { servers: server().url, fleet, log: silentLog };
-  const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
-  const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-gates-'));
-  onTestFinished(async () => {
-    await Promise.all([client.close(), oldClient.close()]);
-    rmSync(folder, { recursive: true });
-  });
-
-  const start = async (
-    id: string,
-    { version, formatMax }: Deployment,
-    ...flags: string[]
-  ): Promise<Running> => {
-    const module = join(import.meta.dirname, 'rolling-workflows.mjs');
-    const words = ['agent', '--id', id, '--capability', id, '--slots', '8', '--module', module, ...flags];
-    const agent = startConclave([...words, '--servers', address.servers, '--fleet', fleet], {
-      ...(version === NEW ? {} : { program: earlier?.command ?? '' }),
-      env: {
-        ...variables,
-        ...settings,
-        ...(formatMax === undefined ? {} : { CONCLAVE_SETTINGS_FORMAT_MAX: String(formatMax) }),
-      },
-    });
-    await agent.line(/has joined/);
-    return agent;
-  };
+  const mixed = await mixedFleet({ servers: server().url, fleet }, earlier, settings);
+  const { client, oldClient, folder } = mixed;
 
   let gates = 0;
   /** Opens a workflow in every kind of wait, and a machine. Returns a function that finishes them and checks who ran what. */
@@ -109,9 +69,7 @@ async function fleetNamed(fleet: string, earlier = release, settings: Record<str
     };
   };
 
-  const untilFormat = (format: number) =>
-    expect.poll(async () => (await client.status()).format?.current).toBe(format);
-  return { old, oldClient, folder, address, client, start, openWork, untilFormat };
+  return { ...mixed, openWork };
 }
 
 describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
@@ -199,133 +157,147 @@ describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
   });
 });
 
-describe.skipIf(previous === null)('a fleet with agents of 0.4.0', () => {
-  test('is replaced process by process, rolled back and upgraded: no attempt fails, and no effect repeats', async () => {
-    const { old, oldClient, folder, address, client, start, untilFormat } = await fleetNamed(
-      'orders',
-      previous,
-    );
-    const agents = new Map<string, Running>();
-    for (const id of ['a', 'b']) agents.set(id, await start(id, { version: PREVIOUS }));
-    await untilFormat(4);
+describe.each(laterReleases)(
+  'a fleet with agents of $version',
+  ({ version: earlier, oldFormat, previous }) => {
+    test.skipIf(previous === null)(
+      'is replaced process by process, rolled back and upgraded: no attempt fails, and no effect repeats',
+      async () => {
+        const { old, oldClient, folder, address, client, start, untilFormat } = await fleetNamed(
+          `orders-${oldFormat}`,
+          previous,
+        );
+        const agents = new Map<string, Running>();
+        for (const id of ['a', 'b']) agents.set(id, await start(id, { version: earlier }));
+        await untilFormat(oldFormat);
 
-    let orders = 0;
-    const openOrder = async (agent: string) => {
-      const file = join(folder, `order ${(orders += 1)}`);
-      const task = await oldClient.submit({
-        type: 'order',
-        payload: file,
-        maxRetries: 0,
-        requiredCapabilities: [agent],
-      });
-      const expected = ['create'];
-      let round = 0;
-      const reaches = async (type: string | null, ...effects: string[]) => {
-        expected.push(...effects);
-        await expect
-          .poll(() => oldClient.workflow(task.id))
-          .toMatchObject(type === null ? { status: 'cancelled' } : { wake: { messages: [type] } });
-        await expect
-          .poll(() => readFileSync(file, 'utf8').trim().split('\n').sort())
-          .toEqual(expected.sort());
-      };
-      const reachesRound = () =>
-        reaches(`next ${round}`, ...['card', 'wallet', 'box', 'label'].map((name) => `${name} ${round}`));
-      await reachesRound();
-      return {
-        advance: async () => {
-          await task.send({ type: `next ${round}` });
-          expected.push(`quote by wallet ${round}`);
-          round += 1;
+        let orders = 0;
+        const openOrder = async (agent: string) => {
+          const file = join(folder, `order ${(orders += 1)}`);
+          const task = await oldClient.submit({
+            type: 'order',
+            payload: file,
+            maxRetries: 0,
+            requiredCapabilities: [agent],
+          });
+          const expected = ['create'];
+          let round = 0;
+          const reaches = async (type: string | null, ...effects: string[]) => {
+            expected.push(...effects);
+            await expect
+              .poll(() => oldClient.workflow(task.id))
+              .toMatchObject(type === null ? { status: 'cancelled' } : { wake: { messages: [type] } });
+            await expect
+              .poll(() => readFileSync(file, 'utf8').trim().split('\n').sort())
+              .toEqual(expected.sort());
+          };
+          const reachesRound = () =>
+            reaches(`next ${round}`, ...['card', 'wallet', 'box', 'label'].map((name) => `${name} ${round}`));
           await reachesRound();
-        },
-        cancel: () => task.cancel().then(() => reaches('refunded', 'destroy', 'refund')),
-        close: () => task.send({ type: 'refunded' }).then(() => reaches(null, 'close')),
-      };
-    };
+          return {
+            advance: async () => {
+              await task.send({ type: `next ${round}` });
+              expected.push(`quote by wallet ${round}`);
+              round += 1;
+              await reachesRound();
+            },
+            cancel: () => task.cancel().then(() => reaches('refunded', 'destroy', 'refund')),
+            close: () => task.send({ type: 'refunded' }).then(() => reaches(null, 'close')),
+          };
+        };
 
-    const lasting = [await openOrder('a'), await openOrder('b')];
-    const replaceAll = async (to: Deployment, format: number) => {
-      for (const id of ['a', 'b']) {
-        const [open, cleaning] = await Promise.all([openOrder(id), openOrder(id)]);
-        await cleaning.cancel();
-        // A step that is killed between its effect and its save may rightly run again.
-        await expect
-          .poll(async () => (await client.status()).tasks.byStatus)
-          .toMatchObject({ pending: 0, assigned: 0, running: 0 });
-        agents.get(id)?.signal(id === 'a' ? 'SIGKILL' : 'SIGTERM');
-        await agents.get(id)?.ended;
-        agents.set(id, await start(id, to));
-        await expect
-          .poll(() => client.agent(id))
-          .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
-        await untilFormat(id === 'b' ? format : 4);
-        await Promise.all([open, ...lasting].map((each) => each.advance()));
-        await open.cancel();
-        await Promise.all([open.close(), cleaning.close()]);
-      }
-    };
-
-    await replaceAll({ version: NEW, formatMax: 4 }, 4);
-    expect(await old.verifyLedger(address)).toMatchObject({ problems: [] });
-    await replaceAll({ version: PREVIOUS }, 4);
-    await replaceAll({ version: NEW }, FORMAT_LATEST);
-    for (const order of lasting) await order.cancel().then(order.close);
-    expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
-  });
-
-  test('wakes a cold workflow and a cold machine after an upgrade, a rollback and a raised format', async () => {
-    // The ledger is not purged, because the test reads in it which tasks are cold.
-    const coldAtOnce = {
-      CONCLAVE_SETTINGS_COLD_AFTER_MS: '1',
-      CONCLAVE_SETTINGS_WARM_BYTES: '1',
-      CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '3600000',
-    };
-    const { old, address, client, start, untilFormat } = await fleetNamed('cold', previous, coldAtOnce);
-    let agent = await start('a', { version: PREVIOUS });
-    await untilFormat(4);
-    // The payload is long enough to stay in the value stream in format 5.
-    const payload = 'long '.repeat(4_000);
-    const tasks = await Promise.all(['diary', 'tally'].map((type) => client.submit({ type, payload })));
-
-    /** Whether each task has gone cold since it last read a message. */
-    const areCold = async (): Promise<boolean> => {
-      const cold = new Set<string>();
-      await current.verifyLedger({
-        ...address,
-        onEntry: ({ events }) => {
-          for (const event of events) {
-            if (event.type === 'task.messaged') cold.delete(event.id);
-            if (event.type !== 'segments.written') continue;
-            for (const { id, add } of event.tasks) if (add.some(({ kind }) => kind === 'core')) cold.add(id);
+        const lasting = [await openOrder('a'), await openOrder('b')];
+        const replaceAll = async (to: Deployment, format: number) => {
+          for (const id of ['a', 'b']) {
+            const [open, cleaning] = await Promise.all([openOrder(id), openOrder(id)]);
+            await cleaning.cancel();
+            // A step that is killed between its effect and its save may rightly run again.
+            await expect
+              .poll(async () => (await client.status()).tasks.byStatus)
+              .toMatchObject({ pending: 0, assigned: 0, running: 0 });
+            agents.get(id)?.signal(id === 'a' ? 'SIGKILL' : 'SIGTERM');
+            await agents.get(id)?.ended;
+            agents.set(id, await start(id, to));
+            await expect
+              .poll(() => client.agent(id))
+              .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
+            await untilFormat(id === 'b' ? format : oldFormat);
+            await Promise.all([open, ...lasting].map((each) => each.advance()));
+            await open.cancel();
+            await Promise.all([open.close(), cleaning.close()]);
           }
-        },
-      });
-      return tasks.every(({ id }) => cold.has(id));
-    };
-    const noted: string[] = [];
-    const note = async (version: string): Promise<void> => {
-      noted.push(version);
-      for (const task of tasks) await task.send(OPEN);
-      await expect.poll(areCold).toBe(true);
-    };
-    const replace = async (to: Deployment, format: number): Promise<void> => {
-      agent.signal('SIGTERM');
-      await agent.ended;
-      agent = await start('a', to);
-      await untilFormat(format);
-      await note(to.version);
-    };
+        };
 
-    await note(PREVIOUS);
-    await replace({ version: NEW, formatMax: 4 }, 4);
-    expect(await old.verifyLedger(address)).toMatchObject({ problems: [] });
-    await replace({ version: PREVIOUS }, 4);
-    await replace({ version: NEW }, FORMAT_LATEST);
-    for (const task of tasks) {
-      await task.send({ type: 'close' });
-      expect(await task.result()).toEqual(noted);
-    }
-    expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
-  });
-});
+        await replaceAll({ version: NEW, formatMax: oldFormat }, oldFormat);
+        expect(await old.verifyLedger(address)).toMatchObject({ problems: [] });
+        await replaceAll({ version: earlier }, oldFormat);
+        await replaceAll({ version: NEW }, FORMAT_LATEST);
+        for (const order of lasting) await order.cancel().then(order.close);
+        expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
+      },
+    );
+
+    test.skipIf(previous === null)(
+      'wakes a cold workflow and a cold machine after an upgrade, a rollback and a raised format',
+      async () => {
+        // The ledger is not purged, because the test reads in it which tasks are cold.
+        const coldAtOnce = {
+          CONCLAVE_SETTINGS_COLD_AFTER_MS: '1',
+          CONCLAVE_SETTINGS_WARM_BYTES: '1',
+          CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '3600000',
+        };
+        const { old, address, client, start, untilFormat } = await fleetNamed(
+          `cold-${oldFormat}`,
+          previous,
+          coldAtOnce,
+        );
+        let agent = await start('a', { version: earlier });
+        await untilFormat(oldFormat);
+        // The payload is long enough to stay in the value stream from format 5 on.
+        const payload = 'long '.repeat(4_000);
+        const tasks = await Promise.all(['diary', 'tally'].map((type) => client.submit({ type, payload })));
+
+        /** Whether each task has gone cold since it last read a message. */
+        const areCold = async (): Promise<boolean> => {
+          const cold = new Set<string>();
+          await current.verifyLedger({
+            ...address,
+            onEntry: ({ events }) => {
+              for (const event of events) {
+                if (event.type === 'task.messaged') cold.delete(event.id);
+                if (event.type !== 'segments.written') continue;
+                for (const { id, add } of event.tasks)
+                  if (add.some(({ kind }) => kind === 'core')) cold.add(id);
+              }
+            },
+          });
+          return tasks.every(({ id }) => cold.has(id));
+        };
+        const noted: string[] = [];
+        const note = async (version: string): Promise<void> => {
+          noted.push(version);
+          for (const task of tasks) await task.send(OPEN);
+          await expect.poll(areCold).toBe(true);
+        };
+        const replace = async (to: Deployment, format: number): Promise<void> => {
+          agent.signal('SIGTERM');
+          await agent.ended;
+          agent = await start('a', to);
+          await untilFormat(format);
+          await note(to.version);
+        };
+
+        await note(earlier);
+        await replace({ version: NEW, formatMax: oldFormat }, oldFormat);
+        expect(await old.verifyLedger(address)).toMatchObject({ problems: [] });
+        await replace({ version: earlier }, oldFormat);
+        await replace({ version: NEW }, FORMAT_LATEST);
+        for (const task of tasks) {
+          await task.send({ type: 'close' });
+          expect(await task.result()).toEqual(noted);
+        }
+        expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
+      },
+    );
+  },
+);

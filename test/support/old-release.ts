@@ -38,6 +38,12 @@ const releases = {
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
+  '0.5.0': {
+    commit: 'dd928f21',
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
+    index: 'dist/lib/index.cjs',
+    command: 'dist/lib/command.cjs',
+  },
 } as const;
 
 export interface OldRelease {

@@ -1,0 +1,64 @@
+/** Real agents of an earlier release beside those of the working tree. They run the handlers of `rolling-workflows.mjs`. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
+import * as current from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { startConclave, type Running } from '../support/command.ts';
+import type { OldRelease } from '../support/old-release.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+
+/** Frequent snapshots and purges make each release start from the other's snapshots. */
+const variables = {
+  CONCLAVE_SETTINGS_SNAPSHOT_ENTRIES: '20',
+  CONCLAVE_SETTINGS_SNAPSHOT_LOOK_MS: '100',
+  CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '0',
+  CONCLAVE_SETTINGS_FORMAT_DELAY_MS: '100',
+};
+
+export interface Deployment {
+  readonly version: string;
+  readonly formatMax?: number;
+}
+
+/** A fleet with a client of each release. Every agent has its id as a capability. */
+export async function mixedFleet(
+  { servers, fleet }: { servers: string; fleet: string },
+  earlier: OldRelease | null,
+  settings: Record<string, string> = {},
+) {
+  const old = createRequire(import.meta.url)(earlier?.index ?? '') as typeof current;
+  const address = { servers, fleet, log: silentLog };
+  const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-gates-'));
+  onTestFinished(async () => {
+    await Promise.all([client.close(), oldClient.close()]);
+    rmSync(folder, { recursive: true });
+  });
+
+  const start = async (
+    id: string,
+    { version, formatMax }: Deployment,
+    ...flags: string[]
+  ): Promise<Running> => {
+    const module = join(import.meta.dirname, 'rolling-workflows.mjs');
+    const words = ['agent', '--id', id, '--capability', id, '--slots', '8', '--module', module, ...flags];
+    const agent = startConclave([...words, '--servers', address.servers, '--fleet', fleet], {
+      ...(version === current.VERSION ? {} : { program: earlier?.command ?? '' }),
+      env: {
+        ...variables,
+        ...settings,
+        ...(formatMax === undefined ? {} : { CONCLAVE_SETTINGS_FORMAT_MAX: String(formatMax) }),
+      },
+    });
+    await agent.line(/has joined/);
+    return agent;
+  };
+
+  const untilFormat = (format: number) =>
+    expect.poll(async () => (await client.status()).format?.current).toBe(format);
+  return { old, oldClient, folder, address, client, start, untilFormat };
+}
