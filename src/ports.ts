@@ -355,14 +355,16 @@ export type OpenOutcome =
   /** Needs an operator: the stream is misconfigured, or JetStream is unavailable on the server. */
   | { readonly kind: 'broken'; readonly error: Error };
 
+export type StreamEnd = number | 'missing';
+
 export interface LedgerFollower {
   /** Entries in sequence order. The reader must detect gaps, which mean that the entries in between were purged. */
   readonly entry: (sequence: number, data: Uint8Array) => void;
   /**
    * Following stopped and must be restarted from the reader's position. `end` is set if the cause is that the stream ends before
-   * that position: it is the stream's last sequence, or 0 if the stream is gone.
+   * that position: it is the stream's last sequence, or `missing` if the broker has no such stream.
    */
-  readonly stopped: (reason: string, end?: number) => void;
+  readonly stopped: (reason: string, end?: StreamEnd) => void;
   /** Following has started or restarted. The stream ends at `last`, which is not before the reader's position. */
   readonly begun?: (last: number) => void;
   /** Entries may arrive some tens of milliseconds late, in batches. Default false. */
@@ -387,7 +389,7 @@ export interface LedgerTopology {
   supersede(done: (failure: string | null) => void): void;
 }
 
-/** The fleet's stream. Creates it when missing and verifies its configuration whenever a connection is opened. */
+/** The fleet's stream. Creates it for a new fleet, and verifies its configuration whenever a connection is opened. */
 export interface Ledger {
   /** Absent if the broker can hold only one ledger for a fleet. */
   readonly topology?: LedgerTopology;
@@ -395,6 +397,11 @@ export interface Ledger {
   readonly broker: Broker | null;
   /** Why the ledger cannot be reached or followed now, or null if no fault is known. */
   readonly trouble: string | null;
+  /**
+   * Call when the fleet is known to have a ledger, which an opened connection implies. From then on this process never creates one, and
+   * keeps others from doing so. Absent if the broker cannot lose a stream and find it again.
+   */
+  expect?(): void;
   /** May back off before connecting, so the caller can retry immediately after each failure. */
   connect(done: (outcome: OpenOutcome) => void): void;
   /**

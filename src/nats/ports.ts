@@ -38,6 +38,8 @@ export interface NatsPortsOptions extends NatsAddress {
   readonly mayCreate?: boolean;
   /** False: an agent waits for a missing ledger instead of creating it, but still creates the snapshot stream. */
   readonly createLedger?: boolean;
+  /** The server is that of `conclave up`: a missing ledger is created at once, and without a warning. Default false. */
+  readonly isLocal?: boolean;
   /** Whether a ledger that was superseded by an older one may be read. Default false. */
   readonly acceptsSuperseded?: boolean;
   /** The server's fsync policy, if known. Servers do not report it. */
@@ -71,6 +73,7 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     log,
     refused,
     createLedger = true,
+    isLocal = false,
     acceptsSuperseded,
     ...where
   } = options;
@@ -106,6 +109,7 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     snapshots,
     mayCreate,
     createLedger,
+    isLocal,
   });
   return {
     clock: realClock,

@@ -15,6 +15,7 @@ import { Rejections } from './messaging/rejections.ts';
 import { Roster } from './heartbeats/roster.ts';
 import { openDiscovery } from './agent/discovery.ts';
 import type { Condition, Standing } from './agent/membership/heartbeat.ts';
+import { RestoreWatch } from './agent/membership/restore-watch.ts';
 import { LeaderWork } from './agent/leader-work.ts';
 import { Worker } from './agent/worker.ts';
 import type { AgentDependencies } from './messaging/dependencies.ts';
@@ -26,14 +27,16 @@ export { defaultCharts, type NodeCharts, type NodeOptions };
 /** Dependencies shared by the agent and the elector. */
 interface Shared extends NodeOptions, Ports, AgentDependencies {
   readonly inspector: Inspector;
-  /** Called with the term of a message from a current or former leader. */
-  readonly onTerm: (term: number) => void;
+  /** Called with the term of a message from a current or former leader, and an entry that this leader had committed. */
+  readonly onTerm: (term: number, sequence?: number) => void;
 }
+
+const RESTORED = 'the ledger lacks entries that this agent has seen: it was restored from an older backup';
 
 export class FleetNode {
   readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly worker: Worker;
+  /** Replaced when the agent joins a restored or different ledger. */
+  worker: Worker;
   /** Use these for anything else that the process sends as this agent. */
   readonly ports: Ports;
   elector: Elector | null;
@@ -42,14 +45,15 @@ export class FleetNode {
   readonly #roster: Roster | null;
   readonly #directiveWatch: DirectiveWatch;
   readonly #leaderWork: LeaderWork | null;
-  readonly #inspector: Inspector;
+  readonly #restoreWatch: RestoreWatch;
+  #shared: Shared;
   readonly #bus: Subscription;
   readonly #impairment: Subscription;
   readonly #ended = { completed: 0, failed: 0 };
   /** Opened on the first join. */
   #discovery: Subscription | null = null;
   #profile: Profile;
-  #term = 0;
+  #heartbeats = 0;
   #hasJoined = false;
   /** Timers that end the node even if it has not finished leaving. */
   readonly #deadlines: TimerHandle[] = [];
@@ -66,14 +70,19 @@ export class FleetNode {
     const { ports, log, profile } = options;
     this.id = options.id;
     const incarnation = ports.random.id() as Incarnation;
-    this.incarnation = incarnation;
     this.#profile = profile;
     const rejections = new Rejections(ports.clock, log);
     const dependencies = { ...options, ...ports, incarnation, rejections };
-    this.#inspector = new Inspector(dependencies);
+    const inspector = new Inspector(dependencies);
+    this.#restoreWatch = new RestoreWatch({
+      clock: ports.clock,
+      askLeader: () => this.worker.update(),
+      onRestored: () => this.#restored(),
+    });
     this.#directiveWatch = new DirectiveWatch({
       ...dependencies,
-      term: () => this.#term,
+      term: () => this.#restoreWatch.term,
+      onClaim: (directives) => this.#restoreWatch.claimed(directives),
       // Do not adopt the term of leader directives: any electable agent can claim any term, and the effect would be permanent.
       onDirectives: (directives, from) => {
         this.worker.heartbeatTimer.tell(directives.heartbeatIntervalMs);
@@ -84,11 +93,10 @@ export class FleetNode {
     });
     const shared: Shared = {
       ...dependencies,
-      inspector: this.#inspector,
-      onTerm: (term) => {
-        this.#term = Math.max(this.#term, term);
-      },
+      inspector,
+      onTerm: (term, sequence) => this.#restoreWatch.saw(term, sequence),
     };
+    this.#shared = shared;
     const presumedMs = (): number => this.worker.heartbeatTimer.directedMs;
     this.#roster = profile.electable ? new Roster({ ...shared, presumedMs }) : null;
     this.elector = this.#roster === null ? null : this.#createElector(shared, this.#roster);
@@ -100,6 +108,11 @@ export class FleetNode {
       if (status === 'closed') this.#lose();
     });
     this.#impairment = ports.bus.onImpaired((problem) => this.#giveUp(problem));
+  }
+
+  /** An agent that cannot lead takes a new one when it joins a restored or different ledger. */
+  get incarnation(): Incarnation {
+    return this.#shared.incarnation;
   }
 
   get score(): number {
@@ -121,7 +134,7 @@ export class FleetNode {
 
   /** Highest term seen, or 0. For display only: it includes the unverified term of leader directives. */
   get term(): number {
-    return Math.max(this.#term, this.#directiveWatch.last?.term ?? 0);
+    return Math.max(this.#restoreWatch.term, this.#directiveWatch.last?.term ?? 0);
   }
 
   get isLeader(): boolean {
@@ -165,7 +178,7 @@ export class FleetNode {
     this.elector?.close();
     this.#roster?.close();
     this.#directiveWatch.close();
-    this.#inspector.close();
+    this.#shared.inspector.close();
     this.#discovery?.close();
     this.#bus.close();
     this.#impairment.close();
@@ -176,8 +189,9 @@ export class FleetNode {
     return {
       genesis: () => followed()?.genesis ?? null,
       onSwitched: () => {
-        this.#term = followed()?.term ?? 0;
-        this.worker.forgetTerms();
+        this.#restoreWatch.forget();
+        this.#restoreWatch.saw(followed()?.term ?? 0);
+        this.#startOver('the fleet has another ledger');
       },
       announce: (silenceMs) => this.worker.heartbeatTimer.announce(silenceMs),
       isSoleLeader: () => this.isLeader && this.term <= (this.elector?.replica.state.term ?? 0),
@@ -188,6 +202,40 @@ export class FleetNode {
         return true;
       },
     };
+  }
+
+  #restored(): void {
+    if (this.elector === null) {
+      this.#options.log.warn({}, `${RESTORED}; the agent drops its work, and joins again`);
+      this.#startOver('the ledger was restored from a backup');
+    } else this.#broken(problemWith('LEDGER_BROKEN', `${RESTORED}; restart the agent to use it`));
+  }
+
+  /**
+   * Replaces the worker, whose attempts, reports and caches belong to a history that the ledger does not have. Under a new incarnation,
+   * the leader accepts nothing from the old worker, and takes back what it had assigned to it. An elector cannot change its incarnation,
+   * and needs no new one, because it only gets here with a ledger that has not known it.
+   */
+  #startOver(reason: string): void {
+    if (!this.#hasJoined) return;
+    const { clock, random } = this.ports;
+    const old = this.worker;
+    // Deferred, because the old worker may be in the middle of a message.
+    clock.setTimeout(() => {
+      if (this.worker !== old || this.#isEnded || this.#leavesBy !== null) return;
+      old.abandon(reason, { saysGoodbye: this.elector === null });
+      this.#discovery?.close();
+      this.#discovery = null;
+      if (this.elector === null) {
+        this.#shared.inspector.close();
+        const dependencies = { ...this.#shared, incarnation: random.id() as Incarnation };
+        this.#shared = { ...dependencies, inspector: new Inspector(dependencies) };
+      }
+      this.worker = this.#createWorker(this.#shared);
+      this.worker.start();
+      if (this.elector?.isStandby === true) this.worker.standbyChanged();
+      if (this.isLeader) this.worker.led();
+    }, 0);
   }
 
   /** Stops following the ledger when its entries are too large for this agent's leaf node and would disconnect it from the hub. */
@@ -212,11 +260,7 @@ export class FleetNode {
       directiveWatch: this.#directiveWatch,
       ownAttempts: () => this.worker.listAttempts(),
       hasJoined: () => this.worker.isActive,
-      onBroken: (error) => {
-        this.#brokenBy = error.message;
-        this.worker.heartbeatTimer.now();
-        this.#end(problemOf(error));
-      },
+      onBroken: (error) => this.#broken(problemOf(error)),
       onStandby: () => this.worker.standbyChanged(),
       onLeading: () => this.worker.led(),
       onLeadershipChanged: () => this.#leaderWork?.update(),
@@ -239,13 +283,14 @@ export class FleetNode {
       capacity: () => this.elector?.leader?.room.capacity ?? null,
       streamRoom: () => this.elector?.leader?.values.keeper.room ?? null,
       snapshotError: () => this.elector?.snapshotter.error ?? null,
-      term: () => this.#term,
-      joinTimeoutMs: joinTimeoutMs ?? null,
+      term: () => this.#restoreWatch.term,
+      nextHeartbeatNumber: () => ++this.#heartbeats,
+      joinTimeoutMs: this.#hasJoined ? null : (joinTimeoutMs ?? null),
       hasLeaderWork: () => this.#leaderWork?.isRunning === true,
-      onWelcome: ({ term, ledgerAt, heartbeatIntervalMs }) => {
-        this.worker.heartbeatTimer.tell(heartbeatIntervalMs);
-        shared.onTerm(term);
-        this.elector?.ledgerTime.learn(ledgerAt);
+      onWelcome: (reply, askedAt) => {
+        this.worker.heartbeatTimer.tell(reply.heartbeatIntervalMs);
+        this.#restoreWatch.confirmed(reply, askedAt);
+        this.elector?.ledgerTime.learn(reply.ledgerAt);
         this.elector?.led();
       },
       onNobody: () => {
@@ -254,6 +299,8 @@ export class FleetNode {
       onJoined: () => {
         if (this.#brokenBy !== null) return;
         this.#hasJoined = true;
+        // An agent that is not a standby may never have read the ledger.
+        if (this.elector !== null) this.ports.ledger.expect?.();
         this.#discovery ??= openDiscovery({
           ...shared,
           standing: () => this.#standing(),
@@ -303,6 +350,13 @@ export class FleetNode {
   #endWithin(ms: number, problem: Problem | null): void {
     const end = (): void => this.#end(problem);
     this.#deadlines.push(this.#options.ports.clock.setTimeout(end, ms));
+  }
+
+  /** The ledger is unusable until an operator intervenes. */
+  #broken(problem: Problem): void {
+    this.#brokenBy = problem.message;
+    this.worker.heartbeatTimer.now();
+    this.#end(problem);
   }
 
   /** This process is missing messages and cannot tell which, so it must neither lead nor hold tasks. */

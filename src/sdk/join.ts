@@ -25,19 +25,24 @@ import { Takeover } from './agent/takeover.ts';
  * Also throws `INVALID`, listing every invalid option; `NO_NATS` if it cannot connect; and `ID_TAKEN` if another live process has
  * this id. If this process already has an agent with the id (hot reload), the old agent leaves first and ends with `REPLACED`.
  */
-export async function joinFleet(options: JoinOptions): Promise<Agent> {
+export function joinFleet(options: JoinOptions): Promise<Agent> {
+  return joinOnServer(options, { isLocal: false });
+}
+
+/** `isLocal`: the server is that of `conclave up`, which starts a new fleet whoever still waits for the previous one. */
+export async function joinOnServer(options: JoinOptions, server: { readonly isLocal: boolean }): Promise<Agent> {
   const takeover = new Takeover();
   for (;;) {
     try {
       checkJoin(options);
-      return await untraced(options.openTelemetry, () => join(options, takeover));
+      return await untraced(options.openTelemetry, () => join(options, takeover, server.isLocal));
     } catch (error) {
       if (!(await takeover.makesRoom(error))) throw error;
     }
   }
 }
 
-async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
+async function join(options: JoinOptions, takeover: Takeover, isLocal: boolean): Promise<Agent> {
   const profile = profileFrom(options);
   if (profile.electable) checkLedgerWay(options);
   const settings = settingsOf(options.settings);
@@ -47,6 +52,7 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
     ...addressOf(options, { role: 'agent', id, log }),
     inboxPrefix: subjectsOf(options.fleet ?? DEFAULT_FLEET).replies(id as AgentId),
     createLedger: options.createLedger ?? true,
+    isLocal,
     ...given({ replicas: options.replicas, ledgerBytesMax: options.ledgerBytesMax }),
     ...(options.ledgerPlacement === undefined ? {} : { placement: given(options.ledgerPlacement) }),
   });
@@ -71,8 +77,13 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
       log,
       release: () => ports.close(),
       onMade: (agent, node) => {
-        const { incarnation } = node;
-        takeover.offer({ incarnation, ended: agent.ended, leave: (why) => node.leave(why) });
+        takeover.offer({
+          get incarnation() {
+            return node.incarnation;
+          },
+          ended: agent.ended,
+          leave: (why) => node.leave(why),
+        });
         if (options.handleSignals !== false) leaveOnSignals(agent);
       },
     });

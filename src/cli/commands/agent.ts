@@ -102,7 +102,7 @@ async function agent(options: Options, command: Command): Promise<void> {
   const health = configuration.value('agent.health');
   const parent = leaveWithParent();
   const healthPort = health === undefined ? null : await openHealthPort(healthAddress(health));
-  const { joinFleet } = await import('../../sdk/join.ts');
+  const { joinOnServer } = await import('../../sdk/join.ts');
   const { servers, fleet } = shared;
   const impatience = setTimeout(() => {
     remark(
@@ -111,7 +111,8 @@ async function agent(options: Options, command: Command): Promise<void> {
   }, REMARK_AFTER_MS);
   // An agent's reply subjects have a prefix of their own.
   const { inboxPrefix: _, ...where } = await connectOptionsOf(shared, id);
-  const joined = await joinFleet({
+  const isLocal = options.ownServer === true;
+  const joinOptions: JoinOptions = {
     ...where,
     id,
     capabilities: configuration.value('agent.capabilities'),
@@ -126,10 +127,11 @@ async function agent(options: Options, command: Command): Promise<void> {
       ledgerBytesMax: configuration.value('agent.ledgerBytesMax'),
       ledgerPlacement: placementOf(configuration),
     }),
-    ...(options.ownServer === true ? { fsyncSource: 'started' } : {}),
+    ...(isLocal ? { fsyncSource: 'started' } : {}),
     ...given({ vote: handlers.vote, whileLeading: handlers.whileLeading }),
     tasks,
-  });
+  };
+  const joined = await joinOnServer(joinOptions, { isLocal });
   clearTimeout(impatience);
   parent.leaves(joined);
   healthPort?.tells(joined);

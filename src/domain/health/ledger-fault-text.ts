@@ -10,6 +10,10 @@ export const WRITES_UNANSWERED =
   "JetStream acknowledges no write: if the server's log tells of a full or failing disk, make room or repair it, and restart the server; " +
   'in a cluster, a majority of the servers must be running';
 
+/** What to do when the broker has no ledger for a fleet that had one. */
+export const LEDGER_MISSING_REMEDY =
+  'start nats-server with its former store_dir and encryption key, or run `conclave restore`; `conclave init --force` starts an empty fleet';
+
 /** The reason that a process shows when it is connected and cannot use the ledger. */
 export function ledgerFaultText(reason: string): string;
 export function ledgerFaultText(reason: string | null): string | null;

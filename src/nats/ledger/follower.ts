@@ -19,7 +19,7 @@ import type {
   Outgoing,
   Random,
   Subscription,
-  TimerHandle,
+  TimerHandle, StreamEnd,
 } from '../../ports.ts';
 import {
   callApi,
@@ -188,7 +188,7 @@ export class Follower {
   }
 
   #created(consumer: Consumer, outcome: ApiOutcome): void {
-    if (outcome.kind === 'fault' && outcome.fault === 'streamMissing') this.#stop(outcome.reason, 0);
+    if (outcome.kind === 'fault' && outcome.fault === 'streamMissing') this.#stop(outcome.reason, 'missing');
     else if (outcome.kind === 'noAnswer') {
       // The consumer may exist anyway, with the reply queued behind its entries. If not, the silence check replaces it.
       if (consumer.heard === 0) this.#host.onFault(outcome.reason);
@@ -315,7 +315,7 @@ export class Follower {
     this.#retry = null;
   }
 
-  #stop(reason: string, end?: number): void {
+  #stop(reason: string, end?: StreamEnd): void {
     if (this.#isClosed) return;
     this.close();
     fence(this.#host.log, 'ledger follower', () => this.#reader.stopped(reason, end));

@@ -13,6 +13,7 @@ import type {
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
+import { LEDGER_MISSING_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
 import type { NatsBus } from '../bus/bus.ts';
@@ -31,18 +32,17 @@ import { onceDue, Redial, type DialFailure } from '../connection/redial.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type DesiredStream } from '../streams/stream-config.ts';
 import { createLedgerStreams } from '../streams/stream-creation.ts';
-import { setUpStream, streamGone, type SetupOutcome } from '../streams/stream-setup.ts';
+import { setUpStream, type SetupOutcome } from '../streams/stream-setup.ts';
+import { findHold, holdCreation } from '../streams/creation-hold.ts';
 import { StreamInspector } from '../streams/stream-inspector.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { supersede } from '../topology/superseded.ts';
 
-/** A broker that restarts or fails over may report a stream as missing for a while: NATS's own fail-over takes 4–10 s. */
-const gonePatienceMs = 12_000;
 /** Total timeout for connecting, creating and verifying. */
 const openTimeoutMs = 5_000;
 const openRoundTrips = 10;
-/** Added for the first connection, which may have to look for the ledger in other domains. */
-const searchTimeoutMs = 5_000;
+/** Added for the first connection, which may have to look for the ledger in other domains, and ask whether an agent waits for it. */
+const searchTimeoutMs = 6_500;
 /** Timeout for waiting until a dial is due. The caller may retry. */
 const turnPatienceMs = 5_000;
 /** An unreachable ledger is logged after this long. */
@@ -58,6 +58,8 @@ export interface NatsLedgerOptions {
   readonly mayCreate: boolean;
   /** If false, waits for a missing ledger instead of creating it. */
   readonly createLedger: boolean;
+  /** The server is that of `conclave up`, where a missing ledger means a new fleet. */
+  readonly isLocal: boolean;
   /** The server's fsync policy, if known. Servers do not report it. */
   readonly fsync?: Fsync;
   readonly bus: NatsBus;
@@ -75,8 +77,8 @@ export class NatsLedger implements Ledger {
   readonly #followers = new Set<Follower>();
   /** Once the ledger has been opened, an unresponsive JetStream is treated as a restart or fail-over. */
   #hasOpened = false;
-  /** How long the broker has been reporting a previously seen stream as missing, in monotonic time. */
-  #gone: Streak | null = null;
+  /** Open once this agent knows that the fleet has had a ledger. */
+  #hold: Subscription | null = null;
   /** How long dials have been rejected by a connection limit, in monotonic time. */
   #overLimit: Streak | null = null;
   #broker: Broker | null = null;
@@ -117,6 +119,14 @@ export class NatsLedger implements Ledger {
 
   get trouble(): string | null {
     return this.#trouble;
+  }
+
+  expect(): void {
+    const { bus, address, mayCreate } = this.#options;
+    if (!mayCreate || this.#isClosed) return;
+    const { fleet, id } = address;
+    const reason = `agent ${id} has worked with this fleet's ledger, and waits for it`;
+    this.#hold ??= holdCreation(bus, { fleet, id, reason, yieldsToForce: true });
   }
 
   /** Dials with backoff, however often it is called. */
@@ -227,6 +237,7 @@ export class NatsLedger implements Ledger {
 
   close(): void {
     this.#isClosed = true;
+    this.#hold?.close();
     for (const follower of this.#followers) follower.close();
     for (const connection of this.#connections) connection.close();
   }
@@ -262,7 +273,7 @@ export class NatsLedger implements Ledger {
         );
       });
     let outcome = await setUp(false);
-    if (outcome.kind === 'unavailable' && outcome.isMissing === true && !this.#hasOpened)
+    if (outcome.kind === 'unavailable' && outcome.isMissing === true)
       outcome = await this.#create(connection, nc.info, setUp);
     refusal.told = null;
     if (outcome.kind !== 'ready' || this.#isClosed) {
@@ -270,15 +281,15 @@ export class NatsLedger implements Ledger {
       const isOff = jetstreamDomain === undefined && lacksJetStream(nc.info);
       const taken = this.#hasOpened && outcome.kind !== 'ready' ? takenAway(outcome, isOff) : null;
       if (taken !== null) throw taken;
-      return outcome.kind === 'ready' ? { kind: 'unavailable', reason: 'closed' } : this.#judged(outcome);
+      return outcome.kind === 'ready' ? { kind: 'unavailable', reason: 'closed' } : outcome;
     }
-    this.#gone = null;
     this.topology.stream = outcome.identity;
     connection.domain = outcome.identity.domain;
     connection.replication = outcome.replication;
     connection.bytesMax = Number(outcome.config['max_bytes']);
     this.#saw(nc.info?.version, outcome.config);
     this.#hasOpened = true;
+    this.expect();
     this.#redial.opened();
     this.#outage.end();
     this.#connections.add(connection);
@@ -289,24 +300,39 @@ export class NatsLedger implements Ledger {
     return { kind: 'opened', connection };
   }
 
-  /** Creates the missing stream, unless the fleet has a ledger elsewhere or this agent must not create one. */
+  /** Creates the missing stream, unless the fleet has had a ledger, has one elsewhere, or this agent must not create one. */
   async #create(
     { request }: NatsLedgerConnection,
     server: ServerInfo | undefined,
     setUp: (creates: boolean) => Promise<SetupOutcome>,
   ): Promise<SetupOutcome> {
-    const { address, bus, desired, createLedger } = this.#options;
-    const { fleet, jetstreamDomain } = address;
+    const { address, bus, desired, createLedger, isLocal, log } = this.#options;
+    const { fleet, id, jetstreamDomain } = address;
+    const waits = (why: string): SetupOutcome => ({
+      kind: 'unavailable',
+      reason: `there is no stream ${desired.stream}, and ${why}`,
+    });
+    const wasKnown = `this process has worked with it; ${LEDGER_MISSING_REMEDY}`;
+    if (this.#hasOpened) return waits(wasKnown);
     const error = await findLedgerElsewhere({ fleet, bus, request, server, jetstreamDomain });
     if (error !== null) return { kind: 'broken', error };
-    if (!createLedger) {
-      const remedy = 'start an agent that may create it, or check jetstreamDomain (--js-domain)';
-      const reason = `there is no stream ${desired.stream}, and createLedger is false; ${remedy}`;
-      return { kind: 'unavailable', reason };
+    if (this.#hold !== null) return waits(wasKnown);
+    if (!createLedger)
+      return waits(
+        `createLedger is false; if the fleet is new, run \`conclave init\`; otherwise check jetstreamDomain (--js-domain), or ${LEDGER_MISSING_REMEDY}`,
+      );
+    const hold = isLocal ? null : await findHold(bus, { fleet, id, isForced: false });
+    if (hold?.kind === 'offline') return waits('the connection to NATS is down');
+    if (hold?.kind === 'held') {
+      // The holder may have created the ledger a moment ago.
+      const again = await setUp(false);
+      return again.kind === 'unavailable' ? waits(`${hold.reason}; ${LEDGER_MISSING_REMEDY}`) : again;
     }
     const created = await setUp(true);
+    if (created.kind !== 'ready') return created;
+    if (created.isNew && !isLocal) log.warn({ stream: desired.stream }, newLedgerText(fleet));
     // A cluster's reply to a create request omits the domain.
-    return created.kind === 'ready' ? setUp(false) : created;
+    return setUp(false);
   }
 
   /** A stream that is misconfigured while in use stays in use. The mismatch is logged and reported in `broker`. */
@@ -319,16 +345,13 @@ export class NatsLedger implements Ledger {
     if (this.#followers.size === 0) this.#followed(null);
     if (mismatch !== null && mismatch.message !== before) log.error({ err: mismatch }, mismatch.message);
   }
+}
 
-  /** A stream that has disappeared gets a grace period. After that the ledger is broken; it is never silently recreated. */
-  #judged(outcome: Exclude<SetupOutcome, { kind: 'ready' }>): OpenOutcome {
-    const isGone = outcome.kind === 'unavailable' && outcome.isMissing === true && this.#hasOpened;
-    const { clock, desired } = this.#options;
-    const now = clock.now();
-    this.#gone = isGone ? found(this.#gone, { now, gapMsMax: gonePatienceMs }) : null;
-    if (this.#gone === null || now - this.#gone.since < gonePatienceMs) return outcome;
-    return { kind: 'broken', error: streamGone(desired.stream) };
-  }
+function newLedgerText(fleet: string): string {
+  return (
+    `created an empty ledger for fleet ${fleet}; if the fleet is not new, its data is missing. ` +
+    'In production, set createLedger to false (--no-create-ledger), and run `conclave init` once'
+  );
 }
 
 /** The error if JetStream or a permission was withdrawn from a running fleet, which an operator can undo; otherwise null. */

@@ -23,6 +23,8 @@ export type SetupOutcome =
       readonly config: StreamConfig;
       readonly identity: StreamIdentity;
       readonly replication: Replication;
+      /** This call has created the stream. */
+      readonly isNew: boolean;
     }
   | { readonly kind: 'unavailable'; readonly reason: string; readonly isMissing?: true }
   | { readonly kind: 'broken'; readonly error: ConclaveError };
@@ -58,6 +60,7 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
           config,
           identity: identityOf(outcome.body),
           replication: replicationOf(outcome.body),
+          isNew: outcome.body['did_create'] === true,
         }
       : { kind: 'broken', error };
   }
@@ -77,15 +80,6 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
   const reason = whyNot(outcome);
   const isMissing = isFault(outcome, 'streamMissing');
   return isMissing ? { kind: 'unavailable', reason, isMissing } : { kind: 'unavailable', reason };
-}
-
-/** The error for a stream that was deleted while in use. */
-export function streamGone(stream: string): ConclaveError {
-  return new ConclaveError(
-    'LEDGER_BROKEN',
-    `stream ${stream} is missing: it was deleted, and with it the fleet's ledger; ` +
-      "restore it from a backup, or delete the fleet's other streams too and start the agents again for a new ledger",
-  );
 }
 
 /** The error for a fault that persists until an operator acts, or null. */

@@ -34,7 +34,8 @@ export interface WorkOptions extends AgentDependencies {
   readonly versions?: TypeVersions;
   readonly vote: VoteHandler | null;
   readonly standing: () => Standing;
-  readonly onTerm: (term: number) => void;
+  /** `sequence` is an entry that the leader of `term` has committed. */
+  readonly onTerm: (term: number, sequence?: number) => void;
   /** Attempts ended since the process started. Counted here, reported by the node. */
   readonly ended: { completed: number; failed: number };
 }

@@ -20,7 +20,8 @@ export interface InboxOptions extends AgentDependencies {
   readonly standing: () => Pick<Standing, 'isLeading' | 'sequence' | 'replica'>;
   /** Highest term that this process has seen. */
   readonly term: () => number;
-  readonly onTerm: (term: number) => void;
+  /** `sequence` is an entry that the leader of `term` has committed. */
+  readonly onTerm: (term: number, sequence?: number) => void;
   /** Receives current work for this incarnation, and resends its pending requests when a new leader is seen. */
   readonly assignedWork: Pick<AssignedWork, 'take' | 'askAgain'>;
 }
@@ -56,10 +57,6 @@ export class Inbox {
     if (!this.#isOpen) this.close();
   }
 
-  forgetTerms(): void {
-    this.#servedTerm = 0;
-  }
-
   close(): void {
     this.#isOpen = false;
     this.#subscription?.close();
@@ -92,7 +89,7 @@ export class Inbox {
       log.debug({ to: work.to }, 'work for another incarnation');
       return null;
     }
-    onTerm(work.term);
+    onTerm(work.term, (work.resume?.at(-1) ?? work.assign.at(-1))?.attemptToken);
     const { work: complete, hasPayloads } = withPayloads(work, standing().replica);
     const evicted = complete === null ? undefined : assignedWork.take(complete);
     return given({ hasPayloads, evicted });

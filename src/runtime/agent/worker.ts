@@ -8,7 +8,6 @@ import { patienceMs } from '../../lib/backoff.ts';
 import { problem as problemWith, type Problem } from '../../domain/base/errors.ts';
 import { goodbyeMs } from '../../domain/settings/settings.ts';
 import type { Subscription } from '../../ports.ts';
-import type { JoinReply } from '../../wire/messages/answers.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import { AgentChart } from './membership/agent-chart.ts';
 import { Ballots } from './ballots.ts';
@@ -19,7 +18,7 @@ import { heartbeatOf, type HeartbeatSource } from './membership/heartbeat.ts';
 import type { RunningAttemptReport } from '../heartbeats/progress.ts';
 import { Inbox } from './inbox.ts';
 import { Occupancy } from './membership/occupancy.ts';
-import { MemberRequests, type JoinVerdict } from './membership/member-requests.ts';
+import { MemberRequests, type JoinVerdict, type MemberRequestsOptions } from './membership/member-requests.ts';
 import { HeartbeatTimer } from '../heartbeats/heartbeat-timer.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { Inspector } from '../messaging/inspector.ts';
@@ -27,10 +26,12 @@ import type { Inspector } from '../messaging/inspector.ts';
 export interface WorkerOptions extends WorkOptions, HeartbeatSource {
   readonly machine: typeof agentMachine;
   readonly inspector: Inspector;
+  /** Counts the heartbeats of the process, from 1. */
+  readonly nextHeartbeatNumber: () => number;
   /** Timeout for joining, or null to wait indefinitely. */
   readonly joinTimeoutMs: number | null;
   /** The leader answered a join, a drain or a leave. */
-  readonly onWelcome: (reply: JoinReply) => void;
+  readonly onWelcome: MemberRequestsOptions['onWelcome'];
   /** No leader seems to be answering join requests. */
   readonly onNobody: () => void;
   readonly onJoined: () => void;
@@ -58,14 +59,13 @@ export class Worker {
   /** Tracks the wait for the first join. */
   #joinWait: JoinWait | null = null;
   readonly #status: Subscription;
+  readonly #shown: Subscription;
   #refusal: Problem | null = null;
   #isClosed = false;
   #hasJoined = false;
   /** Consecutive join requests that were postponed. */
   #postponed = 0;
   readonly #occupancy: Occupancy;
-  /** Number of heartbeats sent. */
-  #heartbeats = 0;
 
   constructor(options: WorkerOptions) {
     this.#options = options;
@@ -116,7 +116,7 @@ export class Worker {
     const regions = options.machine
       .provide(this.heartbeatTimer.implementations())
       .provide(ballots.implementations());
-    inspector.show('agent', chart.create(this.#withLifecycle(regions), inspector.actorOptions('agent')));
+    this.#shown = inspector.show('agent', chart.create(this.#withLifecycle(regions), inspector.actorOptions('agent')));
     this.#status = bus.onStatus((status) => {
       if (status === 'online') this.#chart.send({ type: 'connection.up' });
       // The leader may have reconnected to another server, which standbys need to know in order to ask about it.
@@ -188,9 +188,16 @@ export class Worker {
     this.#occupancy.changed(this.#chart.leaving === 'draining');
   }
 
-  /** Call after switching to another ledger, whose terms may be lower. */
-  forgetTerms(): void {
-    this.#inbox.forgetTerms();
+  /** Aborts its handlers, and stops without reporting them. `saysGoodbye`: asks the leader once to take its tasks back. */
+  abandon(reason: string, { saysGoodbye }: { readonly saysGoodbye: boolean }): void {
+    this.attempts.abortAll(reason);
+    if (saysGoodbye)
+      this.#requests.ask(
+        'leave',
+        () => false,
+        () => undefined,
+      );
+    this.close();
   }
 
   /** Sends the changed profile to the leader, now or as soon as the agent is a connected member. */
@@ -204,6 +211,7 @@ export class Worker {
     this.#isClosed = true;
     this.#occupancy.close();
     this.#status.close();
+    this.#shown.close();
     this.#stopWorking();
     this.#work.close();
     this.#requests.close();
@@ -336,7 +344,7 @@ export class Worker {
     const { bus, subjects, id } = this.#options;
     const { announcedMs: intervalMs, lagMs } = this.heartbeatTimer;
     const heartbeat = heartbeatOf(this.#options, {
-      number: ++this.#heartbeats,
+      number: this.#options.nextHeartbeatNumber(),
       load: this.load,
       intervalMs,
       lagMs,

@@ -221,7 +221,7 @@ export class Coordinator {
 
   #foundEnd(bounds: BoundsOutcome, committed: number): void {
     if (bounds.kind === 'bounds') this.#options.replica.foundEnd(bounds.last, committed);
-    else if (bounds.isMissing === true) this.#options.replica.foundEnd(0, committed);
+    else if (bounds.isMissing === true) this.#options.replica.foundEnd('missing', committed);
   }
 
   #appendTermStart(claim: Claim): void {

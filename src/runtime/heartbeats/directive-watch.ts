@@ -14,6 +14,8 @@ export interface DirectiveWatchOptions extends Dependencies {
   readonly settings: Pick<Settings, 'heartbeatIntervalMs' | 'suspectAfterIntervals' | 'deadAfterIntervals'>;
   /** Highest term that this process has seen. */
   readonly term: () => number;
+  /** Called first, and also for a term below `term` if the leader of that term has fallen silent. */
+  readonly onClaim?: (directives: DirectivesMessage) => void;
   /** `from` is the sender. Only the ledger can confirm that it is the leader. */
   readonly onDirectives: (directives: DirectivesMessage, from: AgentId) => void;
 }
@@ -73,8 +75,10 @@ export class DirectiveWatch {
   }
 
   #heard(directives: DirectivesMessage, from: AgentId): void {
-    const { term, clock, onDirectives } = this.#options;
-    if (directives.term < term() || this.#isOutdone(directives)) return;
+    const { term, clock, onClaim, onDirectives } = this.#options;
+    if (this.#isOutdone(directives)) return;
+    onClaim?.(directives);
+    if (directives.term < term()) return;
     this.#last = { directives, heardAt: clock.now() };
     onDirectives(directives, from);
   }

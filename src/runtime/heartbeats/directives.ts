@@ -158,10 +158,11 @@ export class Directives {
   }
 
   #say(standbys: readonly Eligible[]): void {
-    const { bus, subjects, settings, author, ledgerNow } = this.#options;
+    const { bus, subjects, settings, author, state, ledgerNow } = this.#options;
     const directives: DirectivesMessage = {
       incarnation: author.incarnation,
       term: author.term,
+      fencingToken: state.fencingToken,
       heartbeatIntervalMs: this.#intervalMs,
       repeatMs: settings.heartbeatIntervalMs,
       standbys: standbys.map(({ id }) => id),

@@ -5,11 +5,11 @@
  * I9   An entry is applied only if it continues the chain: genesis, sequence, term and previous hash (ledger rule 6 in
  *   docs/internals/design.md).
  * I10  A mismatch stops the replica permanently; it never skips an entry. A snapshot covers purged entries (ledger rule 7). What
- *   the broker holds and cannot read is no mismatch: the replica waits for it.
+ *   the broker holds and cannot read is no mismatch, and neither is a missing stream: the replica waits for them.
  */
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { applyEntry } from '../../domain/fleet/apply.ts';
-import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
+import { LEDGER_MISSING_REMEDY, unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { patienceMs } from '../../lib/backoff.ts';
 import type { Entry } from '../../domain/base/events.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
@@ -18,7 +18,7 @@ import { emptyState } from '../../domain/fleet/empty-state.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import type { Charts } from '../../domain/base/transitions.ts';
-import type { Clock, Ledger, Random, Subscription } from '../../ports.ts';
+import type { Clock, Ledger, Random, StreamEnd, Subscription } from '../../ports.ts';
 import { decodeEntry, hashOf, newerEntry } from '../../wire/encoding/entry.ts';
 import type { Log } from '../messaging/log.ts';
 import { loadNewest, readFirst, type Loaded } from './snapshot-loader.ts';
@@ -65,7 +65,7 @@ export class Replica {
   #isBroken = false;
   /** The period, in monotonic time, for which the stream has been missing committed entries. */
   #short: Streak | null = null;
-  #shortage: string | null = null;
+  #shortage: { readonly isMissing: boolean; readonly text: string } | null = null;
   #shouldFollow = false;
   #isAdopting = false;
   #adoptTries = 0;
@@ -106,7 +106,7 @@ export class Replica {
 
   /** Describes the committed entries missing from the ledger and the remedy, or null if none are known to be missing. */
   get shortage(): string | null {
-    return this.#shortage;
+    return this.#shortage?.text ?? null;
   }
 
   /** Monotonic time at which the last entry arrived. */
@@ -193,23 +193,36 @@ export class Replica {
   }
 
   /**
-   * Checks the stream's last sequence (0 if there is no stream) against `committed`, the `committedSequence` at the time of the
-   * query. A broker fail-over can hide committed entries briefly, so they count as lost only after `lossPatienceMs`.
+   * Checks the stream's last sequence against `committed`, the `committedSequence` at the time of the query. A broker fail-over can
+   * hide committed entries briefly, so they count as lost only after `lossPatienceMs`. A missing stream proves no loss, however long it
+   * is missing: the server may have started with a wrong key or folder.
    */
-  foundEnd(last: number, committed: number): void {
+  foundEnd(last: StreamEnd, committed: number): void {
     if (this.#isBroken) return;
-    const { clock, log, lossPatienceMs } = this.#options;
-    if (last >= committed) {
+    const { clock, lossPatienceMs } = this.#options;
+    if (committed === 0 || (last !== 'missing' && last >= committed)) {
       this.#isWhole();
+      return;
+    }
+    if (last === 'missing') {
+      this.#short = null;
+      const what = `is missing, and entry ${committed} was in it`;
+      this.#lacks(last, `${what}; this process waits for it: ${LEDGER_MISSING_REMEDY}`);
       return;
     }
     const now = clock.now();
     this.#short = found(this.#short, { now, gapMsMax: lossPatienceMs });
-    const what = `${last === 0 ? 'is empty or gone' : `ends at entry ${last}`}, and entry ${committed} was in it: the stream was deleted, recreated, or restored from an older backup`;
-    const patience = `electable agents stop if this lasts for ${lossPatienceMs / 1_000} s`;
-    if (this.#shortage === null) log.error({ last, committed }, `the ledger ${what}; ${patience}`);
-    this.#shortage = `it ${what}; restore the original stream: ${patience}`;
+    const what = `${last === 0 ? 'is empty' : `ends at entry ${last}`}, and entry ${committed} was in it: the stream was recreated, or restored from an older backup`;
+    this.#lacks(last, `${what}; electable agents stop if this lasts for ${lossPatienceMs / 1_000} s`);
     if (now - this.#short.since >= lossPatienceMs) this.#break(`the ledger ${what}`);
+  }
+
+  /** `what` continues "the ledger". It is logged when the stream goes missing, and when it turns out to be too short. */
+  #lacks(last: StreamEnd, what: string): void {
+    const isMissing = last === 'missing';
+    if (this.#shortage?.isMissing !== isMissing)
+      this.#options.log.error({ last, committed: this.committedSequence }, `the ledger ${what}`);
+    this.#shortage = { isMissing, text: `it ${what}` };
   }
 
   /** Discards the state and replays, because applied events may not be in the ledger. */

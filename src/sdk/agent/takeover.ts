@@ -7,6 +7,7 @@ import { ConclaveError, problem, type Problem } from '../../domain/base/errors.t
 import { processWide } from '../tasks/process-wide.ts';
 
 interface LocalAgent {
+  /** May be a getter, since an agent can take a new incarnation. */
   readonly incarnation: string;
   /** The ordinal of the `joinFleet` call that created the agent, starting at 1. */
   readonly turn: number;
@@ -31,7 +32,7 @@ export class Takeover {
 
   /** Registers the agent so that a later one in this process can replace it. */
   offer(agent: Omit<LocalAgent, 'turn'>): void {
-    const local = { ...agent, turn: this.#turn };
+    const local = Object.assign(agent, { turn: this.#turn });
     const { running } = this.#locals;
     running.add(local);
     const forget = (): void => void running.delete(local);

@@ -3,7 +3,7 @@
  * consumer after a reconnect, and stops if the bus closes, the stream is missing, or the stream ends before the last entry
  * read.
  */
-import type { LedgerFollower, Subscription } from '../../ports.ts';
+import type { LedgerFollower, Subscription, StreamEnd } from '../../ports.ts';
 import type { SimulatedBus } from './bus.ts';
 import type { SimulatedLedger } from './ledger.ts';
 import type { Link } from '../engine/link.ts';
@@ -62,7 +62,7 @@ export class SimulatedFollower implements Subscription {
     this.#consumer = consumer;
     link.send(() => {
       const { exists, stream } = this.#ledger;
-      if (!exists) this.#refuse(link, consumer, { reason: 'stream not found', end: 0 });
+      if (!exists) this.#refuse(link, consumer, { reason: 'stream not found', end: 'missing' });
       else if (stream.last < from - 1) {
         const reason = `the stream ends at ${stream.last}, and entry ${from - 1} has been read`;
         this.#refuse(link, consumer, { reason, end: stream.last });
@@ -100,7 +100,7 @@ export class SimulatedFollower implements Subscription {
     return consumer;
   }
 
-  #refuse(link: Link, consumer: Consumer, why: { readonly reason: string; readonly end?: number }): void {
+  #refuse(link: Link, consumer: Consumer, why: { readonly reason: string; readonly end?: StreamEnd }): void {
     link.toClient.send(() => {
       if (this.#consumer === consumer) this.#stop(why.reason, why.end);
     });
@@ -117,7 +117,7 @@ export class SimulatedFollower implements Subscription {
     this.#queries.entry(entry.sequence, entry.data.slice());
   }
 
-  #stop(reason: string, end?: number): void {
+  #stop(reason: string, end?: StreamEnd): void {
     if (this.#isClosed) return;
     this.close();
     this.#process.laws.trace.record(this.#process.hostId, `follower stopped: ${reason}`);

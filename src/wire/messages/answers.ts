@@ -1,5 +1,5 @@
 /** Schemas (typebox) of the replies to agents, and of every error. */
-import { Count } from './fields.ts';
+import { Count, Id } from './fields.ts';
 import { Type } from '../validation/schema.ts';
 import { errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
 import type { Shown } from '../views/views.ts';
@@ -15,6 +15,9 @@ export const ProblemSchema = Type.Object({
 
 export const JoinReplySchema = Type.Object({
   term: Count,
+  /** The leader's incarnation, and the sequence of its term's first entry. A leader before 0.6.0 omits both. */
+  incarnation: Type.Optional(Id),
+  fencingToken: Type.Optional(Count),
   heartbeatIntervalMs: Type.Integer({ minimum: 1, maximum: 3_600_000 }),
   /** Ledger time of the leader. */
   ledgerAt: Type.Number({ minimum: 0 }),

@@ -12,3 +12,6 @@ export type ElectionMessage = Static<typeof ElectionMessageSchema>;
 /** A sleeping agent has woken because it hears no leader. Lower-ranked agents may stay asleep. */
 export const AwakeSchema = Type.Object({ incarnation: Id, score: Type.Number() });
 export type AwakeMessage = Static<typeof AwakeSchema>;
+
+/** Makes an `awake` message a request: its sender is about to create the ledger. The value is `planned` or `forced`. */
+export const CREATION_HEADER = 'Conclave-Creation';

@@ -140,6 +140,8 @@ export type Heartbeat = HeartbeatMessage & Required<Pick<HeartbeatMessage, keyof
 export const DirectivesSchema = Type.Object({
   incarnation: Id,
   term: Count,
+  /** The sequence of the term's first entry. A leader before 0.6.0 omits it. */
+  fencingToken: Type.Optional(Count),
   /** The heartbeat interval that agents must use. */
   heartbeatIntervalMs: Ms(3_600_000),
   /** The interval between directives, which is the leader's own heartbeat interval. */

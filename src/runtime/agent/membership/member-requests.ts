@@ -27,8 +27,8 @@ export interface MemberRequestsOptions extends AgentDependencies {
   readonly isActive: () => boolean;
   /** Called just before a changed profile is sent. */
   readonly onUpdate: () => void;
-  /** Called on a successful reply to any of these requests. */
-  readonly onWelcome: (reply: JoinReply) => void;
+  /** Called on a successful reply to any of these requests. `askedAt` is the monotonic time at which it was sent. */
+  readonly onWelcome: (reply: JoinReply, askedAt: number) => void;
   /** Called when the broker reports no responders. */
   readonly onNobody: () => void;
 }
@@ -98,10 +98,11 @@ export class MemberRequests {
   #request(message: JoinMessage, done: (answer: Answer) => void): void {
     const { clock, bus, subjects, id, inbox, rejections, onWelcome, onNobody } = this.#options;
     const subject = subjects.agent('join', id);
+    const askedAt = clock.now();
     bus.request({ subject, data: encode(message, 'json'), headers, timeoutMs: 2 * RESEND_MS }, (outcome) => {
       if (this.#isClosed) return;
       const answer: Answer = answered(outcome, { validator, subject, rejections });
-      if (answer.kind === 'answer') onWelcome(answer.value);
+      if (answer.kind === 'answer') onWelcome(answer.value, askedAt);
       else inbox.ignore();
       this.#isHeld = answer.kind === 'refused' && answer.problem.code === 'HOLDER_SILENT';
       if (answer.kind === 'noResponders') onNobody();

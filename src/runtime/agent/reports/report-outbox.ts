@@ -9,6 +9,7 @@ import { attemptKey } from '../../../domain/base/state.ts';
 import { RESEND_MS } from '../../messaging/inbox-call.ts';
 import type { RequestOutcome } from '../../../ports.ts';
 import { ReportReplySchema, type ReportReply } from '../../../wire/messages/answers.ts';
+import { answerHeaders } from '../../../wire/messages/headers.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { ReportMessage } from '../../../wire/messages/work.ts';
@@ -32,7 +33,8 @@ export interface ReportOutboxOptions extends ReportUploadsOptions, Pick<AgentDep
   readonly withOutput: (report: AgentReport) => AgentReport;
   /** The leader does not know this incarnation. */
   readonly onUnknown: () => void;
-  readonly onTerm: (term: number) => void;
+  /** `sequence` is an entry that the leader of `term` has committed. */
+  readonly onTerm: (term: number, sequence?: number) => void;
   /** Called when a batch of reports has been recorded. */
   readonly onAnswered: () => void;
 }
@@ -158,12 +160,13 @@ export class ReportOutbox {
     }
     this.#batchMax = BATCH_MAX;
     if (this.#waiting.length > 0) this.#schedule(0);
+    const sequence = outcome.kind === 'reply' ? Number(outcome.headers[answerHeaders.sequence]) : 0;
+    this.#options.onTerm(heard.value.term, sequence || 0);
     this.#recorded(batch, heard.value);
   }
 
-  #recorded(batch: readonly AgentReport[], { term, answers, refusals = [] }: ReportReply): void {
-    const { onTerm, attempts, onAnswered } = this.#options;
-    onTerm(term);
+  #recorded(batch: readonly AgentReport[], { answers, refusals = [] }: ReportReply): void {
+    const { attempts, onAnswered } = this.#options;
     batch.forEach((report, i) => {
       const { kind, id, attempt } = report;
       if (answers[i] !== 'refused' && isOutcome(report)) this.#types.delete(id);

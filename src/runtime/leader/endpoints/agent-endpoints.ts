@@ -118,7 +118,9 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
 function joined(leader: Leader): JoinReply {
   const { author, ledgerNow } = leader.options;
   const { heartbeatIntervalMs } = leader.directives;
-  return { term: author.term, heartbeatIntervalMs, ledgerAt: ledgerNow() };
+  const { term, incarnation } = author;
+  const { fencingToken } = leader.state;
+  return { term, incarnation, fencingToken, heartbeatIntervalMs, ledgerAt: ledgerNow() };
 }
 
 /** Checks whether the process that currently holds the id is alive. */

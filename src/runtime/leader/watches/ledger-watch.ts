@@ -107,7 +107,7 @@ export class LedgerWatch {
       this.#bytesMax = bounds.bytesMax;
       this.#seen = replica.bytes;
       this.#burstAt = replica.bytes + burstBytes(bounds.bytesMax);
-    } else if (bounds.isMissing === true) replica.foundEnd(0, committed);
+    } else if (bounds.isMissing === true) replica.foundEnd('missing', committed);
     if (this.fullness !== null) onFull();
   }
 
