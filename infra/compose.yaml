@@ -1,6 +1,7 @@
 # A production layout on one machine: three NATS servers, three agents, the HTTP API, Prometheus and
 # Grafana. docs/guides/deploy.md says what to put into compose/ before the first start:
 #   docker compose -f infra/compose.yaml --env-file infra/compose/compose.env up --build
+# The agents of a new fleet wait until the service `init` has run.
 name: conclave
 
 x-nats: &nats
@@ -93,13 +94,21 @@ services:
     build:
       context: ..
       dockerfile: infra/Dockerfile
-    command: 'agent --id agent-1 --module /handlers/handlers.mjs --slots 4 --priority 3 --replicas 3 --health 8201'
+    command: 'agent --id agent-1 --module /handlers/handlers.mjs --slots 4 --priority 3 --no-create-ledger --health 8201'
   agent-2:
     <<: *agent
-    command: 'agent --id agent-2 --module /handlers/handlers.mjs --slots 4 --priority 2 --replicas 3 --health 8201'
+    command: 'agent --id agent-2 --module /handlers/handlers.mjs --slots 4 --priority 2 --no-create-ledger --health 8201'
   agent-3:
     <<: *agent
-    command: 'agent --id agent-3 --module /handlers/handlers.mjs --slots 4 --priority 1 --replicas 3 --health 8201'
+    command: 'agent --id agent-3 --module /handlers/handlers.mjs --slots 4 --priority 1 --no-create-ledger --health 8201'
+
+  # Creates the fleet's streams. `up` leaves it out, so that a lost ledger is never replaced by an empty one. Run it once, by hand:
+  #   docker compose -f infra/compose.yaml --env-file infra/compose/compose.env run --rm init
+  init:
+    <<: *conclave
+    profiles: [init]
+    restart: 'no'
+    command: 'init --replicas 3'
 
   http:
     <<: *conclave

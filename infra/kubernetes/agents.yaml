@@ -65,7 +65,8 @@ spec:
             - --id=$(POD_NAME)
             - --module=/handlers/handlers.mjs
             - --slots=4
-            - --replicas=3
+            # The Job in init.yaml creates the ledger.
+            - --no-create-ledger
             - --health=0.0.0.0:8201
           env:
             - name: POD_NAME

@@ -1,4 +1,5 @@
 # kubectl apply -k infra/kubernetes, after creating the three secrets described in docs/guides/deploy.md.
+# init.yaml is left out on purpose: applied again after a loss of data, it would start an empty fleet.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: conclave

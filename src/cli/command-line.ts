@@ -16,6 +16,7 @@ import { addFailures } from './commands/failures.ts';
 import { addFleets } from './commands/fleets.ts';
 import { addGraph } from './commands/graph.ts';
 import { addHistory } from './commands/history.ts';
+import { addInit } from './commands/init.ts';
 import { addLimit, addLimits } from './commands/limits.ts';
 import { addLowerVersion } from './commands/lower-version.ts';
 import { addMcp } from './commands/mcp.ts';
@@ -108,7 +109,7 @@ const otherCommands: readonly Listing[] = [
   ['Run:', addUp, addOpen, addAgent, addServe, addMcp, addToken],
   ['Fleet:', addEvents, addHistory, addFleets],
   ['Diagnose:', addDoctor, addTryAgent, addReplay, addVerify, addDecode, addSchema, addGraph],
-  ['Set up:', addConfig, addCompletion],
+  ['Set up:', addInit, addConfig, addCompletion],
 ];
 
 /** Runs one command and returns its exit code. Never throws: failures are printed. */

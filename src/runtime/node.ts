@@ -205,6 +205,8 @@ export class FleetNode {
   }
 
   #restored(): void {
+    // Before its first join, an agent has only overheard leaders, and may have heard one whose ledger is gone.
+    if (!this.#hasJoined) return;
     if (this.elector === null) {
       this.#options.log.warn({}, `${RESTORED}; the agent drops its work, and joins again`);
       this.#startOver('the ledger was restored from a backup');

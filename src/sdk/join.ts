@@ -18,7 +18,8 @@ import { untraced } from './tasks/tracing.ts';
 import { Takeover } from './agent/takeover.ts';
 
 /**
- * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet. While there is no leader,
+ * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet, unless
+ * another waits for its ledger. While there is no leader,
  * the call waits and logs warnings. With `joinTimeoutMs` it gives up and throws a retryable error: `NO_LEADER`, `TIMEOUT`,
  * `HOLDER_SILENT`, `LIMIT_REACHED` or `NO_NATS`.
  *
@@ -30,7 +31,10 @@ export function joinFleet(options: JoinOptions): Promise<Agent> {
 }
 
 /** `isLocal`: the server is that of `conclave up`, which starts a new fleet whoever still waits for the previous one. */
-export async function joinOnServer(options: JoinOptions, server: { readonly isLocal: boolean }): Promise<Agent> {
+export async function joinOnServer(
+  options: JoinOptions,
+  server: { readonly isLocal: boolean },
+): Promise<Agent> {
   const takeover = new Takeover();
   for (;;) {
     try {

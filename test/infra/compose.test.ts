@@ -24,6 +24,8 @@ interface Service {
   readonly volumes?: readonly string[];
   readonly secrets?: readonly string[];
   readonly stop_grace_period?: string;
+  readonly profiles?: readonly string[];
+  readonly restart?: string;
 }
 
 const variables = variablesOf(textOf('infra/compose/compose.env.example'));
@@ -52,6 +54,20 @@ test('the file is a valid Compose file', () => {
 test('one service builds our image, and none pulls it from a registry', () => {
   const policies = ours.map(([, service]) => [service.build !== undefined, service.pull_policy]);
   expect(policies).toEqual([[true, 'build'], ...ours.slice(1).map(() => [false, 'never'])]);
+});
+
+test('only the service `init` creates a ledger, and it runs only when it is named', () => {
+  const agents = ours.filter(([, { command }]) => String(command).startsWith('agent '));
+  expect(agents.map(([, { command }]) => String(command).includes(' --no-create-ledger'))).toEqual([
+    true,
+    true,
+    true,
+  ]);
+  expect(file.services['init']).toMatchObject({
+    command: 'init --replicas 3',
+    profiles: ['init'],
+    restart: 'no',
+  });
 });
 
 test('every mounted file and volume exists', () => {

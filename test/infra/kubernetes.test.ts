@@ -1,5 +1,6 @@
 /** The manifests of infra/kubernetes: against Kubernetes' schemas, our command and nats-server. */
 import { Deployment, StatefulSet } from 'kubernetes-models/apps/v1';
+import { Job } from 'kubernetes-models/batch/v1';
 import { PodDisruptionBudget } from 'kubernetes-models/policy/v1';
 import { ConfigMap, Namespace, Service, type IContainer } from 'kubernetes-models/v1';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,9 +27,10 @@ type Manifest = Readonly<Record<string, unknown>> & {
 };
 
 const folder = 'infra/kubernetes';
-const { resources, namespace } = parse(textOf(`${folder}/kustomization.yaml`)) as {
+const { resources, namespace, images } = parse(textOf(`${folder}/kustomization.yaml`)) as {
   readonly resources: readonly string[];
   readonly namespace: string;
+  readonly images: readonly { readonly newName: string }[];
 };
 const manifests = resources.flatMap((name) =>
   parseAllDocuments(textOf(`${folder}/${name}`)).map((document) => document.toJS() as Manifest),
@@ -105,6 +107,21 @@ test.each(pods.filter(({ container }) => container.image === 'conclave'))(
     );
   },
 );
+
+test('only the Job creates a ledger, and applying the folder does not run it', async () => {
+  expect(pods.find(({ name }) => name === 'agent')?.container.args).toContain('--no-create-ledger');
+  expect(resources).not.toContain('init.yaml');
+  const job = new Job(parse(textOf(`${folder}/init.yaml`)));
+  job.validate();
+  const container = job.spec!.template.spec!.containers[0]!;
+  expect([job.metadata?.namespace, container.image]).toEqual([namespace, images[0]!.newName]);
+  const ended = await runWithoutNats({
+    words: container.args!,
+    env: environmentOf(container, {}),
+    files: {},
+  });
+  expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+});
 
 describe('a terminating agent', () => {
   const agent = pods.find(({ name }) => name === 'agent');

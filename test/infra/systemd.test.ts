@@ -53,6 +53,10 @@ test.each(units.filter((name) => name.startsWith('conclave')))(
   },
 );
 
+test('a restarted agent creates no ledger', () => {
+  expect(valueIn('conclave-agent@.service', 'ExecStart').split(' ')).toContain('--no-create-ledger');
+});
+
 test("the stop timeout covers an agent's grace period and its leave request", () => {
   const patienceMs = Number(valueIn('conclave-agent@.service', 'TimeoutStopSec')) * 1_000;
   expect(patienceMs).toBeGreaterThan(2 * defaultSettings.leaveGraceMs);

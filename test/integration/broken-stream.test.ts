@@ -13,7 +13,7 @@ cleanUpAfterAll();
 let nc: NatsConnection;
 let jsm: JetStreamManager;
 let fleets = 0;
-/** How long an agent waits for a missing ledger to come back. */
+/** How long an agent waits for missing entries to come back. */
 const lossPatience = 'appendResignReplicatedMs=3000';
 
 beforeAll(async () => {
@@ -149,20 +149,13 @@ describe('while an agent runs, its stream', () => {
   /** Each fault of the stream, and the start of the agent's final error. */
   const fates: readonly (readonly [string, (stream: string) => Promise<void>, RegExp])[] = [
     [
-      'is deleted',
-      async (stream) => {
-        await jsm.streams.delete(stream);
-      },
-      /the ledger is empty or gone, and entry \d+ was in it: the stream was deleted/,
-    ],
-    [
       'is deleted and recreated',
       async (stream) => {
         const { config } = await jsm.streams.info(stream);
         await jsm.streams.delete(stream);
         await jsm.streams.add(config);
       },
-      /the ledger is empty or gone, and entry \d+ was in it: the stream was deleted, recreated/,
+      /the ledger is empty, and entry \d+ was in it: the stream was recreated/,
     ],
     [
       'is restored from an older copy',
@@ -191,7 +184,7 @@ describe('while an agent runs, its stream', () => {
         other.signal('SIGKILL');
         await other.ended;
       },
-      /the stream was (recreated|deleted, recreated)/,
+      /the stream was recreated/,
     ],
     [
       'gets a foreign entry',

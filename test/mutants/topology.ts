@@ -4,6 +4,41 @@ import { of, type Mutant } from './mutant.ts';
 export const topology: readonly Mutant[] = [
   {
     rule: '3, the stream',
+    breaks: 'an agent creates a ledger although another waits for the real one',
+    file: 'src/nats/ledger/ledger.ts',
+    find: 'const objection = isLocal ? null : await this.#findObjection();',
+    replace: 'const objection = null;',
+    tests: of(
+      'integration/missing-ledger',
+      'the creation of a ledger waits for the end of a hold, and is logged as a warning',
+    ),
+  },
+  {
+    rule: '3, the stream',
+    breaks: 'a dormant agent replaces the ledger that it has worked with',
+    file: 'src/runtime/node.ts',
+    find: 'if (this.elector !== null) this.ports.ledger.expect?.();',
+    replace: '',
+    tests: of('integration/missing-ledger', 'an electable agent that has never read the ledger waits too'),
+  },
+  {
+    rule: '3, the stream',
+    breaks: 'an agent overlooks a restored ledger whose term begins within the last one',
+    file: 'src/runtime/agent/membership/restore-watch.ts',
+    find: 'if (term > seen.term) return fencingToken <= seen.sequence;',
+    replace: 'if (term > seen.term) return false;',
+    tests: of('unit/restore-watch'),
+  },
+  {
+    rule: '3, the stream',
+    breaks: "an agent takes a former leader's late reply for a restore",
+    file: 'src/runtime/agent/membership/restore-watch.ts',
+    find: 'return seen.since < ledAt;',
+    replace: 'return true;',
+    tests: of('unit/restore-watch'),
+  },
+  {
+    rule: '3, the stream',
     breaks: 'an agent creates a second ledger without asking for one elsewhere',
     file: 'src/nats/topology/ledger-elsewhere.ts',
     find: 'timeoutMs: censusTimeoutMs })) > 0;',

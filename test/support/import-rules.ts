@@ -199,6 +199,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   // In a browser: of the project's own it takes types, the pure rules of votes, and what draws the charts when it is built.
   'src/console/': ['src/lib/', 'src/domain/', 'src/wire/', 'actors/', 'npm:', 'node:'],
   'src/cli/': command,
+  // It creates the streams, before there is a leader to ask.
+  'src/cli/init/': anything,
   // These two work below the client: one examines a fleet's internals, and the other imitates a leader.
   'src/cli/doctor/': anything,
   'src/cli/try-agent/': anything,

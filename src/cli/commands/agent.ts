@@ -6,6 +6,7 @@ import type { Configuration } from '../config/configuration.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
 import { variableWarning } from '../agent/earlier-readings.ts';
+import { ledgerPlacementOf } from '../input/ledger-options.ts';
 import { variable } from '../input/environment.ts';
 import type { HandlerSet } from '../agent/handler-module.ts';
 import { healthAddress, openHealthPort } from '../agent/health-port.ts';
@@ -61,7 +62,11 @@ export function addAgent(program: Command): void {
     ['agent.slots', '--slots <n>', 'maximum concurrent tasks (default: 1)'],
     ['agent.labels', '--label <key=value>', 'free-form label; may be repeated'],
     ['agent.electable', '--no-electable', 'never become the leader'],
-    ['agent.createLedger', '--no-create-ledger', 'wait for the ledger instead of creating it'],
+    [
+      'agent.createLedger',
+      '--no-create-ledger',
+      'wait for the ledger instead of creating it; see `conclave init`',
+    ],
     ['agent.replicas', '--replicas <n>', 'copies of the ledger, if this agent creates it: 1 or 3'],
     [
       'agent.ledgerBytesMax',
@@ -125,7 +130,7 @@ async function agent(options: Options, command: Command): Promise<void> {
     ...given({
       replicas: configuration.value('agent.replicas'),
       ledgerBytesMax: configuration.value('agent.ledgerBytesMax'),
-      ledgerPlacement: placementOf(configuration),
+      ledgerPlacement: ledgerPlacementOf(configuration),
     }),
     ...(isLocal ? { fsyncSource: 'started' } : {}),
     ...given({ vote: handlers.vote, whileLeading: handlers.whileLeading }),
@@ -146,13 +151,6 @@ async function agent(options: Options, command: Command): Promise<void> {
     });
   }
   await joined.ended;
-}
-
-function placementOf(configuration: Configuration): JoinOptions['ledgerPlacement'] {
-  const cluster = configuration.value('agent.ledgerCluster');
-  const tags = configuration.given('agent.ledgerTags');
-  const isPlaced = cluster !== undefined || tags !== undefined;
-  return isPlaced ? given({ cluster, tags }) : undefined;
 }
 
 function idOf(configuration: Configuration): string {

@@ -183,29 +183,29 @@ const agent = {
   ),
   'agent.replicas': optional(
     choice([1, 3]),
-    'Stream replicas of the ledger, if this agent creates it. Default: 1, or 3 if the account allows only that.',
+    'Stream replicas of the ledger, if this agent or `conclave init` creates it. Default: 1, or 3 if the account allows only that.',
     {
       unit: 'copies',
     },
   ),
   'agent.ledgerBytesMax': optional(
     byteSize({ min: LEDGER_BYTES_MIN, max: 2 ** 50 }),
-    'Size of the ledger, if this agent creates it; its snapshots reserve as much again. Default: 1 GiB, or what fits.',
+    'Size of the ledger, if this agent or `conclave init` creates it; its snapshots reserve as much again. Default: 1 GiB, or what fits.',
     { unit: 'bytes' },
   ),
   'agent.createLedger': set(
     flag,
     true,
-    'Whether the agent creates the ledger if the fleet has none. If not, it waits for one.',
+    'Whether the agent creates the ledger if the fleet has none. If not, it waits for one, which `conclave init` creates.',
   ),
   'agent.ledgerCluster': optional(
     words(255),
-    'NATS cluster of the ledger, if this agent creates it. Default: the cluster that it is connected to.',
+    'NATS cluster of the ledger, if this agent or `conclave init` creates it. Default: the cluster that it is connected to.',
   ),
   'agent.ledgerTags': set(
     many(words(255), 'tags'),
     [],
-    'Tags of the servers that hold the ledger, if this agent creates it.',
+    'Tags of the servers that hold the ledger, if this agent or `conclave init` creates it.',
   ),
   'agent.health': optional(words(255), 'Port, or address and port, for the probes /healthz and /readyz.'),
   'agent.arePrefixesPinned': set(

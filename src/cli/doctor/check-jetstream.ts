@@ -1,4 +1,5 @@
 /** Checks that JetStream is available, and the state of the fleet's streams. */
+import { LEDGER_MISSING_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
@@ -116,8 +117,8 @@ function notCreatedYet(stream: string, replicas: number, { account }: Diagnostic
 function gone(stream: string): Finding {
   return error(
     'ledger stream',
-    `${stream} was deleted after the running agents had read it`,
-    "restore it from a backup; or stop every agent, delete the fleet's other streams too, and start them again for a new ledger",
+    `${stream} is missing, and the running agents have worked with it`,
+    LEDGER_MISSING_REMEDY,
   );
 }
 
@@ -127,8 +128,8 @@ function checkStream(kind: StreamKind, diagnostics: Diagnostics): Finding {
   if (isFault(outcome, 'streamMissing'))
     return unknown(
       check,
-      `${stream} does not exist: this fleet has never had a leader`,
-      'start an electable agent',
+      `${stream} does not exist: this fleet is new, or has lost its data`,
+      `if it is new, run \`conclave init\` or start an electable agent; otherwise ${LEDGER_MISSING_REMEDY}`,
     );
   if (outcome.kind !== 'answer') {
     const advice = `see \`JetStream\`; these credentials need to publish to \`${apiOf(jetstreamDomain)}.STREAM.INFO.${stream}\``;

@@ -19,7 +19,8 @@ import type {
   Outgoing,
   Random,
   Subscription,
-  TimerHandle, StreamEnd,
+  TimerHandle,
+  StreamEnd,
 } from '../../ports.ts';
 import {
   callApi,

@@ -38,6 +38,8 @@ import { StreamInspector } from '../streams/stream-inspector.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { supersede } from '../topology/superseded.ts';
 
+/** After an objection to a new ledger, silence must last this long: the holder may be busy, or slower to reconnect than this process. */
+const unopposedMs = 10_000;
 /** Total timeout for connecting, creating and verifying. */
 const openTimeoutMs = 5_000;
 const openRoundTrips = 10;
@@ -79,6 +81,8 @@ export class NatsLedger implements Ledger {
   #hasOpened = false;
   /** Open once this agent knows that the fleet has had a ledger. */
   #hold: Subscription | null = null;
+  /** The latest objection to a new ledger, and for how long it has not been repeated, in monotonic time. */
+  #objection: { readonly reason: string; readonly unopposed: Streak | null } | null = null;
   /** How long dials have been rejected by a connection limit, in monotonic time. */
   #overLimit: Streak | null = null;
   #broker: Broker | null = null;
@@ -125,7 +129,7 @@ export class NatsLedger implements Ledger {
     const { bus, address, mayCreate } = this.#options;
     if (!mayCreate || this.#isClosed) return;
     const { fleet, id } = address;
-    const reason = `agent ${id} has worked with this fleet's ledger, and waits for it`;
+    const reason = `agent ${id} has worked with this fleet's ledger, and waits for it; ${LEDGER_MISSING_REMEDY}`;
     this.#hold ??= holdCreation(bus, { fleet, id, reason, yieldsToForce: true });
   }
 
@@ -307,7 +311,7 @@ export class NatsLedger implements Ledger {
     setUp: (creates: boolean) => Promise<SetupOutcome>,
   ): Promise<SetupOutcome> {
     const { address, bus, desired, createLedger, isLocal, log } = this.#options;
-    const { fleet, id, jetstreamDomain } = address;
+    const { fleet, jetstreamDomain } = address;
     const waits = (why: string): SetupOutcome => ({
       kind: 'unavailable',
       reason: `there is no stream ${desired.stream}, and ${why}`,
@@ -321,18 +325,33 @@ export class NatsLedger implements Ledger {
       return waits(
         `createLedger is false; if the fleet is new, run \`conclave init\`; otherwise check jetstreamDomain (--js-domain), or ${LEDGER_MISSING_REMEDY}`,
       );
-    const hold = isLocal ? null : await findHold(bus, { fleet, id, isForced: false });
-    if (hold?.kind === 'offline') return waits('the connection to NATS is down');
-    if (hold?.kind === 'held') {
+    const objection = isLocal ? null : await this.#findObjection();
+    if (objection !== null) {
       // The holder may have created the ledger a moment ago.
       const again = await setUp(false);
-      return again.kind === 'unavailable' ? waits(`${hold.reason}; ${LEDGER_MISSING_REMEDY}`) : again;
+      return again.kind === 'unavailable' ? waits(objection) : again;
     }
     const created = await setUp(true);
     if (created.kind !== 'ready') return created;
     if (created.isNew && !isLocal) log.warn({ stream: desired.stream }, newLedgerText(fleet));
     // A cluster's reply to a create request omits the domain.
     return setUp(false);
+  }
+
+  /** Why no ledger may be created now, or null. Roles of release 0.1.0 may not ask, so their agents go ahead. */
+  async #findObjection(): Promise<string | null> {
+    const { address, bus, clock } = this.#options;
+    const hold = await findHold(bus, { ...address, isForced: false });
+    if (hold.kind === 'offline') return 'the connection to NATS is down';
+    if (hold.kind === 'held') this.#objection = { reason: hold.reason, unopposed: null };
+    else if (this.#objection === null) return null;
+    else {
+      const now = clock.now();
+      const unopposed = found(this.#objection.unopposed, { now, gapMsMax: unopposedMs });
+      if (now - unopposed.since >= unopposedMs) return null;
+      this.#objection = { ...this.#objection, unopposed };
+    }
+    return this.#objection.reason;
   }
 
   /** A stream that is misconfigured while in use stays in use. The mismatch is logged and reported in `broker`. */

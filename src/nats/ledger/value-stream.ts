@@ -105,7 +105,7 @@ export class NatsValueStream implements ValueStream {
     const existing = yield* this.#describe();
     if (existing.kind === 'unavailable' && isForbidden()) return { ...existing, kind: 'refused' };
     if (existing.kind !== 'missing') return existing;
-    if (!mayCreate) return { kind: 'refused', reason: 'createLedger is false' };
+    if (!mayCreate) return { kind: 'refused', reason: 'createLedger is false, so run `conclave init`' };
     const account = yield* answerTo(
       callApi.bind(null, request, { verb: 'INFO', timeoutMs: ACCOUNT_TIMEOUT_MS }),
     );

@@ -24,7 +24,7 @@ export interface CreationHold {
   readonly fleet: string;
   /** Who holds. */
   readonly id: string;
-  /** A clause that says why no ledger may be created. */
+  /** A clause that says why no ledger may be created, and what to do. */
   readonly reason: string;
   /** Whether `conclave init --force` overrules it. Default false. */
   readonly yieldsToForce?: boolean;

@@ -18,7 +18,11 @@ import { heartbeatOf, type HeartbeatSource } from './membership/heartbeat.ts';
 import type { RunningAttemptReport } from '../heartbeats/progress.ts';
 import { Inbox } from './inbox.ts';
 import { Occupancy } from './membership/occupancy.ts';
-import { MemberRequests, type JoinVerdict, type MemberRequestsOptions } from './membership/member-requests.ts';
+import {
+  MemberRequests,
+  type JoinVerdict,
+  type MemberRequestsOptions,
+} from './membership/member-requests.ts';
 import { HeartbeatTimer } from '../heartbeats/heartbeat-timer.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { Inspector } from '../messaging/inspector.ts';
@@ -116,7 +120,10 @@ export class Worker {
     const regions = options.machine
       .provide(this.heartbeatTimer.implementations())
       .provide(ballots.implementations());
-    this.#shown = inspector.show('agent', chart.create(this.#withLifecycle(regions), inspector.actorOptions('agent')));
+    this.#shown = inspector.show(
+      'agent',
+      chart.create(this.#withLifecycle(regions), inspector.actorOptions('agent')),
+    );
     this.#status = bus.onStatus((status) => {
       if (status === 'online') this.#chart.send({ type: 'connection.up' });
       // The leader may have reconnected to another server, which standbys need to know in order to ask about it.

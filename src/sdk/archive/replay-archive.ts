@@ -62,7 +62,13 @@ export interface Replayed {
 /** `archive` is null if the fleet has no ledger yet. */
 export async function replayArchive(archive: LedgerSource | null, options: ReplayOptions): Promise<Replayed> {
   if (archive === null) throw noLedger(options);
-  return unshortened(() => replay(archive, options));
+  const { state, problems } = await unshortened(() => replay(archive, options));
+  return replayedOf(state, pastStateQueries(state, options.fleet ?? DEFAULT_FLEET), problems);
+}
+
+/** The state at the end of a ledger that has entries. Throws as `replayLedger` does. */
+export async function newestState(archive: LedgerSource): Promise<FleetState> {
+  return (await unshortened(() => replay(archive, {}))).state;
 }
 
 export interface EntriesOptions extends ConnectOptions {
@@ -112,7 +118,10 @@ export function withChronicle<T>(
   });
 }
 
-async function replay(archive: LedgerSource, options: ReplayOptions): Promise<Replayed> {
+async function replay(
+  archive: LedgerSource,
+  options: ReplayOptions,
+): Promise<{ readonly state: FleetState; readonly problems: readonly string[] }> {
   const { first, last } = await archive.ends();
   const { at = last, untilMs = Infinity, onProgress } = options;
   if (at > last) throw notYet(at, last);
@@ -141,7 +150,7 @@ async function replay(archive: LedgerSource, options: ReplayOptions): Promise<Re
   if (later.at === null && state.sequence !== at && options.stopAtDamage !== true)
     throw broken(problems.at(-1) ?? `entry ${at} cannot be applied`);
   if (state.sequence === 0) throw notFound(beforeTheFirst(untilMs, later.at));
-  return replayedOf(state, pastStateQueries(state, options.fleet ?? DEFAULT_FLEET), problems);
+  return { state, problems };
 }
 
 interface Wanted {

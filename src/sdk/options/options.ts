@@ -118,8 +118,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly joinTimeoutMs?: number | undefined;
   /**
-   * Whether this agent creates the ledger if the fleet has none. With `false` it waits for the ledger instead. Use `false` on leaf
-   * nodes, where a broken link would hide the existing ledger. Default true.
+   * Whether this agent creates the ledger if the fleet has none. With `false` it waits for the ledger instead. Use `false` in
+   * production, with `conclave init`: a server's wrong key or folder, or a leaf node's broken link, can hide the existing ledger. Default true.
    */
   readonly createLedger?: boolean | undefined;
   /** Number of ledger replicas, if this agent creates the ledger. Default 1, or 3 if the account requires it. */

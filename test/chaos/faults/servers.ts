@@ -138,7 +138,22 @@ export const servers: readonly Fault[] = [
     invariant: 'it is detected; no agent continues silently',
     parts: [
       {
-        when: 'deleted; recreated; restored from an older copy; another ledger; a foreign entry',
+        when: 'deleted, or not loaded by the server',
+        tests: of(
+          'test/integration/missing-ledger.test.ts',
+          'after a restart of NATS with %s, agents wait, and go on with their data',
+          'a waiting agent outlasts its patience, tells clients why, and ends when another ledger appears',
+        ),
+      },
+      {
+        when: 'restored under an agent that cannot lead',
+        tests: of(
+          'test/integration/restored-ledger.test.ts',
+          'a worker joins a restored fleet whose leader has %s its last one',
+        ),
+      },
+      {
+        when: 'recreated; restored from an older copy; another ledger; a foreign entry',
         tests: of(
           'test/integration/broken-stream.test.ts',
           '%s: the agent reports it, stops writing and exits with code 1',
