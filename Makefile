@@ -26,7 +26,7 @@ MINUTES ?= 5
 # For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
 # limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
+.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -86,10 +86,19 @@ api: build ## lint the OpenAPI document
 
 ##@ More tests (VITEST_FLAGS is passed to vitest)
 
-test-long: build dist/lib/index.d.cts ## run the slow tests: chaos, long simulations, fuzzing, browsers and commands (twenty minutes)
+test-long: build dist/lib/index.d.cts ## run the other tests of CI: chaos, long simulations, differential tests, fuzzing and the stores of earlier releases
+	@infra/scripts/setup-chromium.sh
 	TESTS=long $(vitest)
 
-test-all: test test-long ## run test and test-long
+test-release: build ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, schemathesis and bench-short
+	$(MAKE) -j1 --keep-going release-tests schemathesis bench-short
+
+# The tools come first, because on two cores a build beside the tests starves them. A test whose tool cannot be had prints SKIPPED.
+release-tests: build dist/lib/index.d.cts
+	@infra/scripts/setup-nats-command.sh & infra/scripts/setup-http-tools.sh; infra/scripts/setup-chromium.sh; wait
+	TESTS=release $(vitest)
+
+test-all: test test-long test-release ## run test, test-long and test-release
 
 test-times: build dist/lib/index.d.cts ## run all tests, or FILES, and record the times that decide which are quick (needs Linux)
 	TESTS=timed $(vitest) --reporter=default --reporter=./test/support/times-reporter.ts $(FILES)

@@ -1,10 +1,11 @@
 import { relative } from 'node:path';
-import { configDefaults, defineConfig } from 'vitest/config';
+import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { longFiles, recordedTimes } from './test/selection.ts';
+import { filesOf, recordedTimes, testSets } from './test/selection.ts';
 
-/** `quick` leaves out the files that take long, and `long` runs only those. `timed` runs all and notes their CPU time. Default: all. */
+/** One of the sets of `test/selection.ts`, or `timed`, which runs all files and notes their CPU time. Default: all. */
 const choice = process.env['TESTS'];
+const set = testSets.find((name) => name === choice);
 const times = recordedTimes();
 const root = import.meta.dirname.replaceAll(/\W/g, '\\$&');
 const execArgv = [
@@ -56,7 +57,6 @@ export default defineConfig({
     env: {
       NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
     },
-    include: choice === 'long' ? longFiles(times) : ['{test,examples}/**/*.test.ts'],
-    exclude: [...configDefaults.exclude, ...(choice === 'quick' ? longFiles(times) : [])],
+    include: set === undefined ? ['{test,examples}/**/*.test.ts'] : filesOf(set),
   },
 });

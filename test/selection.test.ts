@@ -1,35 +1,60 @@
-/** `make test` stays within its time, and keeps a real server for every main feature. These tests read recorded times, and measure none. */
+/** Every test file runs somewhere, and `make test` and `.ci/run` stay within their times. These tests read recorded times, and measure none. */
+import { execa } from 'execa';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { join, relative } from 'node:path';
+import { describe, expect, test } from 'vitest';
 import { sumOf } from '../src/lib/sum.ts';
-import { longFiles, onRealServer, recordedTimes } from './selection.ts';
+import { covers, filesOf, onRealServer, recordedTimes, releaseGroups, setOf, testSets } from './selection.ts';
 import { root, textOf } from './support/docs.ts';
 
-/** With the imports and the runner, this fills two cores for about two minutes. */
-const QUICK_CPU_SECONDS_MAX = 160;
+/** With the imports and the runner, the quick set fills two cores for about two minutes. */
+const cpuSecondsMax = { quick: 130, long: 1_500 };
 
 const times = recordedTimes();
+const files = Object.fromEntries(testSets.map((set) => [set, filesOf(set)]));
+const inCi = [...files.quick, ...files.long];
+
+test('every file that vitest finds is in exactly one set', async () => {
+  const { stdout } = await execa(join(root, 'node_modules/.bin/vitest'), ['list', '--filesOnly', '--json'], {
+    cwd: root,
+    env: { TESTS: undefined },
+  });
+  const found = JSON.parse(stdout).map(({ file }) => relative(root, file));
+  expect(Object.values(files).flat().sort()).toEqual(found.sort());
+});
 
 test('every recorded file exists', () => {
   const gone = [...times.keys()].filter((file) => !existsSync(join(root, file)));
   expect(gone, 'rename or remove their rows in test/times.tsv').toEqual([]);
 });
 
-test('the quick files fit into their budget', () => {
-  const long = new Set(longFiles(times));
-  const seconds = sumOf([...times], ([file, { cpu }]) => (long.has(file) ? 0 : cpu));
-  expect(seconds, 'make some cheaper, or lower QUICK in test/selection.ts').toBeLessThan(
-    QUICK_CPU_SECONDS_MAX,
-  );
+test.each(Object.entries(cpuSecondsMax))('the %s files fit into their budget', (set, max) => {
+  const seconds = sumOf(files[set], (file) => times.get(file)?.cpu ?? 0);
+  expect(seconds, 'make some cheaper, or move them to a later set in test/selection.ts').toBeLessThan(max);
 });
 
 test.each(Object.entries(onRealServer))('a quick file tests %s on a real server', (_, file) => {
   expect(textOf(file)).toContain('withServer(');
-  expect(longFiles(new Map([[file, { cpu: 100, wall: 100 }]]))).toEqual([]);
+  expect(setOf(file, { cpu: 100, wall: 100 })).toBe('quick');
 });
 
 test('a file is long if it computes much or waits long', () => {
-  const rows = { quick: { cpu: 0.1, wall: 1 }, busy: { cpu: 30, wall: 1 }, waiting: { cpu: 0.1, wall: 60 } };
-  expect(longFiles(new Map(Object.entries(rows)))).toEqual(['busy', 'waiting']);
+  const rows = [undefined, { cpu: 0.1, wall: 1 }, { cpu: 30, wall: 1 }, { cpu: 0.1, wall: 60 }];
+  expect(rows.map((time) => setOf('test/new.test.ts', time))).toEqual(['quick', 'quick', 'long', 'long']);
+});
+
+describe.each(Object.entries(releaseGroups))('the release group of %s', (_, group) => {
+  test('keeps a file in CI', () => {
+    expect(inCi).toContain(group.inCi);
+  });
+
+  test('lists only files that exist', () => {
+    expect(group.files.filter((path) => !files.release.some((file) => covers(path, file)))).toEqual([]);
+  });
+});
+
+test('CI neither builds the nats command nor fetches other runtimes and packages', () => {
+  const costly = /\/support\/(nats-command|other-runtimes|packages|packed-package)\.ts'/;
+  const importers = inCi.filter((file) => costly.test(textOf(file)));
+  expect(importers, 'add them to a release group in test/selection.ts').toEqual([]);
 });

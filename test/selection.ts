@@ -1,9 +1,115 @@
 /**
- * Which test files `make test` runs, and in which order all files begin. Both follow from `times.tsv`, which `make test-times` records.
- * A file that has no row yet counts as quick.
+ * Every test file is in one of three sets. `make test` runs the quick set, `make test-long` the long one, and `.ci/run` both.
+ * `make test-release` runs the release set, which is listed here. The other files are quick or long according to `times.tsv`, which
+ * `make test-times` records. A file that has no row yet counts as quick.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+
+export const testSets = ['quick', 'long', 'release'] as const;
+export type TestSet = (typeof testSets)[number];
+
+interface ReleaseGroup {
+  /** The file of this group that `.ci/run` keeps. */
+  readonly inCi: string;
+  /** A path that ends with a slash stands for every other test file in that folder. */
+  readonly files: readonly string[];
+}
+
+/** To move a file to `make test-release`, add its path to a group. */
+export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
+  'the installed package': {
+    inCi: 'test/package/loaded-code.test.ts',
+    files: ['test/package/'],
+  },
+  'spawned commands and examples': {
+    inCi: 'test/integration/surfaces.test.ts',
+    files: [
+      'test/http/command.test.ts',
+      'test/integration/cli-agent.test.ts',
+      'test/integration/cli-config.test.ts',
+      'test/integration/cli-consistency.test.ts',
+      'test/integration/cli-conventions.test.ts',
+      'test/integration/cli-errors.test.ts',
+      'test/integration/cli-terminal.test.ts',
+      'test/integration/cli-up-server.test.ts',
+      'test/integration/cli-up.test.ts',
+      'test/integration/demo.test.ts',
+      'test/integration/doctor.test.ts',
+      'test/integration/examples.test.ts',
+      'test/integration/guide-examples.test.ts',
+      'test/integration/mcp.test.ts',
+      'test/integration/signals.test.ts',
+      'test/integration/try-agent.test.ts',
+    ],
+  },
+  browsers: {
+    inCi: 'test/e2e/task-panel.test.ts',
+    files: ['test/e2e/'],
+  },
+  'other programs, and other versions of dependencies': {
+    inCi: 'test/integration/client-v3.test.ts',
+    files: [
+      'test/ai/other-versions.test.ts',
+      'test/ai/recipes.test.ts',
+      'test/compat/xstate.test.ts',
+      'test/http/interoperability.test.ts',
+      'test/integration/mcp-inspector.test.ts',
+      'test/integration/nats-command.test.ts',
+      'test/integration/old-server.test.ts',
+      'test/integration/python-agent.test.ts',
+      'test/integration/releases.test.ts',
+    ],
+  },
+  'processes of earlier releases': {
+    inCi: 'test/compat/rolling-actors.test.ts',
+    files: [
+      'test/compat/ai-0-4.test.ts',
+      'test/compat/format-1.test.ts',
+      'test/compat/groups-0-4.test.ts',
+      'test/compat/older-clients.test.ts',
+      'test/compat/older-leader-delete.test.ts',
+      'test/compat/older-leader-versions.test.ts',
+      'test/compat/older-leader.test.ts',
+      'test/compat/output-0-3.test.ts',
+      'test/compat/rolling-upgrade.test.ts',
+      'test/compat/rolling-workflows.test.ts',
+      'test/compat/waits-0-4.test.ts',
+    ],
+  },
+  'limits and scale': {
+    inCi: 'test/integration/oversized.test.ts',
+    files: [
+      'test/integration/doctor-limits.test.ts',
+      'test/integration/limited-connections.test.ts',
+      'test/integration/limited-storage.test.ts',
+      'test/integration/mcp-limits.test.ts',
+      'test/limits/',
+      'test/simulation/large-fleets.test.ts',
+      'test/simulation/soak.test.ts',
+    ],
+  },
+  'deployment files': {
+    inCi: 'test/infra/kubernetes.test.ts',
+    files: [
+      'test/infra/agent-health.test.ts',
+      'test/infra/image.test.ts',
+      'test/infra/nats-servers.test.ts',
+      'test/infra/one-ledger.test.ts',
+      'test/infra/secured.test.ts',
+      'test/infra/slow-links.test.ts',
+      'test/infra/two-regions.test.ts',
+    ],
+  },
+  'faults one by one': {
+    inCi: 'test/integration/leader-kills.test.ts',
+    files: [
+      'test/integration/faults.test.ts',
+      // It removes each transition of the protocol's charts in turn.
+      'test/simulation/chart-edges.test.ts',
+    ],
+  },
+};
 
 /** In seconds. `cpu` includes the processes that the file starts. `wall` is stretched by the files that ran beside it. */
 export interface FileTime {
@@ -14,7 +120,7 @@ export interface FileTime {
 export const TIMES_FILE = join(import.meta.dirname, 'times.tsv');
 
 /** The most that a quick file takes. */
-const QUICK: FileTime = { cpu: 1.4, wall: 8 };
+const QUICK: FileTime = { cpu: 1.1, wall: 4 };
 
 /** A file that tests each main feature on a real nats-server. `make test` runs these whatever they take. */
 export const onRealServer: Readonly<Record<string, string>> = {
@@ -29,13 +135,6 @@ export const onRealServer: Readonly<Record<string, string>> = {
 /** These check the whole source, so almost any change can fail them. `make test` runs them too. */
 const overviews = ['test/tidy.test.ts', 'test/unit/costs-doc.test.ts'];
 
-/** These are quick only once an earlier release has been built, which a fresh clone has yet to do. */
-const needSetUp = new Set([
-  'test/compat/older-leader-delete.test.ts',
-  'test/compat/older-leader-versions.test.ts',
-  'test/compat/output-0-3.test.ts',
-]);
-
 /** By path from the repository's root. */
 export function recordedTimes(): Map<string, FileTime> {
   const [, ...rows] = readFileSync(TIMES_FILE, 'utf8').trim().split('\n');
@@ -47,10 +146,27 @@ export function recordedTimes(): Map<string, FileTime> {
   );
 }
 
-/** The files that `make test` leaves to `make test-long`. */
-export function longFiles(times: ReadonlyMap<string, FileTime>): string[] {
-  const kept = new Set([...Object.values(onRealServer), ...overviews]);
-  const isLong = ([file, { cpu, wall }]: [string, FileTime]): boolean =>
-    needSetUp.has(file) || (!kept.has(file) && (cpu > QUICK.cpu || wall > QUICK.wall));
-  return [...times].filter(isLong).map(([file]) => file);
+/** Whether `path`, as a release group lists it, stands for `file`. */
+export function covers(path: string, file: string): boolean {
+  return path.endsWith('/') ? file.startsWith(path) : file === path;
+}
+
+export function setOf(file: string, time: FileTime | undefined): TestSet {
+  const isForRelease = ({ inCi, files }: ReleaseGroup): boolean =>
+    file !== inCi && files.some((path) => covers(path, file));
+  if (Object.values(releaseGroups).some(isForRelease)) return 'release';
+  if (time === undefined || [...Object.values(onRealServer), ...overviews].includes(file)) return 'quick';
+  return time.cpu > QUICK.cpu || time.wall > QUICK.wall ? 'long' : 'quick';
+}
+
+/** By path from the repository's root. */
+export function filesOf(set: TestSet): string[] {
+  const times = recordedTimes();
+  return ['test', 'examples']
+    .flatMap((folder) =>
+      readdirSync(join(import.meta.dirname, '..', folder), { recursive: true, encoding: 'utf8' }).map(
+        (path) => `${folder}/${path}`,
+      ),
+    )
+    .filter((file) => file.endsWith('.test.ts') && setOf(file, times.get(file)) === set);
 }
