@@ -8,11 +8,11 @@ import { hashOf, PARTS } from './store-0-4-values.mjs';
 const LENGTH_MAX = 1_000;
 const userFields = new Set(['payload', 'result', 'data', 'value', 'context']);
 
-function pick(from, names) {
+export function pick(from, names) {
   return Object.fromEntries(names.split(' ').map((name) => [name, from[name]]));
 }
 
-async function byId(ids, read) {
+export async function byId(ids, read) {
   return Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await read(id)])));
 }
 

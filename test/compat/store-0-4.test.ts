@@ -2,13 +2,12 @@
  * The store of release 0.4.0 opens without loss. Its workflows, machines and chat continue, and repeat nothing. Its timers were due
  * within minutes of its making, or are due in 60 years.
  */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
-import { joinFleet, replayLedger, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { replayLedger, verifyLedger, type Fleet } from '../../src/index.ts';
+import { continuedFleet } from './continued-fleet.ts';
 import { withStore } from './old-store.ts';
 import { machinesFor, storedRich } from './store-0-4-machines.mjs';
-import { DAY_MS, DECLINED, hashOf, large, PARTS, VALUES, YEAR_MS } from './store-0-4-values.mjs';
+import { DAY_MS, DECLINED, hashOf, large, PARTS, VALUES } from './store-0-4-values.mjs';
 import { comparable, historyOf, replayedOf, screenOf, shownBy } from './store-0-4-views.mjs';
 import { workflowsFor } from './store-0-4-workflows.mjs';
 
@@ -17,7 +16,6 @@ interface Expected {
   ids: Record<string, string>;
   /** The type of each instance. */
   instances: Record<string, keyof ReturnType<typeof machinesFor>>;
-  madeAt: number;
   /** What had run: steps as `TASK NAME` with their latest key, and actions, actors, model calls and tool calls. */
   ran: Record<string, string | null>;
   receipt: object;
@@ -36,24 +34,15 @@ interface Expected {
   };
 }
 
-/** Nothing may be dropped for its age, whenever the test runs. */
-const settings = {
-  endedTasksMs: 50 * YEAR_MS,
-  endedRunsMs: 50 * YEAR_MS,
-  decidedProposalsMs: 50 * YEAR_MS,
-  forgetMembersMs: 50 * YEAR_MS,
-  formatDelayMs: 1,
-};
 const GO = { type: 'go' };
 
 const store = withStore('b85c1ef0');
 
 describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (name) => {
-  const address = () => store.addressOf(name);
-  const options = () => ({ ...address(), settings, timeoutMs: PATIENCE_MS, handleSignals: false });
-  const agents: Agent[] = [];
-  const ran = new Map<string, string | undefined>();
-  const noteRun = (what: string, key?: string) => void ran.set(what, key);
+  const { address, ran, noteRun, startLeader, startWorker, leave, isYearOld, unlessYearOld } = continuedFleet(
+    store,
+    name,
+  );
   const machines = machinesFor(noteRun);
   let was: Expected;
   let fleet: Fleet;
@@ -69,16 +58,10 @@ describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (nam
     (await screenOf(fleet.handle(id(role)), more))
       .filter(({ kind }) => kind !== 'log')
       .map(({ kind, value }) => value ?? kind);
-  /** The store's vote and cleanups reach their limit a year after its making. Around that day, they may end either way. */
-  const isYearOld = () => Date.now() > was.madeAt + YEAR_MS - DAY_MS;
-  const unlessYearOld = (error: unknown) => {
-    if (!isYearOld()) throw error;
-  };
 
   beforeAll(() => {
     was = store.expectedOf(name);
   });
-  afterAll(() => Promise.all(agents.map((agent) => agent.leave())));
 
   test('verifies, and replays to what that release showed', async () => {
     expect(await verifyLedger(address())).toMatchObject({ ...was.verify, problems: [] });
@@ -87,9 +70,7 @@ describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (nam
   });
 
   test('has a new leader, which shows its tasks, steps, states, histories, output and lists', async () => {
-    agents.push(await joinFleet({ ...options(), id: 'leader' }));
-    fleet = agents[0]!.fleet;
-    await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
+    fleet = await startLeader();
     const shown = await shownBy(fleet, { ...machines, rich: storedRich }, was);
     expect(comparable(shown, was.shown)).toEqual(was.shown);
     expect(await result('largeEcho')).toEqual({ text: large('echo'), values: VALUES });
@@ -119,7 +100,7 @@ describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (nam
 
   test('continues waiting workflows once an agent has their handlers', async () => {
     const tasks = [...workflowsFor(noteRun), ...Object.values(machines).map((each) => each.handle())];
-    agents.push(await joinFleet({ ...options(), id: 'worker', electable: false, slots: 16, tasks }));
+    await startWorker(tasks);
     const payloads = {
       olderWaiter: 'of format 3',
       early: { needle: VALUES },
@@ -373,7 +354,7 @@ describe.each(['whole', 'whole-cold', 'purged', 'purged-cold'])('fleet %s', (nam
   });
 
   test('has a sound ledger and value stream afterwards', async () => {
-    for (const agent of agents.splice(0).reverse()) await agent.leave();
+    await leave();
     expect((await verifyLedger(address())).problems).toEqual([]);
   });
 });

@@ -1,0 +1,58 @@
+/** One fleet of an earlier release's store, for the tests of a describe that continue its work in turn. */
+import { afterAll, expect } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
+import { joinFleet, type Agent, type Fleet, type JoinOptions } from '../../src/index.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+import type { withStore } from './old-store.ts';
+import { DAY_MS, YEAR_MS } from './store-0-4-values.mjs';
+
+/** Nothing may be dropped for its age, whenever the test runs. */
+const settings = {
+  endedTasksMs: 50 * YEAR_MS,
+  endedRunsMs: 50 * YEAR_MS,
+  decidedProposalsMs: 50 * YEAR_MS,
+  forgetMembersMs: 50 * YEAR_MS,
+  formatDelayMs: 1,
+};
+
+export function continuedFleet(store: ReturnType<typeof withStore>, name: string) {
+  const agents: Agent[] = [];
+  const address = () => store.addressOf(name);
+  const join = async (options: JoinOptions): Promise<Agent> => {
+    const agent = await joinFleet({
+      ...address(),
+      settings,
+      timeoutMs: PATIENCE_MS,
+      handleSignals: false,
+      ...options,
+    });
+    agents.push(agent);
+    return agent;
+  };
+  const leave = async (): Promise<void> => {
+    for (const agent of agents.splice(0).reverse()) await agent.leave();
+  };
+  /** What has run since the store was opened, with its key if it is a step. */
+  const ran = new Map<string, string | undefined>();
+  /** The store's votes and cleanups reach their limit a year after its making. Around that day, they may end either way. */
+  const isYearOld = (): boolean => Date.now() > store.expectedOf(name).madeAt + YEAR_MS - DAY_MS;
+  afterAll(leave);
+
+  return {
+    address,
+    ran,
+    noteRun: (what: string, key?: string) => void ran.set(what, key),
+    /** The leader has no handlers. Resolves when it has raised the format. */
+    startLeader: async (): Promise<Fleet> => {
+      const { fleet } = await join({ id: 'leader' });
+      await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
+      return fleet;
+    },
+    startWorker: (tasks: JoinOptions['tasks']) => join({ id: 'worker', electable: false, slots: 16, tasks }),
+    leave,
+    isYearOld,
+    unlessYearOld: (error: unknown): void => {
+      if (!isYearOld()) throw error;
+    },
+  };
+}
