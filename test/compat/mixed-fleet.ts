@@ -39,6 +39,7 @@ export async function mixedFleet(
     rmSync(folder, { recursive: true });
   });
 
+  const agents = new Map<string, Running>();
   const start = async (
     id: string,
     { version, formatMax }: Deployment,
@@ -54,11 +55,19 @@ export async function mixedFleet(
         ...(formatMax === undefined ? {} : { CONCLAVE_SETTINGS_FORMAT_MAX: String(formatMax) }),
       },
     });
+    agents.set(id, agent);
     await agent.line(/has joined/);
     return agent;
+  };
+  /** Resolves when the new process leads or stands by. */
+  const replace = async (id: string, signal: NodeJS.Signals, to: Deployment): Promise<void> => {
+    agents.get(id)?.signal(signal);
+    await agents.get(id)?.ended;
+    await start(id, to);
+    await expect.poll(() => client.agent(id)).toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
   };
 
   const untilFormat = (format: number) =>
     expect.poll(async () => (await client.status()).format?.current).toBe(format);
-  return { old, oldClient, folder, address, client, start, untilFormat };
+  return { old, oldClient, folder, address, client, start, replace, untilFormat };
 }

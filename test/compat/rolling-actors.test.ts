@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { FORMAT_LATEST, formatFor } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
-import type { Running } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
 import { mixedFleet, type Deployment } from './mixed-fleet.ts';
@@ -17,9 +16,8 @@ test.skipIf(release === null)(
   'an actor keeps its state, open call, answers and reminders through an upgrade, a rollback and a raised format',
   async () => {
     const at = { servers: server().url, fleet: 'actors' };
-    const { old, oldClient, address, client, start, untilFormat } = await mixedFleet(at, release);
-    const agents = new Map<string, Running>();
-    for (const id of ['a', 'b']) agents.set(id, await start(id, { version: OLD }));
+    const { old, oldClient, address, client, start, replace, untilFormat } = await mixedFleet(at, release);
+    for (const id of ['a', 'b']) await start(id, { version: OLD });
     await untilFormat(OLD_FORMAT);
 
     // A client needs only the type's name and the names of its methods.
@@ -39,14 +37,7 @@ test.skipIf(release === null)(
         .poll(async () => (await client.tasks({ type: 'gate', status: 'suspended' })).total)
         .toBe(1);
 
-      for (const id of ['a', 'b']) {
-        agents.get(id)?.signal(id === 'a' ? 'SIGKILL' : 'SIGTERM');
-        await agents.get(id)?.ended;
-        agents.set(id, await start(id, to));
-        await expect
-          .poll(() => client.agent(id))
-          .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
-      }
+      for (const id of ['a', 'b']) await replace(id, id === 'a' ? 'SIGKILL' : 'SIGTERM', to);
       await untilFormat(format);
 
       await client.named('gate', round).send({ type: 'open' });

@@ -5,7 +5,6 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import type { Running } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
 import { mixedFleet, type Deployment } from './mixed-fleet.ts';
@@ -74,9 +73,8 @@ async function fleetNamed(fleet: string, earlier = release, settings: Record<str
 
 describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
   test('is upgraded, rolled back and upgraded again, and no saved step runs twice', async () => {
-    const { old, address, client, start, openWork, untilFormat } = await fleetNamed('rolling');
-    const agents = new Map<string, Running>();
-    for (const id of ['a', 'b']) agents.set(id, await start(id, { version: OLD }));
+    const { old, address, client, start, replace, openWork, untilFormat } = await fleetNamed('rolling');
+    for (const id of ['a', 'b']) await start(id, { version: OLD });
     await untilFormat(3);
 
     // These two live through every replacement, and note the version of agent a before each.
@@ -98,12 +96,7 @@ describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
       for (const id of ['a', 'b']) {
         const finish = await openWork(id, from);
         // A graceful stop would wait for the step that is running.
-        agents.get(id)?.signal('SIGKILL');
-        await agents.get(id)?.ended;
-        agents.set(id, await start(id, to));
-        await expect
-          .poll(() => client.agent(id))
-          .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
+        await replace(id, 'SIGKILL', to);
         if (id === 'b') await untilFormat(format);
         await finish(to.version);
       }
@@ -163,12 +156,11 @@ describe.each(laterReleases)(
     test.skipIf(previous === null)(
       'is replaced process by process, rolled back and upgraded: no attempt fails, and no effect repeats',
       async () => {
-        const { old, oldClient, folder, address, client, start, untilFormat } = await fleetNamed(
+        const { old, oldClient, folder, address, client, start, replace, untilFormat } = await fleetNamed(
           `orders-${oldFormat}`,
           previous,
         );
-        const agents = new Map<string, Running>();
-        for (const id of ['a', 'b']) agents.set(id, await start(id, { version: earlier }));
+        for (const id of ['a', 'b']) await start(id, { version: earlier });
         await untilFormat(oldFormat);
 
         let orders = 0;
@@ -215,12 +207,7 @@ describe.each(laterReleases)(
             await expect
               .poll(async () => (await client.status()).tasks.byStatus)
               .toMatchObject({ pending: 0, assigned: 0, running: 0 });
-            agents.get(id)?.signal(id === 'a' ? 'SIGKILL' : 'SIGTERM');
-            await agents.get(id)?.ended;
-            agents.set(id, await start(id, to));
-            await expect
-              .poll(() => client.agent(id))
-              .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
+            await replace(id, id === 'a' ? 'SIGKILL' : 'SIGTERM', to);
             await untilFormat(id === 'b' ? format : oldFormat);
             await Promise.all([open, ...lasting].map((each) => each.advance()));
             await open.cancel();

@@ -31,7 +31,7 @@ export function actorsFor(noteRun) {
       // The answers of these two are stored.
       refuse: () => OPENED,
       large: () => OPENED,
-      talk: ({ write, tag }, text) => (write(`${text} ${OPENED}`), tag(`said:${text}`)),
+      talk: ({ write, tag }, text) => (write(`${String(text)} ${OPENED}`), tag(`said:${String(text)}`)),
       // In the actor `killed`, the step `bank` was running when the agents were killed.
       pay: withSteps(async ({ state, step, write }) => {
         state.trail.push(await step('debit', () => (write(`debit ${OPENED}`), OPENED)));
@@ -70,7 +70,7 @@ export function actorsFor(noteRun) {
   });
   const document = defineActor('document', {
     state: (name) => ({ head: [], text: large('document', Number(name)), tail: [] }),
-    methods: { edit: ({ state }, word) => (state.head.unshift(word), state.tail.push(`${word} 👋`)) },
+    methods: { edit: ({ state }, word) => (state.head.unshift(word), state.tail.push(`${String(word)} 👋`)) },
   });
   // The stored state is of version 1, which has `held` in place of `kept`.
   const rich = defineActor('rich', {
