@@ -1,9 +1,11 @@
-/** The rules that keep a steady load steady: bases, the pace of compaction, and the limits on waking. */
+/** The rules that keep a steady load steady: bases, the pace of compaction, the notice before a drop, and the limits on waking. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
 const bases = (title: string): Tests => of('simulation/stored-bases', title);
 const plans = (title: string): Tests => of('unit/compaction', title);
 const waking = (title: string): Tests => of('simulation/waking-limits', title);
+const notices = (title: string): Tests => of('simulation/stream-notice', title);
+const notice = 'src/runtime/leader/values/drop-notice.ts';
 const compaction = 'src/domain/values/compaction.ts';
 const limits = 'src/domain/capacity/waking-limits.ts';
 
@@ -56,6 +58,35 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: 'isPressed(input, unreleased, garbage)\n',
     replace: 'garbage < 0\n',
     tests: plans('is never refused at the bound for a churn of 0.06'),
+  },
+  {
+    breaks: 'the rate of writing makes history give way',
+    file: 'src/runtime/leader/values/collector.ts',
+    find: 'hasDroppedAll && notice.allowsDrops(wanted.length > 0))\n        trimmer.trimSegments(context, streamShares.logs * bytesMax',
+    replace:
+      'hasDroppedAll)\n        trimmer.trimSegments(context, streamShares.logs * bytesMax - 4 * this.#keeper.usage.churn',
+    tests: notices('a busy actor with a large state costs its neighbours nothing'),
+  },
+  {
+    breaks: 'ended tasks are dropped as soon as the fleet is degraded',
+    file: notice,
+    find: ' && clock.now() >= since + (isRefusing ? SHORT_NOTICE_MS : NOTICE_MS)',
+    replace: ' && (isRefusing || clock.now() >= since)',
+    tests: notices('comes 30 s before the first drop, although one value passes all thresholds'),
+  },
+  {
+    breaks: 'ended tasks are dropped before a heartbeat has carried the notice',
+    file: notice,
+    find: 'return isPublished &&',
+    replace: 'return (isPublished || isRefusing || since > 0) &&',
+    tests: notices('is in a heartbeat before the first drop, however rare those are'),
+  },
+  {
+    breaks: 'ended tasks are dropped for uploads that never arrive',
+    file: 'src/runtime/leader/values/uploads.ts',
+    find: 'each.value?.bytes ?? 0',
+    replace: 'each.bytes',
+    tests: notices('a burst of uploads that never finish drops nothing'),
   },
   {
     breaks: 'messages wake cold tasks until the fleet is full',

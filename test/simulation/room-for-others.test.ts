@@ -24,17 +24,17 @@ describe('ended tasks in the value stream', () => {
       },
     };
     const all = await valueFleet({ tasks: { order, fails }, settings, log });
-    const { fleet } = all;
+    const { fleet, state } = all;
     let salt = 0;
     const ended = async (type: string, payload: unknown): Promise<TaskId> => {
       const task = await fleet.submit({ type, payload, maxRetries: 0 });
       await task.outcome();
       return task.id as TaskId;
     };
-    /** An open task that holds this share of the stream. */
+    /** An open task that holds this share of the stream. It returns after the notice that a drop needs. */
     const upload = async (share: number): Promise<void> => {
       await fleet.submit({ type: 'length', payload: textOf(share * STREAM_BYTES, ++salt), delayMs: HOUR });
-      await all.pass(10 * SECOND);
+      await all.pass(state.liveValueBytes > STREAM_BYTES / 2 ? 35 * SECOND : SECOND);
     };
     const kept = (ids: readonly TaskId[]): boolean[] => ids.map((id) => all.state.tasks.has(id));
     return { ...all, warnings, ended, upload, kept };
@@ -52,7 +52,7 @@ describe('ended tasks in the value stream', () => {
     for (const share of [0.14, 0.14, 0.05]) await upload(share);
     expect(warnings).toEqual([]);
     await upload(0.04);
-    expect(warnings).toEqual([expect.stringContaining('ended tasks will be dropped early')]);
+    expect(warnings).toEqual([expect.stringContaining('Ended tasks are dropped early above 55 %')]);
     expect(kept(ids)).not.toContain(false);
     await upload(0.04);
     expect(kept(ids)).toEqual([true, true, true, false, true]);

@@ -7,7 +7,7 @@ import {
   roundBytesOf,
   type CompactionInput,
 } from '../../src/domain/values/compaction.ts';
-import { lackOfRoom, sustainedLiveBytes } from '../../src/domain/values/stream-room.ts';
+import { lackOfRoom } from '../../src/domain/values/stream-room.ts';
 import { StreamUsage } from '../../src/runtime/leader/values/stream-usage.ts';
 import { sumOf } from '../../src/lib/sum.ts';
 
@@ -116,7 +116,8 @@ describe('a steady load beside long-lived data that lies in one run', () => {
   }
 
   test.each([0.01, 0.03, 0.06, 0.1, 0.15])('is never refused at the bound for a churn of %d', (churn) => {
-    expect(run(sustainedLiveBytes('ended', 1, churn), churn).refused).toBe(0);
+    // The manual's rule for the size, twice the live bytes plus six times the churn, leaves a margin of 5 % to this.
+    expect(run(0.55 - 3 * churn, churn).refused).toBe(0);
   });
 
   test('copies no more than it frees while the stream is far from full', () => {

@@ -57,7 +57,7 @@ export interface PlanLimits {
 }
 
 /** A tail of this size moves even if its task is busy. */
-const TAIL_BYTES = 32_768;
+export const TAIL_BYTES = 32_768;
 /** Saved values up to this size in all stay in the core. The next attempt needs no second read for them, but each waking rewrites them. */
 const CORE_VALUES_BYTES = 2_048;
 /** Segments are merged up to this size. */

@@ -153,6 +153,7 @@ export const reasonTable = {
   skipping_schedules: { ...byLeader, page: 'schedules', link: onlySubject },
   clock_went_back: { ...byLeader, page: 'schedules' },
   value_stream: { ...byLeader, page: null },
+  value_stream_too_small: { ...byLeader, page: null },
   misconfigured_streams: { ...byLeader, page: null },
   unknown_problem: { health: 'degraded', page: null, advice: null, find: problemsOfLaterRelease },
   dead_agents: {

@@ -35,8 +35,6 @@ interface Holder {
 export interface StreamPressure {
   /** The stream's size limit. */
   readonly bytesMax: number;
-  /** Above this many live bytes, ended tasks give way. */
-  readonly liveBytesMax: number;
   /** For each value that the stream has refused lately, the live bytes at which it would be taken. */
   readonly wanted: readonly number[];
 }
@@ -89,8 +87,9 @@ export class StreamDrops {
   }
 
   /** Drops at most one batch. Returns how many tasks that was. */
-  decide(context: DecisionContext, { bytesMax, liveBytesMax, wanted }: StreamPressure): number {
+  decide(context: DecisionContext, { bytesMax, wanted }: StreamPressure): number {
     const { state, at, isAwaited } = context;
+    const liveBytesMax = streamShares.ended * bytesMax;
     if (state.liveValueBytes <= Math.min(liveBytesMax, ...wanted)) return 0;
     // Nothing is dropped for a value that would be refused anyway.
     const lowest = state.liveValueBytes - this.droppableBytes(bytesMax);

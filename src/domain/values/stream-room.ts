@@ -5,12 +5,14 @@ import type { Reference } from '../base/stored-value.ts';
 
 /**
  * Shares of the stream's size limit that live bytes may have. Garbage does not count, since compaction removes it in time. Payloads stop
- * first, so that running tasks can still store their results.
+ * first, so that running tasks can still store their results. Kept data is dropped by these shares alone, never by the rate of writing.
  */
 export const streamShares = {
   /** The largest value. */
   value: 0.2,
-  /** Above this many live bytes, ended tasks are dropped. */
+  /** Above this many live bytes, the fleet is degraded. */
+  notice: 0.5,
+  /** Above this many, ended tasks are dropped. */
   ended: 0.55,
   /** Small ended tasks stay while together they hold no more than this. */
   smallEnded: 0.1,
@@ -36,12 +38,6 @@ export const streamFill: Readonly<Record<StreamWriter | 'compaction', number>> =
   /** Leaves room for the broker's own bytes in each message. */
   compaction: 0.98,
 };
-
-/**
- * Each byte that becomes garbage within a grace takes the room of this many live ones. `make soak` checks the sizing rule that follows.
- * Logs give way sooner, because they are written in small pieces, which leave more garbage among the live bytes.
- */
-const churnWeights = { ended: 3, logs: 4 } as const;
 
 export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
   readonly liveBytes: number;
@@ -86,14 +82,6 @@ export function lackOfRoom(writer: StreamWriter, load: StreamLoad, bytes: number
   if (bytes > live) return `is full: tasks need ${load.liveBytes} of its ${load.bytesMax} bytes`;
   if (bytes <= fill) return null;
   return `is full: it holds ${load.bytes} of ${load.bytesMax} bytes, of which tasks need ${load.liveBytes}, because it is written faster than garbage is removed after valueGraceMs`;
-}
-
-/**
- * The live bytes above which ended tasks, or long logs, give way. They would otherwise grow into the room that compaction needs to follow
- * a steady churn of this many bytes a grace.
- */
-export function sustainedLiveBytes(what: 'ended' | 'logs', bytesMax: number, churn: number): number {
-  return streamShares[what] * bytesMax - churnWeights[what] * churn;
 }
 
 /** The value stream as the broker describes it. An empty one has first = last + 1, or both 0. */

@@ -7,13 +7,12 @@ import {
   purgeableUpTo,
 } from '../../../domain/values/decide-values.ts';
 import { copiedBytesOf, isPack, planCompaction, type Compaction } from '../../../domain/values/compaction.ts';
-import { streamShares, sustainedLiveBytes } from '../../../domain/values/stream-room.ts';
+import { streamShares } from '../../../domain/values/stream-room.ts';
 import type { Move } from '../../../domain/values/values-model.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 import { PackWriter, tasksInPack } from './packs.ts';
-import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
@@ -22,11 +21,11 @@ import { decidePartMoves } from '../../../domain/cold/departures.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { EarlyDrops } from './early-drops.ts';
+import type { DropNotice } from './drop-notice.ts';
+import type { Uploads } from './uploads.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 8;
-/** Under a steady churn, the logs of a task give way only while they are longer than this. */
-const LOG_BYTES_KEPT = 4_096;
 
 /** The copies of one round that the stream has acknowledged. */
 interface Moves {
@@ -34,28 +33,27 @@ interface Moves {
   readonly parts: PartMove[];
 }
 
+export interface CollectorParts {
+  readonly keeper: StreamKeeper;
+  readonly uploads: Uploads;
+  readonly notice: DropNotice;
+  readonly drops: EarlyDrops;
+  readonly trimmer: LogTrimmer;
+  /** The lowest message that is written and may yet be referred to. */
+  readonly lowestUnrecorded: () => number;
+}
+
 export class Collector {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
-  readonly #trimmer: LogTrimmer;
-  readonly #drops: EarlyDrops;
-  /** The lowest message that is written and may yet be referred to. */
-  readonly #lowestUnrecorded: () => number;
+  readonly #parts: CollectorParts;
   /** Null until the fleet has a value stream. */
   #timer: Timeout | null = null;
 
-  constructor(
-    leader: ValuesLeader,
-    keeper: StreamKeeper,
-    trimmer: LogTrimmer,
-    drops: EarlyDrops,
-    lowestUnrecorded: () => number,
-  ) {
+  constructor(leader: ValuesLeader, parts: CollectorParts) {
     this.#leader = leader;
-    this.#keeper = keeper;
-    this.#trimmer = trimmer;
-    this.#drops = drops;
-    this.#lowestUnrecorded = lowestUnrecorded;
+    this.#keeper = parts.keeper;
+    this.#parts = parts;
   }
 
   /** Call once the fleet has a value stream. */
@@ -87,25 +85,22 @@ export class Collector {
     const { state, options } = this.#leader;
     const graceMs = options.settings.valueGraceMs;
     keeper.usage.update(options.clock.now(), { first, liveBytes: state.liveValueBytes, graceMs });
-    // Ended tasks give way before open ones lose their logs.
-    const liveBytesMax = sustainedLiveBytes('ended', bytesMax, keeper.usage.steadyChurn);
-    const hasDroppedAll = yield* this.#drops.pass(bytesMax, liveBytesMax);
-    yield* keeper.commit((context) => {
-      if (hasDroppedAll) this.#trimLogs(context, bytesMax);
-    });
+    yield* this.#dropKeptData(bytesMax);
     yield* this.#purge();
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
   }
 
-  #trimLogs(context: DecisionContext, bytesMax: number): void {
-    const share = streamShares.logs * bytesMax;
-    if (context.state.liveValueBytes > share) this.#trimmer.trimSegments(context, share, 0);
-    else
-      this.#trimmer.trimSegments(
-        context,
-        sustainedLiveBytes('logs', bytesMax, this.#keeper.usage.steadyChurn),
-        LOG_BYTES_KEPT,
-      );
+  /** Ended tasks give way before open ones lose their logs. */
+  *#dropKeptData(bytesMax: number): Coroutine<void> {
+    const { uploads, notice, drops, trimmer } = this.#parts;
+    // The notice must see the refusals before they are taken.
+    notice.update();
+    const wanted = uploads.takeWanted();
+    const hasDroppedAll = yield* drops.pass({ bytesMax, wanted });
+    yield* this.#keeper.commit((context) => {
+      if (hasDroppedAll && notice.allowsDrops(wanted.length > 0))
+        trimmer.trimSegments(context, streamShares.logs * bytesMax);
+    });
   }
 
   /** A deposed leader has applied releases that were never stored, but it never gets past the `commit` of such a release. */
@@ -132,7 +127,7 @@ export class Collector {
     const { facts } = keeper;
     if (facts === null) return false;
     const { sizes, churn } = keeper.usage;
-    const last = Math.min(facts.last, this.#lowestUnrecorded() - 1);
+    const last = Math.min(facts.last, this.#parts.lowestUnrecorded() - 1);
     const { recordBytes } = keeper;
     const plan = planCompaction(state, {
       facts,

@@ -1,31 +1,30 @@
-/** Makes ended tasks give way in a value stream that is too small, and warns of that beforehand. `StreamDrops` chooses them. */
+/** Makes ended tasks give way in a value stream that is too small. `StreamDrops` chooses them. */
 import type { Coroutine } from '../../../coroutine.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { StreamDrops } from '../../../domain/retention/stream-drops.ts';
+import { StreamDrops, type StreamPressure } from '../../../domain/retention/stream-drops.ts';
 import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
+import { streamShares } from '../../../domain/values/stream-room.ts';
+import type { DropNotice } from './drop-notice.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 
-/** The warning comes this share of the stream before the first drop. */
-const WARNING_MARGIN = 0.05;
-/** The index is kept down to this share below the first drop, so that a stream near the warning does not have it built in every pass. */
-const INDEX_MARGIN = 0.15;
+/** The index is kept down to this share of the stream, so that one near the notice does not have it built in every pass. */
+const INDEX_SHARE = 0.4;
 /** Batches that one pass drops. */
 const BATCHES_MAX = 10;
-/** Each of the two warnings is repeated after this time. */
+/** The warning in the log is repeated after this time. */
 const WARNING_PAUSE_MS = 3_600_000;
 
 export class EarlyDrops {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
-  /** Returns `StreamPressure.wanted` for the refusals since its last call. */
-  readonly #takeWanted: () => number[];
+  readonly #notice: DropNotice;
   #index: StreamDrops | null = null;
-  readonly #warnedAt = { willDrop: -Infinity, hasDropped: -Infinity };
+  #warnedAt = -Infinity;
 
-  constructor(leader: ValuesLeader, keeper: StreamKeeper, takeWanted: () => number[]) {
+  constructor(leader: ValuesLeader, keeper: StreamKeeper, notice: DropNotice) {
     this.#leader = leader;
     this.#keeper = keeper;
-    this.#takeWanted = takeWanted;
+    this.#notice = notice;
   }
 
   /** Call after the event has been applied. */
@@ -39,12 +38,12 @@ export class EarlyDrops {
     return this.#index?.droppableBytes(bytesMax) ?? 0;
   }
 
-  /** Returns false if more ended tasks may be left to drop. `StreamPressure` describes the parameters. */
-  *pass(bytesMax: number, liveBytesMax: number): Coroutine<boolean> {
+  /** Returns false if more ended tasks may be left to drop. */
+  *pass(pressure: StreamPressure): Coroutine<boolean> {
     const { state, options } = this.#leader;
-    const wanted = this.#takeWanted();
-    if (state.liveValueBytes <= Math.min(liveBytesMax - WARNING_MARGIN * bytesMax, ...wanted)) {
-      if (state.liveValueBytes <= liveBytesMax - INDEX_MARGIN * bytesMax) this.#index = null;
+    const { bytesMax, wanted } = pressure;
+    if (state.liveValueBytes <= Math.min(streamShares.notice * bytesMax, ...wanted)) {
+      if (state.liveValueBytes <= INDEX_SHARE * bytesMax) this.#index = null;
       // Keeps the list of changed tasks short.
       if (this.#index !== null) yield* this.#measure(this.#index);
       return true;
@@ -52,22 +51,12 @@ export class EarlyDrops {
     const index = (this.#index ??= new StreamDrops(state, options.settings.payloadBytesMax));
     for (let batch = 0; batch < BATCHES_MAX; batch += 1) {
       yield* this.#measure(index);
-      if (this.#isDue('willDrop') && index.droppableBytes(bytesMax) > 0)
-        this.#warn(
-          'willDrop',
-          bytesMax,
-          'the value stream is too small for the tasks that are kept, so ended tasks will be dropped early',
-        );
       let dropped = 0;
       yield* this.#keeper.commit((context) => {
-        if (this.#index === index) dropped = index.decide(context, { bytesMax, liveBytesMax, wanted });
+        if (this.#index === index && this.#notice.allowsDrops(wanted.length > 0))
+          dropped = index.decide(context, pressure);
       });
-      if (dropped > 0 && this.#isDue('hasDropped'))
-        this.#warn(
-          'hasDropped',
-          bytesMax,
-          'ended tasks have been dropped early, for room in the value stream',
-        );
+      if (dropped > 0) this.#warn(bytesMax);
       if (dropped < DROP_BATCH_MAX) return true;
     }
     return false;
@@ -80,17 +69,14 @@ export class EarlyDrops {
       yield (done) => options.clock.setTimeout(() => done(null), 1);
   }
 
-  #isDue(warning: 'willDrop' | 'hasDropped'): boolean {
-    return this.#leader.options.clock.now() >= this.#warnedAt[warning] + WARNING_PAUSE_MS;
-  }
-
-  #warn(warning: 'willDrop' | 'hasDropped', bytesMax: number, text: string): void {
+  #warn(bytesMax: number): void {
     const { clock, log, subjects } = this.#leader.options;
-    this.#warnedAt[warning] = clock.now();
+    if (clock.now() < this.#warnedAt + WARNING_PAUSE_MS) return;
+    this.#warnedAt = clock.now();
     const remedy = `enlarge it to twice the live bytes plus six times the churn, which is what is written within valueGraceMs and not kept, with \`nats stream edit ${subjects.valueStream} --max-bytes\`, or keep fewer ended tasks`;
     log.warn(
-      { liveBytes: this.#leader.state.liveValueBytes, churnBytes: this.#keeper.usage.steadyChurn, bytesMax },
-      `${text}; ${remedy}`,
+      { liveBytes: this.#leader.state.liveValueBytes, churnBytes: this.#keeper.usage.churn, bytesMax },
+      `ended tasks have been dropped early, for room in the value stream; ${remedy}`,
     );
   }
 }

@@ -33,6 +33,7 @@ import type { BaseTexts } from '../../../domain/cold/bases.ts';
 import { AttemptBases } from './attempt-bases.ts';
 import { partBytesWithin, unreadableValue } from '../../values/transfer.ts';
 import { Collector } from './collector.ts';
+import { DropNotice } from './drop-notice.ts';
 import { EarlyDrops } from './early-drops.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
 import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
@@ -57,6 +58,7 @@ const readValidator = validatorFor(ReadValueSchema);
 export class LeaderValues {
   readonly keeper: StreamKeeper;
   readonly uploads: Uploads;
+  readonly notice: DropNotice;
   readonly losses: LossRequests;
   readonly bases: AttemptBases;
   readonly results: ColdResults;
@@ -85,10 +87,16 @@ export class LeaderValues {
     this.results = new ColdResults(leader);
     this.losses = new LossRequests(leader, this.keeper);
     this.uploads = new Uploads(leader, this.keeper);
-    this.#drops = new EarlyDrops(leader, this.keeper, () => this.uploads.takeWanted());
-    this.#collector = new Collector(leader, this.keeper, this.#trimmer, this.#drops, () =>
-      Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
-    );
+    this.notice = new DropNotice(leader, this.keeper, this.uploads);
+    this.#drops = new EarlyDrops(leader, this.keeper, this.notice);
+    this.#collector = new Collector(leader, {
+      keeper: this.keeper,
+      uploads: this.uploads,
+      notice: this.notice,
+      drops: this.#drops,
+      trimmer: this.#trimmer,
+      lowestUnrecorded: () => Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
+    });
   }
 
   get idleBacklog(): IdleBacklog {
@@ -120,7 +128,19 @@ export class LeaderValues {
 
   /** Call in a decision, after history or output may have grown. */
   trimLogs(context: DecisionContext): void {
-    this.#trimmer.trimTails(context, this.#mover?.isStuck === false);
+    this.#trimmer.trimTails(context, this.#movingBytes);
+  }
+
+  /**
+   * How much of the fleet's memory needs no room made for it. While the mover works, that is all that can move. While only garbage
+   * stops it, that is the idle tasks: they leave once it is purged, and until then their senders wait (`waking-limits.ts`).
+   */
+  get #movingBytes(): number {
+    if (this.#mover === null) return 0;
+    if (!this.#mover.isStuck) return Infinity;
+    const { load } = this.keeper;
+    const room = load && roomOf('segments', load);
+    return room !== null && room.live > 0 && this.keeper.writeFault === null ? this.#mover.idleBytes : 0;
   }
 
   /** Call after each commit. */
@@ -133,7 +153,7 @@ export class LeaderValues {
     const { type } = event;
     if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
     this.#mover?.observe(event);
-    this.#trimmer.observe(event);
+    this.#trimmer.observe(event, this.#leader.state);
     this.#drops.observe(event);
     this.bases.observe(event);
     this.recaller?.observe(event);

@@ -8,6 +8,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { isEnded, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { usedBytesOf } from '../../../domain/capacity/capacity.ts';
+import { TAIL_BYTES } from '../../../domain/cold/departures.ts';
 import { idOf } from '../../../domain/fleet/task-table.ts';
 import { logKinds } from '../../../domain/values/logs.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
@@ -19,37 +20,41 @@ const IDS_MAX = 100;
 /** Tasks that one search for segments looks at. Each may have to be decompressed. */
 const SEARCHED_MAX = 2_000;
 
+/** The tasks that may have a tail, in the order in which they give way. Long tails go first, so that a busy task spares the quiet ones. */
+type Tails = Readonly<Record<'long' | 'short', Set<TaskId>>>;
+
 export class LogTrimmer {
-  /** The tasks that may have a tail, in the order in which they give way. Null until memory has been short. */
-  #withTails: Set<TaskId> | null = null;
+  /** Null until memory has been short. */
+  #tails: Tails | null = null;
   /** Where the next search for segments begins. */
   #searched = 0;
 
   /** Call after the event has been applied. */
-  observe(event: LedgerEvent): void {
-    if (this.#withTails === null) return;
-    if (event.type === 'tasks.dropped') for (const id of event.ids) this.#withTails.delete(id);
+  observe(event: LedgerEvent, state: FleetState): void {
+    const tails = this.#tails;
+    if (tails === null) return;
+    if (event.type === 'tasks.dropped') for (const id of event.ids) forget(tails, id);
+    else if (event.type === 'logs.shortened') for (const id of event.ids) enlist(tails, state.tasks.get(id));
     else if (
       (event.type === 'task.saved' && 'moves' in event) ||
       (event.type === 'attempt.wrote' && 'chunk' in event)
     )
-      this.#withTails.add(event.id);
+      enlist(tails, state.tasks.get(event.id));
   }
 
-  /** Tails that can move are about to, so they give way only at the limit itself. */
-  trimTails(context: DecisionContext, canMove: boolean): void {
+  /** `movingBytes` of the memory in use will move to the stream, so tails give way for those only at the limit itself. */
+  trimTails(context: DecisionContext, movingBytes: number): void {
     const { state, settings } = context;
-    const bytesMax = (canMove ? 1 : STUCK_SHARE) * settings.keptBytesMax;
+    const bytesMax = Math.min(settings.keptBytesMax, STUCK_SHARE * settings.keptBytesMax + movingBytes);
     while (usedBytesOf(state) >= bytesMax && state.format >= formatFor.taskLogs) {
       const ids = this.#takeTails(state, usedBytesOf(state) - bytesMax);
       if (ids.length === 0) return;
       shorten(context, { ids, part: 'tail' });
-      for (const id of ids) this.#withTails?.add(id);
     }
   }
 
-  /** Shortens the largest logs among the next tasks, until at most `bytesMax` of the stream are live. A task keeps logs of `keptBytes`. */
-  trimSegments(context: DecisionContext, bytesMax: number, keptBytes: number): void {
+  /** Shortens the largest logs among the next tasks, until at most `bytesMax` of the stream are live. */
+  trimSegments(context: DecisionContext, bytesMax: number): void {
     const { state } = context;
     if (state.liveValueBytes <= bytesMax || state.packs.size === 0) return;
     const all = state.tasks.heads();
@@ -59,7 +64,7 @@ export class LogTrimmer {
       .slice(from, this.#searched)
       .map(idOf)
       .map((id) => ({ id, bytes: logSegmentBytes(state.tasks.get(id)) }))
-      .filter(({ bytes }) => bytes > keptBytes)
+      .filter(({ bytes }) => bytes > 0)
       .sort((a, b) => b.bytes - a.bytes);
     while (state.liveValueBytes > bytesMax && sized.length > 0) {
       let excess = state.liveValueBytes - bytesMax;
@@ -70,22 +75,40 @@ export class LogTrimmer {
   }
 
   #takeTails(state: FleetState, excess: number): TaskId[] {
-    this.#withTails ??= new Set(
-      state.tasks.uncompressed().flatMap((task) => (logBytes(task) > 0 ? task.spec.id : [])),
-    );
+    if (this.#tails === null) {
+      this.#tails = { long: new Set(), short: new Set() };
+      for (const task of state.tasks.uncompressed()) enlist(this.#tails, task);
+    }
     const ids: TaskId[] = [];
     let freed = 0;
-    for (const id of this.#withTails) {
-      if (freed > excess || ids.length === IDS_MAX) break;
-      this.#withTails.delete(id);
-      const task = state.tasks.get(id);
-      // Other ended tasks give way whole.
-      const bytes = task !== undefined && (!isEnded(task) || state.failed.has(id)) ? logBytes(task) : 0;
-      if (bytes > 0) ids.push(id);
-      freed += bytes / 2;
+    for (const queue of [this.#tails.long, this.#tails.short]) {
+      for (const id of queue) {
+        if (freed > excess || ids.length === IDS_MAX) break;
+        queue.delete(id);
+        const task = state.tasks.get(id);
+        // Other ended tasks give way whole.
+        const bytes = task !== undefined && (!isEnded(task) || state.failed.has(id)) ? logBytes(task) : 0;
+        if (bytes > 0) ids.push(id);
+        freed += bytes / 2;
+      }
+      if (ids.length > 0) break;
     }
     return ids;
   }
+}
+
+/** A task that is in the right queue keeps its place. */
+function enlist({ long, short }: Tails, task: Task | undefined): void {
+  const bytes = task === undefined ? 0 : logBytes(task);
+  if (task === undefined || bytes === 0) return;
+  const [queue, other] = bytes >= TAIL_BYTES ? [long, short] : [short, long];
+  queue.add(task.spec.id);
+  other.delete(task.spec.id);
+}
+
+function forget({ long, short }: Tails, id: TaskId): void {
+  long.delete(id);
+  short.delete(id);
 }
 
 function shorten(context: DecisionContext, fields: Omit<EventOf<'logs.shortened'>, 'type'>): void {

@@ -136,6 +136,7 @@ export class StreamKeeper {
     return entryBytesMaxOf(settings, bus) / 4;
   }
 
+  /** Why the stream, or some of its records, cannot be used. */
   get problem(): WorkFinding | null {
     const { fleet, valueStream: name } = this.#leader.options.subjects;
     const about = (text: string, remedy: string): WorkFinding => ({
@@ -153,18 +154,18 @@ export class StreamKeeper {
     const fault = [...this.#faults.values()].find((each) => this.#isLasting(each));
     if (fault !== undefined)
       return about(`cannot be used: ${fault.reason}`, `run ${commandText(fleet, 'doctor')}`);
-    const damage = this.damageFinding(FAULT_MS);
-    if (damage !== null) return damage;
+    return this.damageFinding(FAULT_MS);
+  }
+
+  /** Why the stream refuses values for lack of room, as a phrase that follows its name, or null. */
+  get fullness(): string | null {
     const { load } = this;
     if (load === null) return null;
     const refused = this.#full !== null && this.#now < this.#full.until ? this.#full.why : null;
     const why = lackOfRoom('payload', load, 1) ?? refused;
     if (why === null) return null;
     const takesTasks = lackOfRoom('segments', load, 1) === null;
-    return about(
-      `${why}, so it ${takesTasks ? 'refuses large values' : 'takes neither large values nor idle tasks'}`,
-      `enlarge it with \`nats stream edit ${name} --max-bytes\`, or wait until ended tasks have been collected`,
-    );
+    return `${why}, so it ${takesTasks ? 'refuses large values' : 'takes neither large values nor idle tasks'}`;
   }
 
   /** Why every write has failed for longer than a fail-over of the broker takes, or null. */

@@ -9,14 +9,12 @@ interface Period {
 
 /** Older messages are taken to be of equal size, like those of earlier leaders. */
 const SIZES_MAX = 262_144;
-/** A rate counts as steady once it has lasted for this many graces. */
-const STEADY_PERIODS = 3;
 
 export class StreamUsage {
   readonly #sizes = new Map<number, number>();
   #period: Period | null = null;
-  /** The churn of the latest periods that are over, oldest first. */
-  #past: number[] = [];
+  /** The churn of the last period that is over. */
+  #past = 0;
   #current = 0;
 
   /** By sequence, roughly oldest first. */
@@ -26,12 +24,7 @@ export class StreamUsage {
 
   /** The bytes that were written within a grace, other than copies, and by which the live bytes have not grown. */
   get churn(): number {
-    return Math.max(this.#current, this.#past.at(-1) ?? 0);
-  }
-
-  /** Like `churn`, without bursts. */
-  get steadyChurn(): number {
-    return this.#past.length < STEADY_PERIODS ? 0 : Math.min(...this.#past);
+    return Math.max(this.#current, this.#past);
   }
 
   /** Call when the stream has acknowledged a message. */
@@ -57,7 +50,7 @@ export class StreamUsage {
     const period = (this.#period ??= { since: now, liveBytes, written: 0 });
     this.#current = Math.max(0, period.written - Math.max(0, liveBytes - period.liveBytes));
     if (now < period.since + graceMs) return;
-    this.#past = [...this.#past, this.#current].slice(-STEADY_PERIODS);
+    this.#past = this.#current;
     this.#period = { since: now, liveBytes, written: 0 };
   }
 

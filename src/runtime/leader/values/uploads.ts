@@ -90,6 +90,11 @@ export class Uploads {
     return upload.value;
   }
 
+  /** Whether `takeWanted` has anything to return. */
+  get isRoomWanted(): boolean {
+    return this.#wanted.size > 0;
+  }
+
   /** For the values that were refused since the last call, the live bytes at which each would fit. Ended tasks give way to them. */
   takeWanted(): number[] {
     const wanted = [...this.#wanted];
@@ -233,7 +238,10 @@ export class Uploads {
     return problem('LIMIT_REACHED', `the value stream ${why}`);
   }
 
-  /** The uploads that the ledger does not know yet count as if it did. */
+  /**
+   * The uploads that the ledger does not know yet count as if it did. But nothing is dropped for an unfinished one, which may never
+   * arrive. A finished one counts, since its request may be waiting for the refused value.
+   */
   #lackOfRoom(writer: StreamWriter, bytes: number): string | null {
     const { load } = this.#keeper;
     if (load === null) return null;
@@ -242,7 +250,8 @@ export class Uploads {
       bytes: load.bytes + sumOf(unrecorded, (each) => each.bytes - each.received + each.pending.length),
       liveBytes: load.liveBytes + sumOf(unrecorded, (each) => each.bytes),
     };
-    const excess = bytes - roomOf(writer, { ...load, ...promised }).live;
+    const finished = sumOf(unrecorded, (each) => each.value?.bytes ?? 0);
+    const excess = bytes + finished - roomOf(writer, load).live;
     if (excess > 0 && this.#wanted.size < UNFINISHED_MAX) this.#wanted.add(load.liveBytes - excess);
     return lackOfRoom(writer, { ...load, ...promised }, bytes);
   }

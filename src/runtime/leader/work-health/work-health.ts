@@ -18,8 +18,8 @@ import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
-import { withStreamWaits } from './stream-waits.ts';
-import { announcedHolding, announcementsIn } from '../../heartbeats/announcements.ts';
+import { StreamHealth, type StreamLeader } from './stream-health.ts';
+import { announcementsIn } from '../../heartbeats/announcements.ts';
 import {
   clockProblem,
   overdueSchedules,
@@ -32,7 +32,6 @@ import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState } from '../../../domain/base/state.ts';
 import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
-import type { LeaderOptions } from '../options.ts';
 import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
@@ -41,7 +40,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly roster: Pick<Roster, 'get'>;
   readonly log: Log;
   readonly capacity: () => Capacity;
-  readonly valueProblem?: () => WorkFinding | null;
+  readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
   readonly streamFaults?: () => readonly StreamFault[];
 }
 
@@ -77,6 +76,7 @@ export class WorkHealth {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#failing.observe(event);
+    this.#options.stream?.observe(event);
     if (event.type === 'schedule.set') this.#warnOfZone(event.id);
   }
 
@@ -85,6 +85,7 @@ export class WorkHealth {
     const { clock, ledgerNow, fleet, state, roster } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
     const schedules = troubledSchedules(fleet, state, at, cronCalendar);
+    const stream = this.#options.stream?.check();
     const findings: Record<LeaderCause, WorkFinding | null> = {
       hung_handlers: this.#hung.check(state, now),
       starved_tasks: this.#starved.check(now, at),
@@ -96,7 +97,8 @@ export class WorkHealth {
       failing_schedules: schedules.failing,
       skipping_schedules: schedules.skipping,
       clock_went_back: clockProblem(fleet, state, at),
-      value_stream: this.#options.valueProblem?.() ?? null,
+      value_stream: stream?.blocked ?? null,
+      value_stream_too_small: stream?.tooSmall ?? null,
       misconfigured_streams: misconfiguredStreams(this.#options.streamFaults?.() ?? []),
     };
     const problems = leaderCauses
@@ -132,11 +134,8 @@ export class WorkHealth {
   }
 }
 
-interface CheckedLeader {
-  readonly options: LeaderOptions;
-  readonly state: WorkHealthOptions['state'];
-  readonly room: { readonly capacity: Capacity; readonly queue: { readonly streamSize: number } };
-  readonly values: { readonly keeper: { readonly problem: WorkFinding | null } };
+interface CheckedLeader extends StreamLeader {
+  readonly room: StreamLeader['room'] & { readonly capacity: Capacity };
   readonly streamFaults: readonly StreamFault[];
   readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
@@ -149,14 +148,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     state: leader.state,
     capacity: () => leader.room.capacity,
     streamFaults: () => leader.streamFaults,
-    valueProblem: () =>
-      withStreamWaits(leader.values.keeper.problem, {
-        fleet: leader.options.subjects.fleet,
-        stream: leader.options.subjects.valueStream,
-        state: leader.state,
-        waiting: leader.room.queue.streamSize,
-        holdingOf: announcedHolding(leader.options.roster),
-      }),
+    stream: new StreamHealth(leader),
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),
   });

@@ -18,6 +18,9 @@ import type { QueriesSource } from '../queries-source.ts';
 import { noBytes, totalOf, usageOf, type BytesByKind, type TaskUsage } from './task-usage.ts';
 
 type Sizes = StorageView['other'];
+type Source = Pick<QueriesSource, 'state' | 'capacity' | 'streamRoom'>;
+/** The bytes by which the lists of types and tasks are ordered and cut. */
+type Ranking = 'all' | 'stream';
 type Measured = Map<number, WeakMap<CompressedTask, TaskUsage>>;
 
 /** The time that a task takes if it has been measured before, as a share of the time that measuring takes. */
@@ -25,7 +28,8 @@ const REVISIT_COST = 0.05;
 const SHARED_USAGES_MAX = 10_000;
 
 export class StorageSurvey {
-  readonly #source: QueriesSource;
+  readonly #source: Source;
+  readonly #ranking: Ranking;
   /**
    * A compressed task is immutable and slow to measure, so its usage is kept for as long as that object lives. There is a map for each
    * range of ordinals, because a single one would block the event loop whenever it grows.
@@ -33,8 +37,9 @@ export class StorageSurvey {
   #measured: Measured = new Map();
   readonly #waiting: ((view: StorageView) => void)[] = [];
 
-  constructor(source: QueriesSource) {
+  constructor(source: Source, ranking: Ranking = 'all') {
     this.#source = source;
+    this.#ranking = ranking;
   }
 
   /** The requests that wait for an answer. */
@@ -74,17 +79,17 @@ export class StorageSurvey {
   *#slices(): Generator<undefined, StorageView> {
     const state = this.#source.state();
     const room = roomIn(this.#source);
-    const pass = new Pass(state, this.#measured);
+    const pass = new Pass(state, this.#measured, this.#ranking);
     while (!pass.visitSome()) yield;
     this.#measured = pass.measured;
-    return { ...room, ...breakdownOf(pass.types, room), largest: pass.largest.rows() };
+    return { ...room, ...breakdownOf(pass.types, room, this.#ranking), largest: pass.largest.rows() };
   }
 }
 
 /** One visit to each task. */
 class Pass {
   readonly types = new Map<string, Sum>();
-  readonly largest = new LargestTasks();
+  readonly largest: LargestTasks;
   /** Only the ranges that still have a compressed task. */
   readonly measured: Measured = new Map();
   readonly #state: FleetState;
@@ -96,7 +101,8 @@ class Pass {
   /** Of the current slice, in tasks measured. */
   #cost = 0;
 
-  constructor(state: FleetState, earlier: Measured) {
+  constructor(state: FleetState, earlier: Measured, ranking: Ranking) {
+    this.largest = new LargestTasks(ranking);
     this.#state = state;
     this.#earlier = earlier;
     this.#tasks = state.tasks.heads();
@@ -173,10 +179,16 @@ type Stored = Readonly<Record<'memory' | 'stream', Readonly<BytesByKind>>>;
 class LargestTasks {
   /** Largest first. */
   readonly #tasks: (Stored & { readonly stored: StoredTask; readonly bytes: number })[] = [];
+  readonly #ranking: Ranking;
+
+  constructor(ranking: Ranking) {
+    this.#ranking = ranking;
+  }
 
   offer(stored: StoredTask, usage: TaskUsage, stream: Readonly<BytesByKind>): void {
     const { memory, large } = usage;
-    const bytes = large.length === 0 ? usage.bytes : totalOf(memory) + totalOf(stream);
+    const all = large.length === 0 ? usage.bytes : totalOf(memory) + totalOf(stream);
+    const bytes = this.#ranking === 'all' ? all : totalOf(stream);
     if (bytes <= (this.#tasks[LARGEST_TASKS - 1]?.bytes ?? 0)) return;
     this.#tasks.push({ stored, memory, stream, bytes });
     this.#tasks.sort((a, b) => b.bytes - a.bytes).splice(LARGEST_TASKS);
@@ -211,6 +223,7 @@ type Room = Pick<StorageView, 'memory' | 'stream'>;
 function breakdownOf(
   types: ReadonlyMap<string, Sum>,
   { memory, stream }: Room,
+  ranking: Ranking,
 ): Omit<StorageView, keyof Room | 'largest'> {
   const all = new Sum();
   for (const sum of types.values()) all.add(sum.memory, sum.stream);
@@ -222,13 +235,13 @@ function breakdownOf(
       streamBytes: Math.max(0, (stream?.liveBytes ?? 0) - streamBytes),
     },
     types: Array.from(types, ([type, sum]) => ({ type, tasks: sum.count, ...sizesOf(sum) }))
-      .sort(largestFirst)
+      .sort(ranking === 'all' ? largestFirst : (a, b) => b.streamBytes - a.streamBytes)
       .slice(0, STORAGE_TYPES_MAX),
     typesTotal: types.size,
   };
 }
 
-function roomIn(source: QueriesSource): Room {
+function roomIn(source: Source): Room {
   const state = source.state();
   const usedBytes = Math.ceil(usedBytesOf(state));
   const maxBytes = source.capacity?.()?.limits.find(({ setting }) => setting === 'keptBytesMax')?.max ?? null;
