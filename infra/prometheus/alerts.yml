@@ -58,12 +58,18 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Agents are alive, but work does not get done.
           description: The label `cause` says why. `conclave status` names the agent or the task type, and the remedy.
+      - alert: ConclaveValueStreamTooSmall
+        expr: max by (job) (conclave_work_problems{cause="value_stream_too_small"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Ended tasks, history and output are about to be dropped early, or are being dropped.
+          description: Enlarge the value stream. `conclave status` names the tasks that hold and write most.
       - alert: ConclaveScheduleNotDone
         expr: max by (job, schedule) (conclave_schedule_degraded) > 0
         for: 1m

@@ -89,6 +89,20 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: notices('a burst of uploads that never finish drops nothing'),
   },
   {
+    breaks: 'history gives way to idle tasks that only wait for a purge',
+    file: 'src/runtime/leader/values/leader-values.ts',
+    find: '? this.#mover.idleBytes : 0',
+    replace: '? 0 : 0',
+    tests: notices('beside many that wake, whose callers wait'),
+  },
+  {
+    breaks: 'a short tail gives way as soon as a long one',
+    file: 'src/runtime/leader/values/log-trimmer.ts',
+    find: 'bytes >= TAIL_BYTES ?',
+    replace: 'bytes >= 0 * TAIL_BYTES ?',
+    tests: notices('beside a busy one'),
+  },
+  {
     breaks: 'messages wake cold tasks until the fleet is full',
     file: limits,
     find: 'if (!isHeld && !isReserveLow(fleet))',

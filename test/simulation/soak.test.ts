@@ -1,10 +1,13 @@
 /** The short form of `make soak`: a steady load stays steady. */
 import { expect, test } from 'vitest';
-import { soakLoads } from './support/soak-loads.ts';
+import { actors, soakLoads } from './support/soak-loads.ts';
 import { soak } from './support/soak-run.ts';
 
 test('64,000 instances of 10 KB take 200 events a second, scaled down, at a fraction of their size each', async () => {
-  const { calls, refusals, problems, peaks, bytes } = await soak(soakLoads.even, 1);
+  const { calls, refusals, problems, peaks, bytes } = await soak(
+    (stage) => [actors(stage, 64_000, 200, { keepsHistory: true })],
+    1,
+  );
   expect([...refusals.keys(), ...problems]).toEqual([]);
   expect(peaks.memory).toBeLessThan(0.5);
   expect((bytes.ledger + bytes.stream) / calls).toBeLessThan(2_500);

@@ -139,7 +139,7 @@ describe('the notice', () => {
     const { hold, pass, world, isOrderKept } = await start({ heartbeatIntervalMs: MINUTE });
     let wasKeptAtNotice = null;
     const { bus } = world.host('listener').ports('default');
-    bus.subscribe('conclave.default.>', ({ data }) => {
+    bus.subscribe('conclave.default.agent.heartbeat.*', ({ data }) => {
       if (Buffer.from(data).includes('value_stream_too_small')) wasKeptAtNotice ??= isOrderKept();
     });
     await hold(0.14, 0.14, 0.14, 0.14);
@@ -210,7 +210,7 @@ describe('while garbage keeps everything in memory, a quiet actor keeps its hist
     const viewAll = async (): Promise<void> => {
       for (let i = 0; i < 40; i += 1) await view(i, 7_000);
     };
-    await expect(viewAll()).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
+    await expect(viewAll()).rejects.toMatchObject({ code: 'TIMEOUT' });
     expect(events('logs.shortened')).toEqual([]);
     expect(await latest()).toContain('the latest');
   });

@@ -1,6 +1,6 @@
 /**
  * Steady loads for the soak test. Each is given at full size, and runs with its counts and rates divided like the fleet's limits. The
- * sizes of single values stay, apart from those of uploads.
+ * sizes of single values stay, apart from those of uploads. What each load keeps in a week fits the manual's rule for the default stream.
  */
 import { assign, createMachine } from 'xstate';
 import { defineTask, type Fleet } from '../../../src/index.ts';
@@ -47,17 +47,18 @@ function fillerOf(bytes: number, seed: number): string {
   ).join('');
 }
 
-const cart = defineMachine(
-  'cart',
-  createMachine({
-    context: ({ input }) => ({ items: fillerOf(STATE_BYTES, input as number), views: 0 }),
-    on: { view: { actions: assign({ views: ({ context }) => context.views + 1 }) } },
-  }),
-);
+const cartMachine = createMachine({
+  context: ({ input }) => ({ items: fillerOf(STATE_BYTES, input as number), views: 0 }),
+  on: { view: { actions: assign({ views: ({ context }) => context.views + 1 }) } },
+});
+const cart = defineMachine('cart', cartMachine, { defaults: { keepHistory: false } });
+const recordedCart = defineMachine('recorded-cart', cartMachine);
+const conversation = defineTask('conversation', { defaults: { keepMs: 12 * 3_600_000 } });
 
 export const soakHandlers = [
   cart.handle(),
-  defineTask('conversation').handle(async (_, { receive, step }) => {
+  recordedCart.handle(),
+  conversation.handle(async (_, { receive, step }) => {
     for (let turn = 0; turn < TURNS; turn += 1) {
       await receive(`question ${turn}`);
       await step(`answer ${turn}`, () => fillerOf(ANSWER_BYTES, turn));
@@ -68,12 +69,19 @@ export const soakHandlers = [
 ];
 
 /** With a `skew` of 1 every instance is as likely. With 4, a tenth of them get more than half of the events. */
-function actors({ fleet, random, divisor }: Stage, all: number, perSecond: number, skew: number): Traffic {
+export function actors(
+  { fleet, random, divisor }: Stage,
+  all: number,
+  perSecond: number,
+  { skew = 1, keepsHistory = false } = {},
+): Traffic {
   const views = Array.from({ length: Math.ceil(all / divisor) }, () => 0);
   const event = { type: 'view' };
   const view = async (i: number, options = {}): Promise<number> => {
     const answered = views[i] ?? 0;
-    const { context } = await fleet.named(cart, `cart-${i}`).request(event, options);
+    const { context } = await fleet
+      .named(keepsHistory ? recordedCart : cart, `cart-${i}`)
+      .request(event, options);
     views[i] = (views[i] ?? 0) + 1;
     if (context.views <= answered || context.items.length !== STATE_BYTES)
       throw new TypeError(`cart-${i} has ${context.views} views after ${answered + 1} answers`);
@@ -95,7 +103,7 @@ function conversations({ fleet, random, divisor }: Stage, open: number, perSecon
     callsPerSecond: perSecond / divisor,
     call: async () => {
       const name = `user-${random.below(Math.ceil(open / divisor))}`;
-      await fleet.named('conversation', name).send(textOf(QUESTION_BYTES, random), { orStart: null });
+      await fleet.named(conversation, name).send(textOf(QUESTION_BYTES, random), { orStart: null });
       return QUESTION_BYTES + ANSWER_BYTES;
     },
   };
@@ -117,12 +125,17 @@ function uploads({ fleet, random, streamBytes }: Stage, keptShare: number, hourl
 }
 
 export const soakLoads = {
-  even: (stage) => [actors(stage, 64_000, 200, 1)],
-  skewed: (stage) => [actors(stage, 64_000, 200, 4)],
+  even: (stage) => [actors(stage, 64_000, 200)],
+  skewed: (stage) => [actors(stage, 64_000, 200, { skew: 4 })],
   conversations: (stage) => [conversations(stage, 32_000, 10)],
   uploads: (stage) => [uploads(stage, 0.5, 0.01)],
   'fast-uploads': (stage) => [uploads(stage, 0.2, 0.05)],
-  mix: (stage) => [actors(stage, 32_000, 40, 2), conversations(stage, 8_000, 2), uploads(stage, 0.1, 0.01)],
+  mix: (stage) => [
+    actors(stage, 24_000, 30, { skew: 2 }),
+    actors(stage, 8_000, 10, { skew: 2, keepsHistory: true }),
+    conversations(stage, 8_000, 2),
+    uploads(stage, 0.1, 0.01),
+  ],
 } satisfies Record<string, (stage: Stage) => Traffic[]>;
 
 export type SoakLoad = (stage: Stage) => Traffic[];
