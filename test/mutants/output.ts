@@ -8,7 +8,7 @@ export const output: readonly Mutant[] = [
     rule,
     breaks: 'history and output fill the fleet',
     file: 'src/runtime/leader/values/leader-values.ts',
-    find: 'this.#trimmer.trimTails(context, this.#mover?.isStuck === false);',
+    find: 'this.#trimmer.trimTails(context, this.#movingBytes);',
     replace: '',
     tests: of(
       'simulation/stored-logs',
