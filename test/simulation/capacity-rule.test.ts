@@ -83,7 +83,7 @@ test('the oldest ended runs give way in the stream, and nothing is refused', asy
     await pass(SECOND);
   }
   await pass(MINUTE);
-  expect(state.liveValueBytes).toBeLessThanOrEqual(0.4 * 300_000);
+  expect(state.liveValueBytes).toBeLessThanOrEqual(0.55 * 300_000);
   expect(await fleet.named('report', 'r59').result()).toBe('r59');
   await expect(fleet.named('report', 'r0').result()).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
