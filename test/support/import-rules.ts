@@ -90,7 +90,7 @@ const domainOrder = [
   'cold',
   'keys',
   'workflows',
-  ['answers', 'statecharts', 'incidents', 'leadership'],
+  ['answers', 'statecharts', 'incidents', 'restores', 'leadership'],
   'tags',
   'formats',
   'settings',

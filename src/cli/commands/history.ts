@@ -27,13 +27,14 @@ interface Options extends TypedRange, InstanceOptions {
 }
 
 const help = `
-Routine task events are left out, and the failures of one type within a minute share a row. \`conclave replay --entries\`
-lists every event. With --task, or --type and --name, it lists the events that one instance of a statechart has taken.`;
+Routine task events are left out, and the failures of one type within a minute share a row. Cancellations, deletions and
+restores say who asked, if that is known. \`conclave replay --entries\` lists every event. With --task, or --type and
+--name, it lists the events that one instance of a statechart has taken.`;
 
 export function addHistory(program: Command): void {
   program
     .command('history')
-    .description("list earlier elections, deaths, outages, pauses and failures, or an instance's events")
+    .description("list earlier elections, outages, failures, deletions and the like, or an instance's events")
     .argument(
       '[kinds...]',
       'patterns such as leader.*, agent.died or broker.* (default: all)',
@@ -144,7 +145,9 @@ function notesOf({ items, total, completeSince }: EventHistoryView, time: TimeTe
       ? [`the latest ${items.length} of ${total} rows; use --until or --limit for more`]
       : []),
     ...(completeSince !== null && completeSince > since
-      ? [`before ${time(completeSince)} only the latest elections, deaths, pauses and outages are kept`]
+      ? [
+          `before ${time(completeSince)} only the latest elections, deaths, pauses, outages and restores are kept`,
+        ]
       : []),
   ];
 }

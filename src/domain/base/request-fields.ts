@@ -12,7 +12,7 @@ export interface RequestKey {
 
 /** Who requested a change, and why, if known. */
 export interface Asked {
-  /** A name enforced by the broker's permissions, or the name of an HTTP API token. */
+  /** The name in the request's reply subject, or the one that an HTTP server took from its token. The leader cannot verify either. */
   readonly by?: string;
   readonly reason?: string;
 }

@@ -24,6 +24,7 @@ import { tagsFeature } from '../tags/tags-feature.ts';
 import { answersFeature } from '../answers/answers-feature.ts';
 import { requestOutcome, settleAnswered } from '../workflows/apply-requests.ts';
 import { failedActorsFeature } from '../retention/failed-actors.ts';
+import { restoresFeature } from '../restores/restores-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -68,6 +69,7 @@ const features = Object.values({
   tags: tagsFeature,
   answers: answersFeature,
   failedActors: failedActorsFeature,
+  restores: restoresFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

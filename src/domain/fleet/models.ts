@@ -19,6 +19,7 @@ import { stopsModel } from '../workflows/stops-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
 import { answersModel } from '../answers/answers-model.ts';
 import { failedActorsModel } from '../retention/failed-actors-model.ts';
+import { restoresModel } from '../restores/restores-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -38,6 +39,7 @@ const models = {
   tags: tagsModel,
   answers: answersModel,
   failedActors: failedActorsModel,
+  restores: restoresModel,
 };
 
 export type FeatureName = keyof typeof models;

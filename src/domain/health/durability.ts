@@ -3,6 +3,7 @@
  * monitoring port can), so the policy is asserted by an operator, known because we started the server, or unknown. An unknown
  * policy is reported as unknown, never as durable.
  */
+import type { RestoreMark } from '../restores/restores-model.ts';
 import { problemReason, type WorkFinding } from '../base/work-problems.ts';
 
 export const fsyncPolicies = ['always', 'lazy'] as const;
@@ -32,6 +33,8 @@ export interface Broker {
   readonly faults: readonly string[];
   /** Describes a second ledger of this fleet, while one answers on the same subject. */
   readonly duplicate?: string;
+  /** The mark on the ledger's stream, if `conclave restore` has created it. */
+  readonly restore?: RestoreMark;
 }
 
 /** What is wrong with the configuration of one of the fleet's streams. */

@@ -44,15 +44,7 @@ const erasureRow = rowOf<Erasure>('the erasure', {
 export const erasureModel = defineModel<ErasureEvents, ErasureState>()({
   format: formatFor.erasure,
   events: {
-    'erasure.requested': {
-      about: 'erasure',
-      kind: null,
-      describe: ({ id, by }) => ({
-        tone: 'plain',
-        text: `task ${id} was deleted${by === undefined ? '' : ` by ${by}`}`,
-        detail: null,
-      }),
-    },
+    'erasure.requested': { about: 'erasure', kind: null },
     'erasure.advanced': {
       about: 'erasure',
       kind: null,

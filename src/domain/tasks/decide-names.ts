@@ -8,6 +8,9 @@ import { createTask, notBeforeOf, type TaskRequest } from './create-task.ts';
 import { emitCancelled } from './end-task.ts';
 import { failedHolderText, holderOf, nameRecordOf, latestNamed } from '../workflows/names.ts';
 
+/** The reason in the `task.cancelled` of a replaced task. The history finds it in entries of every release, so it must not change. */
+export const REPLACED = 'replaced by a task of the same name';
+
 /** The task that a submit returns instead of creating this one. It is open, unless the request has `once`. */
 export function namesakeOf(state: FleetState, request: TaskRequest<DecidedValue>): Task | undefined {
   const { name, once } = request.options ?? {};
@@ -37,7 +40,7 @@ export function createReplacing(context: DecisionContext, request: TaskRequest<D
   const waiting = record.next === null ? undefined : state.tasks.get(record.next);
   const replaced = hasBegun ? waiting : holder;
   if (replaced === undefined) return createTask(context, bounded(request, at, at), queued);
-  emitCancelled(context, replaced, { reason: 'replaced by a task of the same name' });
+  emitCancelled(context, replaced, { reason: REPLACED });
   const { burstAt } = record;
   return createTask(context, bounded(request, at, burstAt), { ...queued, burstAt });
 }

@@ -71,9 +71,9 @@ class Watch {
     const { readReplica, clock } = this.#options;
     const lines = new RecentLines(() => readReplica.state);
     this.#subscriptions = [
-      readReplica.onEntry((entry, sequence) => {
+      readReplica.onEntry((entry, sequence, deleted) => {
         if (clock.now() - this.#askedAt > UNSEEN_MS) this.rest();
-        else lines.add(entry, sequence);
+        else lines.add(entry, sequence, deleted);
       }),
       // The entries in the gap were never seen, so start again after it.
       readReplica.onGap(() => this.rest()),

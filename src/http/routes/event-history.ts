@@ -75,7 +75,7 @@ export function addEventHistory(app: FastifyInstance, { reads, past }: Backend):
       tags: ['history'],
       summary: 'Search earlier events, and get the downtime of a time range',
       description:
-        'Routine task events are left out. The failures of one task type within a minute share a row.',
+        'Routine task events are left out. The failures of one task type within a minute share a row, and so do the tasks of a large cancellation or deletion.',
       querystring,
       gives: answers('the latest matching events', answerSchema),
       refusals: [],

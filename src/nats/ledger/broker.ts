@@ -3,6 +3,7 @@ import type { ConclaveError } from '../../domain/base/errors.ts';
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
 import type { ServerInfo } from '../connection/client.ts';
 import { isDurableVersion, isVersion } from '../server/server-version.ts';
+import { restoreMarkIn } from '../streams/restore-mark.ts';
 import type { StreamConfig } from '../streams/stream-config.ts';
 
 export interface BrokerFacts {
@@ -15,6 +16,7 @@ export interface BrokerFacts {
 }
 
 export function brokerOf({ version, config, fsync, mismatch }: BrokerFacts): Broker {
+  const restore = restoreMarkIn(config);
   return {
     version: version ?? null,
     isSound: isSound(version),
@@ -23,6 +25,7 @@ export function brokerOf({ version, config, fsync, mismatch }: BrokerFacts): Bro
     bytesMax: Number(config['max_bytes']),
     fsync: fsync ?? null,
     faults: mismatch === null ? [] : [mismatch.message],
+    ...(restore !== null && { restore }),
   };
 }
 

@@ -2,19 +2,11 @@
  * What `conclave restore` writes into the metadata of each stream that it restores. The mark tells the streams of an interrupted restore
  * from those of a fleet that has lost its ledger, and the leader copies it from the ledger's stream into the fleet's history.
  */
+import type { RestoreMark } from '../../domain/restores/restores-model.ts';
 import { objectAt } from './jetstream-api.ts';
 import type { StreamConfig } from './stream-config.ts';
 
-export interface RestoreMark {
-  /** Random, and the same on all streams of one restore. */
-  readonly id: string;
-  /** When the restore began, in Unix milliseconds. */
-  readonly at: number;
-  /** When the backup began, in Unix milliseconds. */
-  readonly backupAt: number;
-  /** Who ran the restore, as far as the command knew. */
-  readonly by: string;
-}
+export type { RestoreMark };
 
 const PREFIX = 'conclave.restore.';
 

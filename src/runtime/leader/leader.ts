@@ -39,6 +39,7 @@ import { cronCalendar } from '../reads/views/cron-calendar.ts';
 import { ServerClockWatch } from './watches/server-clock.ts';
 import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';
+import { decideRestore } from '../../domain/restores/restores-feature.ts';
 import { LeaderRoom } from './watches/room.ts';
 import { LeaderValues } from './values/leader-values.ts';
 
@@ -98,7 +99,11 @@ export class Leader {
     });
     this.workHealth = workHealthOf(this);
     this.queries = leaderQueries(this);
-    this.#ledgerWatch = new LedgerWatch({ ...options, onClock: this.#serverClock.record });
+    this.#ledgerWatch = new LedgerWatch({
+      ...options,
+      onClock: this.#serverClock.record,
+      onPolled: () => this.#recordRestore(),
+    });
     this.#formatWatch = new FormatWatch(this);
     this.retention = new LeaderRetention(this);
     this.waits = new ClientWaits(this, state, this.retention.awaited);
@@ -273,6 +278,13 @@ export class Leader {
     const fields = { task: spec.id, type: spec.type, reason };
     this.committer.afterCommit(() => this.options.log.warn(fields, 'a cleanup did not finish'));
   };
+
+  /** Each poll of the ledger's stream reads its mark again, so a restore that an older member holds up is recorded later. */
+  #recordRestore(): void {
+    const mark = this.options.ledger.broker?.restore;
+    if (mark !== undefined)
+      this.whileLeading('recording a restore', () => decideRestore(this.context(), mark));
+  }
 
   #askedBy(message: Incoming): Pick<Asked, 'by'> {
     const by = this.options.subjects.callerOf(message);

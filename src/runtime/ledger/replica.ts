@@ -37,6 +37,8 @@ export interface ReplicaOptions {
   readonly mayLag?: boolean;
   /** After each `GROWTH_STEP_BYTES` of entries that were read or written. */
   readonly onGrown?: () => void;
+  /** Called before an entry is applied, while the state still has what the entry removes. */
+  readonly beforeEntry?: (entry: Entry) => void;
   /** After each entry that was read from the ledger. */
   readonly onEntry: (entry: Entry, sequence: number) => void;
   /** The state was replaced by a snapshot, skipping the entries that it covers. */
@@ -165,6 +167,7 @@ export class Replica {
     }
     this.#lastEntryAt = this.#options.clock.now();
     const hadReadMuch = this.#hasReadMuch();
+    this.#options.beforeEntry?.(entry);
     try {
       applyEntry(state, entry, sequence, this.#options.charts);
     } catch (cause) {

@@ -18,6 +18,7 @@ import { LedgerTime } from '../ledger/ledger-time.ts';
 import { LedgerFault } from '../ledger/ledger-fault.ts';
 import type { Log } from '../messaging/log.ts';
 import type { ReceivedNews } from './overview/election.ts';
+import { deletedBy, type DeletedTasks } from './events/event-lines.ts';
 import { News } from './overview/news.ts';
 import { Rejections } from '../messaging/rejections.ts';
 import { Queries } from './queries.ts';
@@ -46,6 +47,8 @@ const HEED_MS = 1_000;
 /** Maximum news items kept for one election. */
 const HEARD_MAX = 10;
 
+type EntryListener = (entry: Entry, sequence: number, deleted: DeletedTasks | undefined) => void;
+
 export class ReadReplica {
   readonly roster: Roster;
   readonly rejections: Rejections;
@@ -58,7 +61,9 @@ export class ReadReplica {
   readonly #values: LedgerSource;
   /** The ledger fault that agents report. */
   readonly #fault: LedgerFault;
-  readonly #listeners = new Set<(entry: Entry, sequence: number) => void>();
+  readonly #listeners = new Set<EntryListener>();
+  /** The tasks that the current entry deletes. */
+  #deleted: DeletedTasks | undefined;
   readonly #gapListeners = new Set<() => void>();
   readonly #waiters: SequenceWaiters;
   readonly #news = new News();
@@ -100,6 +105,9 @@ export class ReadReplica {
       log,
       lossPatienceMs: options.settings.appendResignReplicatedMs,
       snapshotEntries: options.settings.snapshotEntries,
+      beforeEntry: ({ events }) => {
+        this.#deleted = deletedBy(events, this.state);
+      },
       onEntry: (entry, sequence) => this.#entered(entry, sequence),
       onAdopted: () => this.#adopted(),
       onBroken: (error) => {
@@ -234,7 +242,7 @@ export class ReadReplica {
   }
 
   /** Calls `listen` after each entry is applied, including replayed ones. */
-  onEntry(listen: (entry: Entry, sequence: number) => void): Subscription {
+  onEntry(listen: EntryListener): Subscription {
     this.#listeners.add(listen);
     return { close: () => this.#listeners.delete(listen) };
   }
@@ -289,7 +297,8 @@ export class ReadReplica {
     this.#news.add(entry, this.state);
     if (entry.events.some(({ type }) => type === 'term.started')) this.#heard = [];
     this.#prepare();
-    for (const listen of this.#listeners) listen(entry, sequence);
+    for (const listen of this.#listeners) listen(entry, sequence, this.#deleted);
+    this.#deleted = undefined;
     this.#waiters.reached(this.state.sequence);
   }
 

@@ -2,7 +2,7 @@
 import { invalidField } from '../../domain/base/errors.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
 import { unknownText } from '../validation/unknown-name.ts';
-import { DEPLOYED } from './landmarks.ts';
+import { DELETED, DEPLOYED, RESTORED } from './landmarks.ts';
 
 type PublishedKind = NonNullable<(typeof eventTable)[keyof typeof eventTable]['kind']>;
 export type EventKind = PublishedKind | 'recovery.completed';
@@ -25,9 +25,9 @@ export function eventPatternOf(text: string, field = 'kind'): EventPattern {
   return patternAmong(eventKinds, text, field) as EventPattern;
 }
 
-/** Like `eventPatternOf`, for the history, which also has deployments. */
+/** Like `eventPatternOf`, for the history, which also has deployments, deletions and restores. */
 export function historyPatternOf(text: string, field = 'kind'): string {
-  return patternAmong([...eventKinds, DEPLOYED], text, field);
+  return patternAmong([...eventKinds, DEPLOYED, DELETED, RESTORED], text, field);
 }
 
 function patternAmong(kinds: readonly string[], text: string, field: string): string {

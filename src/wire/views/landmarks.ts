@@ -1,10 +1,13 @@
 /** The events that keep their place in any summary. A separate file, so the console need not load schemas. */
 
-/** The kind of a deployment. It is found in the history, and is not published as an event. */
+/** These kinds are found in the history, and are not published as events. */
 export const DEPLOYED = 'version.deployed';
+export const DELETED = 'task.deleted';
+export const RESTORED = 'fleet.restored';
 
 /** The most important first. */
 const landmarkKinds: readonly string[] = [
+  RESTORED,
   'broker.recovered',
   'agent.died',
   DEPLOYED,

@@ -247,7 +247,7 @@ function SearchNote({ of: { time, data, isActive } }: { readonly of: Searched })
           data.total > data.items.length &&
           `Showing the latest ${count(data.items.length)} of ${count(data.total)}; enter a time for earlier ones. `}
         {completeSince > (range?.since ?? 0) &&
-          `Before ${clock(completeSince, now)}, only elections, deaths, pauses and outages are known.`}
+          `Before ${clock(completeSince, now)}, only elections, deaths, pauses, outages and restores are known.`}
       </span>
     </p>
   );

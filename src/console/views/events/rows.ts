@@ -101,7 +101,9 @@ export interface Wanted {
 
 /** Filters the live list, which serves all events and those of tasks. A fold never matches a text search. */
 export function fits({ line, folded }: Row, { kind, text }: Wanted): boolean {
-  const isOfKind = (each: { readonly kind: string }): boolean => kind === '' || each.kind.startsWith(kind);
+  // In the live list, a deletion has the kind of its ledger event.
+  const isOfKind = (each: { readonly kind: string }): boolean =>
+    each.kind.startsWith(kind) || (kind === 'task' && each.kind === 'erasure.requested');
   if (line === null) return text === '' && (folded?.kinds.some(isOfKind) ?? false);
   if (!isOfKind(line)) return false;
   const words = `${line.text} ${line.detail ?? ''} ${line.kind} ${line.about?.id ?? ''}`;

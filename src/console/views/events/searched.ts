@@ -14,7 +14,7 @@ const SEARCH_MAX = 255;
 
 /** By the value of a chip. */
 const patterns: Readonly<Record<string, string>> = {
-  incident: 'leader.*,agent.died,agent.removed,broker.*,work.*,version.*',
+  incident: 'leader.*,agent.died,agent.removed,broker.*,work.*,version.*,fleet.*',
   task: 'task.*',
   agent: 'agent.*',
   leader: 'leader.*',

@@ -16,6 +16,8 @@ type LedgerWatchOptions = Pick<
 > & {
   /** Called with each reading of the broker's clock. */
   readonly onClock: (reading: ClockReading) => void;
+  /** Called after each poll that the broker has answered, which also brings `Ledger.broker` up to date. */
+  readonly onPolled: () => void;
 };
 
 /** Polling interval while the ledger has a fault. */
@@ -72,7 +74,7 @@ export class LedgerWatch {
   }
 
   #look(): void {
-    const { appender, replica, clock, ledgerNow, onClock } = this.#options;
+    const { appender, replica, clock, ledgerNow, onClock, onPolled } = this.#options;
     appender.withConnection((connection) => {
       const { committedSequence } = replica;
       const askedAt = ledgerNow();
@@ -82,6 +84,7 @@ export class LedgerWatch {
         if (bounds.kind === 'bounds') {
           const { serverAt = clock.wallNow() } = bounds;
           onClock({ lowMs: serverAt - ledgerNow(), highMs: serverAt - askedAt });
+          onPolled();
         }
         this.#rehearse(connection, bounds);
         if (bounds.kind === 'bounds') this.#inspect(connection);

@@ -1,5 +1,5 @@
 /** One line for the tasks that were retried or cancelled together. Each of those events alone is routine. */
-import type { Entry } from '../../../domain/base/events.ts';
+import { taskOf, type Entry, type LedgerEvent } from '../../../domain/base/events.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import type { LineView } from '../../../wire/views/history.ts';
@@ -23,6 +23,13 @@ export function bulkText(kind: BulkKind, count: number): string {
   return `${count.toLocaleString('en')} ${count === 1 ? 'task was' : 'tasks were'} ${verbs[kind]}`;
 }
 
+/** Whether the event begins, continues or ends the cancellation of a task, or of its descendants. */
+export function isCancellation(event: LedgerEvent): boolean {
+  const { type } = event;
+  if (type === 'task.cleanupStarted') return event.expiry === undefined;
+  return type === 'task.cancelling' || type === 'task.cancelled' || type === 'task.descendantsCancelled';
+}
+
 /** `state`: after the entry. */
 export function bulkLines({ events, at }: Entry, { tasks, sequence }: FleetState): BulkLine[] {
   const found: Partial<
@@ -30,6 +37,9 @@ export function bulkLines({ events, at }: Entry, { tasks, sequence }: FleetState
   > = {};
   events.forEach((event, index) => {
     if (event.type !== 'task.retried' && event.type !== 'task.cancelled') return;
+    const next = events[index + 1];
+    // A failed actor is retried only so that it can be cancelled.
+    if (event.type === 'task.retried' && next && isCancellation(next) && taskOf(next) === event.id) return;
     const spec = tasks.get(event.id)?.spec;
     // Parents cancel their children, and named tasks replace each other, without an operator.
     if (event.type === 'task.cancelled' && (spec?.parent ?? spec?.options?.name) !== undefined) return;

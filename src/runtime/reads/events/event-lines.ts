@@ -40,6 +40,7 @@ import {
   type NamedTask,
   type LineText,
 } from './task-lines.ts';
+import { localTimeText } from '../../../lib/parse/local-time.ts';
 import { counted } from '../../../lib/counted.ts';
 
 /** Looks up tasks and proposals in order to name them. */
@@ -53,9 +54,24 @@ type NamedProposal = Pick<Proposal, 'spec' | 'ballots' | 'peopleBallots'>;
 /** Names everything by id. */
 export const namesUnknown: Names = { task: () => undefined, proposal: () => undefined };
 
-/** Names from a state to which the event has been applied. Anything dropped since is named by id. */
-export function namesIn(state: () => FleetState): Names {
-  return { task: (id) => state().tasks.get(id), proposal: (id) => state().proposals.get(id) };
+/** Names from a state to which the event has been applied. Anything dropped since is named by id, unless it is among `deleted`. */
+export function namesIn(state: () => FleetState, deleted?: DeletedTasks): Names {
+  return {
+    task: (id) => state().tasks.get(id) ?? deleted?.get(id),
+    proposal: (id) => state().proposals.get(id),
+  };
+}
+
+export type DeletedTasks = ReadonlyMap<TaskId, NamedTask>;
+
+/** The tasks that these events delete, from a state before them. Undefined if there are none, as in nearly every entry. */
+export function deletedBy(events: readonly LedgerEvent[], { tasks }: FleetState): DeletedTasks | undefined {
+  let deleted: Map<TaskId, NamedTask> | undefined;
+  for (const event of events) {
+    const task = event.type === 'erasure.requested' ? tasks.peek(event.id as TaskId) : undefined;
+    if (task !== undefined) (deleted ??= new Map()).set(task.spec.id, task);
+  }
+  return deleted;
 }
 
 /** An entry with its sequence. */
@@ -108,12 +124,20 @@ function textOfEvent(event: LedgerEvent, entry: Written['entry'], names: Names):
       return { ...voteLine(event, names.proposal(event.id)), about: { kind: 'proposal', id: event.id } };
     case 'format.raised':
       return ofMany(`ledger upgraded to format ${event.format}`);
+    case 'fleet.restored':
+      return restored(event);
     case 'request.accepted':
       return ofMany(`request for ${counted(idsIn(event.tasks).length, 'task')} accepted`);
     case 'message.released':
       return ofMany('a delayed message no longer waits');
     case 'tasks.dropped':
       return ofMany(`${counted(event.ids.length, 'ended task')} no longer kept`);
+    case 'erasure.requested': {
+      const about = { kind: 'task', id: event.id } as const;
+      const task = names.task(event.id as TaskId);
+      const what = task === undefined ? `task ${event.id}` : nameOf(task.spec);
+      return { tone: 'plain', text: `${what} was deleted`, detail: askedDetail(event), about };
+    }
     default: {
       const id = event.type === 'task.submitted' ? event.task.id : event.id;
       return { ...taskLine(event, entry.at, names.task(id)), about: { kind: 'task', id } };
@@ -159,6 +183,19 @@ export function termLine({ term, leader, sequence, startedAt: at, cause }: Term)
     detail,
     about: { kind: 'term', id: String(term) },
   };
+}
+
+function restored({ restoredAt, backupAt, by }: EventOf<'fleet.restored'>): LineText {
+  const who = by === '' ? '' : `requested by ${by}; `;
+  const detail = `${who}backup of ${utcText(backupAt)}, restored ${utcText(restoredAt)}`;
+  return { tone: 'warn', text: 'the fleet was restored from a backup', detail, about: null };
+}
+
+const YEAR_10000 = 253_402_300_800_000;
+
+/** The mark of a restore can be edited, and may then hold a number that is no date. */
+function utcText(at: number): string {
+  return at >= 0 && at < YEAR_10000 ? localTimeText(at, 'UTC') : String(at);
 }
 
 function ordered(event: AdminEvent): LineText {

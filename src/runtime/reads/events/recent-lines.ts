@@ -8,7 +8,7 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import type { LineView, RecentView } from '../../../wire/views/history.ts';
 import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import { WindowedCounter } from '../../../lib/windowed-counter.ts';
-import { lineOf, namesIn } from './event-lines.ts';
+import { lineOf, namesIn, type DeletedTasks } from './event-lines.ts';
 
 type Row = RecentView['rows'][number];
 
@@ -45,8 +45,8 @@ export class RecentLines {
   }
 
   /** Call after the entry is applied. */
-  add(entry: Entry, sequence: number): void {
-    const names = namesIn(this.#state);
+  add(entry: Entry, sequence: number, deleted?: DeletedTasks): void {
+    const names = namesIn(this.#state, deleted);
     for (const [index, event] of entry.events.entries()) {
       const line = lineOf(event, { entry, sequence }, names);
       if (isHousekeeping(line)) continue;

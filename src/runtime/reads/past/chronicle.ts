@@ -16,6 +16,7 @@ import { Figures, STEP_MS, type Span } from './figures.ts';
 import { keptMoments } from './kept-moments.ts';
 import type { Milestones } from './milestones.ts';
 import { Moments, type Moment } from './moments.ts';
+import { tasksBefore } from './removals.ts';
 import { pageOfMoments, summaryOfMoments, type EventHistoryQuery } from './select-moments.ts';
 import { piecesOf, unshortened, type Ends, type PastSource } from './source.ts';
 
@@ -129,6 +130,7 @@ export class Chronicle {
   async #readOn(): Promise<Ends> {
     const ends = await this.#source.ends();
     this.#milestones.forgetBefore(ends.first);
+    this.#moments.removals.forgetNamesBefore(ends.first);
     const isRestarted = this.#state === null || this.#state.sequence + 1 < ends.first;
     if (isRestarted) await this.#restart(ends);
     const state = this.#state;
@@ -196,9 +198,10 @@ export class Chronicle {
       for (const data of piece) {
         const sequence = state.sequence + 1;
         const entry = entryOf(data, sequence);
+        const before = tasksBefore(entry, state);
         applyShared(state, entry, sequence);
         figures.add(entry, state);
-        moments.add(entry, state);
+        moments.add(entry, before, state);
         this.#milestones.pass(entry, state);
         this.#events += entry.events.length;
       }

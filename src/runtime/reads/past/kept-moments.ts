@@ -1,4 +1,4 @@
-/** The elections, deaths, pauses and outages that a state remembers, for the time whose entries are purged or not yet read. */
+/** The elections, deaths, pauses, outages and restores that a state remembers, for the time whose entries are purged or not yet read. */
 import { describeOutage, type Incident } from '../../../domain/incidents/incidents-model.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
@@ -8,7 +8,7 @@ import { lineOf, namesUnknown, termLine } from '../events/event-lines.ts';
 import type { Moment } from './moments.ts';
 
 /** Those of the entries up to `sequence`. */
-export function keptMoments({ terms, outages, incidents }: FleetState, sequence: number): Moment[] {
+export function keptMoments({ terms, outages, incidents, restores }: FleetState, sequence: number): Moment[] {
   const lines: LineView[] = [
     ...terms.map(termLine),
     ...outages.map((outage) => ({
@@ -18,14 +18,10 @@ export function keptMoments({ terms, outages, incidents }: FleetState, sequence:
       ...describeOutage(outage),
       about: null,
     })),
-    // The lines of these events name neither the term nor its leader.
-    ...incidents.map((each) =>
-      lineOf(
-        eventOf(each),
-        { sequence: each.sequence, entry: { at: each.at, term: 0, leader: '' as AgentId } },
-        namesUnknown,
-      ),
+    ...restores.map(({ sequence: own, at, ...fields }) =>
+      keptLine({ type: 'fleet.restored', ...fields }, { sequence: own, at }),
     ),
+    ...incidents.map((each) => keptLine(eventOf(each), each)),
   ];
   // The state does not keep an event's index, so number those of each entry.
   const counts = new Map<number, number>();
@@ -36,6 +32,11 @@ export function keptMoments({ terms, outages, incidents }: FleetState, sequence:
       counts.set(line.sequence, index + 1);
       return { line, index, count: 1 };
     });
+}
+
+/** The lines of these events name neither the term nor its leader. */
+function keptLine(event: LedgerEvent, { sequence, at }: Pick<Incident, 'sequence' | 'at'>): LineView {
+  return lineOf(event, { sequence, entry: { at, term: 0, leader: '' as AgentId } }, namesUnknown);
 }
 
 function eventOf({ type, id, sequence: _, at: _at, ...asked }: Incident): LedgerEvent {

@@ -1,6 +1,7 @@
 /**
  * An index of the ledger's events other than routine task events, in words. Each kind has a budget of its own, so that a flood of
- * one kind displaces no other. Failures of one task type within a minute share a row.
+ * one kind displaces no other. Failures of one task type within a minute share a row. `removal-rows.ts` has the rows of
+ * cancellations and deletions.
  */
 import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
@@ -10,6 +11,8 @@ import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import { bulkLines } from '../events/bulk-lines.ts';
 import { lineOf, namesIn, type Names } from '../events/event-lines.ts';
 import { deploymentLine, Deployments } from './deployments.ts';
+import { RemovalRows } from './removal-rows.ts';
+import { removalsIn, type TasksBefore } from './removals.ts';
 
 export interface Moment {
   line: LineView;
@@ -37,6 +40,7 @@ function isFailure(event: LedgerEvent): event is FailureEvent {
 
 export class Moments {
   readonly deployments = new Deployments();
+  readonly removals = new RemovalRows();
   /** By kind, in the order in which they were added. */
   readonly #rows = new Map<string, Moment[]>();
   /** The rows of failures in one minute, by kind and type. */
@@ -45,12 +49,12 @@ export class Moments {
   readonly #timedPauses = new Set<string>();
 
   /** `state`: after the entry. */
-  add(entry: Entry, state: FleetState): void {
+  add(entry: Entry, before: TasksBefore, state: FleetState): void {
     const names = namesIn(() => state);
     entry.events.forEach((event, index) => {
       if (event.type === 'task.assigned') this.deployments.add(event, index, state);
       const isOfTask = event.type.startsWith('task') || event.type.startsWith('attempt');
-      if (isOfTask && !isFailure(event)) return;
+      if ((isOfTask && !isFailure(event)) || event.type === 'erasure.requested') return;
       const describe = (): Moment => ({
         line: lineOf(event, { entry, sequence: state.sequence }, names),
         index,
@@ -59,7 +63,8 @@ export class Moments {
       if (isFailure(event)) this.#addFailure(event, entry.at, names, describe);
       else this.#keep(describe(), this.#isTimed(event) ? 'timed' : '');
     });
-    for (const bulk of bulkLines(entry, state)) this.#keep(bulk);
+    for (const bulk of bulkLines(entry, state)) if (bulk.line.kind === 'task.retried') this.#keep(bulk);
+    this.removals.add(removalsIn(entry, before, state), state);
   }
 
   /** In no order. */
@@ -67,7 +72,7 @@ export class Moments {
     const deployments = this.deployments
       .all()
       .map((each) => ({ line: deploymentLine(each), index: each.index, count: 1 }));
-    return [...this.#rows.values(), deployments].flat();
+    return [...this.#rows.values(), this.removals.all(), deployments].flat();
   }
 
   #addFailure(event: FailureEvent, at: number, names: Names, describe: () => Moment): void {

@@ -1,7 +1,14 @@
 /** All queries about a fleet's history, answered from the ledger and its snapshots alone. */
 import type { EntryView, EventHistoryView, HistoryView } from '../../../wire/views/history.ts';
 import type { AsOf } from '../../../wire/views/views.ts';
-import { namesIn, namesUnknown, lineOf, type Names } from '../events/event-lines.ts';
+import {
+  deletedBy,
+  namesIn,
+  namesUnknown,
+  lineOf,
+  type Names,
+  type DeletedTasks,
+} from '../events/event-lines.ts';
 import { Chronicle, type HistoryQuery } from './chronicle.ts';
 import { look, type QueryName, type NamedQueries } from './named-queries.ts';
 import { Milestones } from './milestones.ts';
@@ -65,10 +72,20 @@ export class Past {
     const middle = Math.min(at ?? last, last);
     if (middle < first) return { kind: 'purged', oldest: first };
     const to = Math.min(last, Math.max(first, middle - Math.floor(limit / 2)) + limit - 1);
-    const found = await this.#pastStates.at(to);
-    const names = found.kind === 'still' ? namesIn(() => found.pastState.state) : namesUnknown;
     const entries = await this.#pastStates.entries({ from: Math.max(first, to - limit + 1), to });
+    const deleted = await this.#deletedIn(entries);
+    const found = await this.#pastStates.at(to);
+    const names = found.kind === 'still' ? namesIn(() => found.pastState.state, deleted) : namesUnknown;
     return entries.map((each) => entryView(each, names));
+  }
+
+  /** A state is costly, so this uses only the one before the first deletion. A task that was submitted later is not found. */
+  async #deletedIn(entries: readonly EntryAt[]): Promise<DeletedTasks | undefined> {
+    const first = entries.find(({ entry }) => entry.events.some(({ type }) => type === 'erasure.requested'));
+    if (first === undefined) return undefined;
+    const found = await this.#pastStates.at(first.sequence - 1);
+    const events = entries.flatMap(({ entry }) => entry.events);
+    return found.kind === 'still' ? deletedBy(events, found.pastState.state) : undefined;
   }
 
   /** The sequence of the last entry at or before `time`, or 0 if no retained entry is that old. */
