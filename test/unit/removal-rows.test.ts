@@ -90,7 +90,7 @@ test('a bulk change of 10,000 tasks is one row, beside the rows of single reques
     }
   cancel('olga', alice);
   remove('olga', alice);
-  const which = 'account; for example account user-0-0, account user-0-1, account user-0-2';
+  const which = 'of type account, such as account user-0-0, account user-0-1, account user-0-2';
   expect(await rows()).toEqual([
     `10,000 tasks were cancelled: requested by olga; ${which}`,
     `10,000 tasks were deleted: requested by olga; ${which}`,

@@ -10,6 +10,8 @@ export type Row = Omit<SentRow, 'folded'> & { readonly folded: Folded | null };
 
 /** Maximum rows kept. The oldest are dropped. */
 const ROWS_MAX = 2_000;
+/** In the live list, a deletion has the kind of its ledger event. */
+const DELETION = 'erasure.requested';
 /** A longer run of routine lines is folded. */
 const RUN_MAX = 20;
 
@@ -101,9 +103,8 @@ export interface Wanted {
 
 /** Filters the live list, which serves all events and those of tasks. A fold never matches a text search. */
 export function fits({ line, folded }: Row, { kind, text }: Wanted): boolean {
-  // In the live list, a deletion has the kind of its ledger event.
   const isOfKind = (each: { readonly kind: string }): boolean =>
-    each.kind.startsWith(kind) || (kind === 'task' && each.kind === 'erasure.requested');
+    each.kind.startsWith(kind) || (kind === 'task' && each.kind === DELETION);
   if (line === null) return text === '' && (folded?.kinds.some(isOfKind) ?? false);
   if (!isOfKind(line)) return false;
   const words = `${line.text} ${line.detail ?? ''} ${line.kind} ${line.about?.id ?? ''}`;
@@ -147,6 +148,7 @@ const TYPES_NAMED = 3;
 
 /** `task.attemptLost`: attempt lost. */
 export function wordOf(kind: string): string {
+  if (kind === DELETION) return 'deleted';
   return kind.replace(/^\w+\./, '').replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 

@@ -161,9 +161,9 @@ function lineOfRow(row: Omit<Row, 'line'>, { sequence, at }: Place): LineView {
   };
 }
 
-/** `account, cart; for example account alice, account bob` */
+/** `of type account, cart, such as account alice, account bob` */
 function tasksOf({ types, examples }: Omit<Row, 'line'>): string {
   const listed = [...types].slice(0, NAMES_MAX).join(', ') + (types.size > NAMES_MAX ? ' and others' : '');
   const names = examples.flatMap(({ task }) => (task.hasName ? task.title : []));
-  return names.length === 0 ? listed : `${listed}; for example ${names.join(', ')}`;
+  return `of type ${listed}${names.length === 0 ? '' : `, such as ${names.join(', ')}`}`;
 }
