@@ -4,6 +4,7 @@ import { VERSION } from '../sdk/version.ts';
 import { offered, type Surface } from '../wire/surfaces.ts';
 import { addAgent } from './commands/agent.ts';
 import { addAgents } from './commands/agents.ts';
+import { addBackup, addRestore } from './commands/backup.ts';
 import { addCancel, addDelete, addRetry } from './commands/change-tasks.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addConfig } from './commands/config.ts';
@@ -107,7 +108,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
 
 const otherCommands: readonly Listing[] = [
   ['Run:', addUp, addOpen, addAgent, addServe, addMcp, addToken],
-  ['Fleet:', addEvents, addHistory, addFleets],
+  ['Fleet:', addEvents, addHistory, addFleets, addBackup, addRestore],
   ['Diagnose:', addDoctor, addTryAgent, addReplay, addVerify, addDecode, addSchema, addGraph],
   ['Set up:', addInit, addConfig, addCompletion],
 ];

@@ -1,81 +1,427 @@
-/** Follows docs/guides/backup.md: a fleet that lost its NATS server continues from a backup on another. */
+/** `conclave backup` and `conclave restore` on real servers, and their compatibility with the `nats` command. */
 import { execa } from 'execa';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'nats';
-import { expect, onTestFinished, test } from 'vitest';
-import { joinFleet, type Agent } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { blocksByHeading, textOf } from '../support/docs.ts';
-import { withServer } from '../support/nats-server.ts';
+import { describe, expect, test } from 'vitest';
+import { restoreMarkIn } from '../../src/nats/streams/restore-mark.ts';
+import {
+  expectContinues,
+  fill,
+  impatient,
+  managerOf,
+  newFolder,
+  newServer,
+  printedIn,
+  startAgent,
+  streamNames,
+} from '../support/backups.ts';
+import { cleanUp } from '../support/clean-up.ts';
+import { answerOf, conclave, startConclave } from '../support/command.ts';
+import { root } from '../support/docs.ts';
+import { olderServer } from '../support/older-servers.ts';
+import { startPermittedServer } from '../support/permitted-server.ts';
 import { backUpStream, restoreStream } from '../support/stream-backup.ts';
+import { startTcpProxy } from '../support/tcp-proxy.ts';
 import { until } from '../support/until.ts';
 
-const lost = withServer();
-const fresh = withServer();
-const guide = blocksByHeading(textOf('docs/guides/backup.md'), 'sh');
+const [SNAPSHOTS, LEDGER, VALUES] = streamNames;
+const older = olderServer('CONCLAVE_OLDER_NATS_SERVER');
 
-async function start(servers: string): Promise<Agent> {
-  const agent = await joinFleet({
-    servers,
-    id: 'ada',
-    handleSignals: false,
-    log: silentLog,
-    slots: 100,
-    // Old entries go at once, so that the ledger needs its snapshots.
-    settings: { snapshotEntries: 20, snapshotLookMs: 50, ledgerKeptMs: 0, leaveGraceMs: 200 },
-    tasks: { double: ({ payload }) => Number(payload) * 2 },
-  });
-  onTestFinished(() => agent.leave());
-  return agent;
+const backUp = (url, dir, ...more) => conclave(['backup', dir, '--servers', url, ...more]);
+const restore = (url, dir, ...more) => conclave(['restore', dir, '--servers', url, ...more]);
+const succeeded = { exitCode: 0 };
+const refused = (text, exitCode = 1) => ({ exitCode, stderr: expect.stringMatching(text) });
+const namesOn = async (streams) => (await streams.names().next()).sort();
+
+async function filledFleet(program?: string) {
+  const url = await newServer(program);
+  const [agent, streams] = [await startAgent(url), await managerOf(url)];
+  return { url, agent, streams, filled: await fill(agent, streams), dir: join(newFolder(), 'backup') };
 }
 
-/** Runs the commands below a heading of the guide, or does the same where the command `nats` is missing. */
-async function follow(heading: string, servers: string, cwd: string): Promise<void> {
-  const lines = (guide.get(heading) ?? [])
-    .join('\n')
-    .split('\n')
-    .filter((line) => line.startsWith('nats '));
-  expect(lines).toHaveLength(3);
-  const hasCommand = !(await execa('nats', ['--version'], { reject: false })).failed;
-  for (const line of lines) {
+async function backedUpFleet(program?: string) {
+  const source = await filledFleet(program);
+  await source.agent.leave();
+  expect(await backUp(source.url, source.dir)).toMatchObject(succeeded);
+  return source;
+}
+
+async function proxyTo(url) {
+  const proxy = await startTcpProxy({ port: Number(new URL(url).port) });
+  cleanUp(() => proxy.stop());
+  return proxy;
+}
+
+/** Runs the guide's lines with the `nats` command, or does the same where it is missing. */
+async function followWithNats(heading, servers, cwd) {
+  const PATH = `${join(root, '.local/bin')}:${process.env.PATH}`;
+  const env = { PATH, NATS_URL: servers, XDG_CONFIG_HOME: cwd };
+  const hasCommand = !(await execa('nats', ['--version'], { env, reject: false })).failed;
+  for (const line of printedIn('backup', heading).flat()) {
     const [, , operation, ...names] = line.split(' ');
-    if (hasCommand) await execa(line, { shell: true, cwd, env: { NATS_URL: servers, XDG_CONFIG_HOME: cwd } });
-    else if (operation === 'backup') await backUpStream(servers, names[0] ?? '', join(cwd, names[1] ?? ''));
-    else await restoreStream(servers, join(cwd, names[0] ?? ''));
+    if (hasCommand) await execa(line, { shell: true, cwd, env });
+    else if (operation === 'backup') await backUpStream(servers, names[0], join(cwd, names[1]));
+    else await restoreStream(servers, join(cwd, names[0]));
   }
 }
 
-test('a fleet restored from a backup continues its tasks on a new server', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
-  onTestFinished(() => {
-    rmSync(folder, { recursive: true });
-  });
-  const before = await start(lost().url);
-  // Large enough for the value stream.
-  const payload = [2, 1, 'x'.repeat(300_000)];
-  const waiting = await before.fleet.submit({ type: 'sort', payload });
-  let done = 0;
-  const nc = await connect({ servers: lost().url });
-  onTestFinished(() => nc.close());
-  const { streams } = await nc.jetstreamManager();
-  await until(async () => {
-    const tasks = await before.fleet.submitMany(
-      Array.from({ length: 20 }, (_, i) => ({ type: 'double', payload: i })),
-    );
-    for (const task of tasks) await task.result();
-    done += tasks.length;
-    return (await streams.info('CONCLAVE_default')).state.first_seq > 1;
-  });
-  await follow('Back up', lost().url, folder);
-  await before.leave();
+async function backUpAsNats(url, dir, kinds) {
+  const names = { snapshots: SNAPSHOTS, ledger: LEDGER, values: VALUES };
+  for (const kind of kinds) await backUpStream(url, names[kind], join(dir, kind));
+}
 
-  await follow('Restore', fresh().url, folder);
-  const after = await start(fresh().url);
-  const { tasks } = await after.fleet.status();
-  expect(tasks.byStatus).toMatchObject({ pending: 1, completed: done });
-  expect((await after.fleet.task(waiting.id)).payload).toEqual(payload);
-  const task = await after.fleet.submit({ type: 'double', payload: 21 });
-  expect(await task.result()).toBe(42);
+describe('a backup', () => {
+  test('of a running fleet continues on a new server, whose streams have the mark', async () => {
+    const { url, dir, filled, agent } = await filledFleet();
+    const made = await answerOf(['backup', dir, '--servers', url]);
+    expect(made.streams.map(({ name }) => name)).toEqual(streamNames);
+    expect(statSync(join(dir, 'ledger/stream.arc.s2')).mode & 0o077).toBe(0);
+    await agent.leave();
+    const target = await newServer();
+    expect(await answerOf(['restore', dir, '--servers', target])).toEqual({ ...made, replaced: [] });
+    const streams = await managerOf(target);
+    const marks = await Promise.all(
+      streamNames.map(async (name) => restoreMarkIn((await streams.info(name)).config)),
+    );
+    expect(marks[0]).toMatchObject({ backupAt: made.backupAt, by: expect.stringMatching(/./) });
+    expect(marks).toEqual([marks[0], marks[0], marks[0]]);
+    await expectContinues(target, filled);
+  });
+
+  test('is made again if the fleet purges between two streams', async () => {
+    const { url, dir, agent, streams, filled } = await filledFleet();
+    const proxy = await proxyTo(url);
+    let [isDue, isStalled] = [true, false];
+    // Hold the request for the ledger's copy until the snapshots that were copied no longer reach the ledger.
+    proxy.judge((frame) => {
+      if (isDue && frame.includes('stream_snapshot_response')) {
+        proxy.stall('toServer');
+        [isDue, isStalled] = [false, true];
+      }
+      return { heldMs: 0 };
+    });
+    const running = backUp(proxy.url, dir, '--timeout', '2m');
+    await until(() => isStalled);
+    const { last_seq: last } = (await streams.info(LEDGER)).state;
+    await until(async () => {
+      await (await agent.fleet.submit({ type: 'double', payload: 1 })).result();
+      filled.completed += 1;
+      return (await streams.info(LEDGER)).state.first_seq > last + 1;
+    });
+    proxy.heal();
+    expect(await running).toMatchObject({
+      ...succeeded,
+      stderr: expect.stringMatching(/no snapshot covers.*copied again/),
+    });
+    await agent.leave();
+    const target = await newServer();
+    expect(await restore(target, dir)).toMatchObject(succeeded);
+    await expectContinues(target, filled);
+  });
+
+  test('refuses a folder with files, a fleet without a ledger, and a fleet that has lost data', async () => {
+    const { url, dir, streams } = await backedUpFleet();
+    const manifest = readFileSync(join(dir, 'manifest.json'));
+    expect(await backUp(url, dir)).toMatchObject(refused(/dir must be a new or empty folder/, 2));
+    expect(readFileSync(join(dir, 'manifest.json'))).toEqual(manifest);
+    const other = `${dir}-2`;
+    expect(await backUp(url, join(dir, 'manifest.json'))).toMatchObject(refused(/can be written/, 2));
+    expect(await backUp(url, other, '--fleet', 'night')).toMatchObject(refused(/fleet night has no ledger/));
+    await streams.purge(VALUES, { seq: 2 });
+    expect(await backUp(url, other)).toMatchObject(
+      refused(/no backup was made: the value stream begins at message 2/),
+    );
+    await streams.delete(VALUES);
+    expect(await backUp(url, other)).toMatchObject(refused(/the value stream is missing/));
+    expect(existsSync(other)).toBe(false);
+  });
+
+  test('finds an entry that breaks the hash chain', async () => {
+    const { url, agent, streams, dir } = await filledFleet();
+    await agent.leave();
+    const { seq, data } = await streams.getMessage(LEDGER, { last_by_subj: '_conclave.default.ledger' });
+    const nc = await connect({ servers: url });
+    await nc.request('_conclave.default.ledger', data).finally(() => nc.close());
+    expect(await backUp(url, dir)).toMatchObject(
+      refused(`entry ${seq + 1} of the ledger does not continue the hash chain`),
+    );
+  });
 });
+
+describe('a restore', () => {
+  test('refuses a backup in which any file is missing, cut off or changed, and one of another fleet', async () => {
+    const { dir } = await backedUpFleet();
+    const target = await newServer();
+    const flip = (path) => {
+      const data = readFileSync(path);
+      data[data.length >> 1] ^= 1;
+      writeFileSync(path, data);
+    };
+    const cut = (path) => truncateSync(path, statSync(path).size - 2);
+    const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) =>
+      name.includes('.'),
+    );
+    expect(files).toHaveLength(7);
+    for (const name of files) {
+      for (const damage of [rmSync, cut, flip]) {
+        const copy = newFolder();
+        cpSync(dir, copy, { recursive: true });
+        damage(join(copy, name));
+        expect(await restore(target, copy)).toMatchObject(refused(`damaged or partial: ${name}`));
+      }
+    }
+    expect(await restore(target, dir, '--fleet', 'night')).toMatchObject(
+      refused(/is of fleet default.*--fleet default/, 2),
+    );
+    expect(await restore(target, newFolder())).toMatchObject(
+      refused(/dir must be the folder of a backup/, 2),
+    );
+    expect(await restore(target, dir, '--replicas', '3')).toMatchObject(refused(/not part of a cluster/));
+    expect(await namesOn(await managerOf(target))).toEqual([]);
+  });
+
+  test('refuses a fleet that has data, also if it was restored earlier and has lost its ledger', async () => {
+    const { url, dir, filled } = await backedUpFleet();
+    expect(await restore(url, dir)).toMatchObject(refused(/fleet default has data/));
+    const target = await newServer();
+    const streams = await managerOf(target);
+    await restore(target, dir);
+    await (await expectContinues(target, filled)).leave();
+    await streams.delete(LEDGER);
+    expect(await restore(target, dir)).toMatchObject(refused(/has data: stream CONCLAVE-SNAPSHOTS_default/));
+    expect(await namesOn(streams)).toEqual([SNAPSHOTS, VALUES]);
+  });
+
+  test.for([
+    ['task.submitted', (fleet) => fleet.submit({ type: 'sort' })],
+    ['schedule.set', (fleet) => fleet.schedule('yearly', { cron: '0 0 1 1 *', task: { type: 'sort' } })],
+  ])('refuses a fleet whose only work is %s, which can then go on', async ([event, work]) => {
+    const { dir } = await backedUpFleet();
+    const target = await newServer();
+    const agent = await startAgent(target);
+    await work(agent.fleet);
+    expect(await restore(target, dir)).toMatchObject(refused(`of its ledger records ${String(event)}`));
+    expect(await (await agent.fleet.submit({ type: 'double', payload: 2 })).result()).toBe(4);
+  });
+
+  test('replaces a fleet that never had work, once its agents have stopped', async () => {
+    const { dir, filled } = await backedUpFleet();
+    const target = await newServer();
+    const accident = await startAgent(target);
+    expect(await restore(target, dir)).toMatchObject(refused(/agents are running on it: stop them/));
+    await accident.leave();
+    expect((await answerOf(['restore', dir, '--servers', target])).replaced).toEqual([SNAPSHOTS, LEDGER]);
+    await expectContinues(target, filled);
+  });
+
+  test('that loses its connection leaves an empty stream, beside which `init` creates no ledger', async () => {
+    const [source, target, dir] = [await newServer(), await newServer(), newFolder()];
+    await answerOf(['init', '--servers', source]);
+    expect(await backUp(source, dir)).toMatchObject(succeeded);
+    const proxy = await proxyTo(target);
+    let isCut = false;
+    proxy.judge((frame) => {
+      isCut ||= frame.includes('stream_create_response');
+      if (isCut) proxy.cut();
+      return { heldMs: 0 };
+    });
+    expect(await restore(proxy.url, dir)).toMatchObject(refused(/The restore is not complete/, 3));
+    expect(await conclave(['init', '--servers', target])).toMatchObject({
+      stderr: expect.stringContaining('conclave restore'),
+    });
+    expect(await namesOn(await managerOf(target))).toEqual([SNAPSHOTS]);
+    expect(await restore(target, dir)).toMatchObject(succeeded);
+    const { fleet } = await startAgent(target, { createLedger: false });
+    expect(await (await fleet.submit({ type: 'double', payload: 2 })).result()).toBe(4);
+  });
+
+  test('keeps work that arrives while it examines the ledger', async () => {
+    const { dir } = await backedUpFleet();
+    const target = await newServer();
+    await (await startAgent(target)).leave();
+    const proxy = await proxyTo(target);
+    let isStalled = false;
+    // The broker's report that no leader listens is the last thing that the restore hears before it closes the ledger.
+    proxy.judge((frame) => {
+      if (frame.includes('NATS/1.0 503')) {
+        proxy.stall('toServer');
+        isStalled = true;
+      }
+      return { heldMs: 0 };
+    });
+    const running = restore(proxy.url, dir, '--timeout', '2m');
+    await until(() => isStalled);
+    const late = await startAgent(target);
+    const { id } = await late.fleet.submit({ type: 'sort' });
+    await late.leave();
+    proxy.judge(null);
+    proxy.heal();
+    expect(await running).toMatchObject(refused(/records task.submitted/));
+    expect(await (await startAgent(target)).fleet.task(id)).toMatchObject({ status: 'pending' });
+  });
+
+  test('is not harmed by a leader that outlives it, and has purged values since the backup', async () => {
+    const url = await newServer();
+    const streams = await managerOf(url);
+    const before = await startAgent(url, { settings: { ...impatient, valueGraceMs: 1_000 } });
+    const [filled, dir] = [await fill(before, streams), newFolder()];
+    await backUp(url, dir);
+    await before.fleet.cancel(filled.id);
+    await before.fleet.delete(filled.id);
+    await until(async () => (await streams.info(VALUES)).state.messages === 0);
+    for (const name of streamNames) await streams.delete(name);
+    expect(await restore(url, dir)).toMatchObject(succeeded);
+    await expect(before.ended).rejects.toMatchObject({ code: 'LEDGER_BROKEN' });
+    expect((await streams.info(VALUES)).state.first_seq).toBe(1);
+    await expectContinues(url, filled);
+  });
+
+  // The proxy drops one kind of the server's replies, from a point on. A chunk's acknowledgement is an empty message.
+  test.for([
+    {
+      when: 'before the value stream',
+      after: /stream_create_response/,
+      count: 1,
+      lost: /stream_restore_response/,
+    },
+    { when: 'within the ledger', after: /stream_restore_response/, count: 3, lost: /^MSG .* 0\r\n/ },
+    {
+      when: 'while it opens the streams',
+      after: /stream_update_response/,
+      count: 1,
+      lost: /stream_update_response/,
+    },
+  ])(
+    'that is killed $when leaves nothing that an agent uses, and can be repeated',
+    async ({ after, count, lost }) => {
+      const { dir, filled } = await backedUpFleet();
+      const target = await newServer();
+      const proxy = await proxyTo(target);
+      let [seen, isStuck] = [0, false];
+      proxy.judge((frame) => {
+        const isLost = seen >= count && lost.test(String(frame));
+        if (after.test(String(frame))) seen += 1;
+        isStuck ||= isLost;
+        return isLost ? 'lost' : { heldMs: 0 };
+      });
+      const first = startConclave(['restore', dir, '--servers', proxy.url, '--timeout', '2m']);
+      await until(() => isStuck);
+      expect(await restore(target, dir)).toMatchObject(refused(/is being restored/));
+      first.signal('SIGKILL');
+      await first.ended;
+      const said = [];
+      const note = (...words) => said.push(JSON.stringify(words));
+      const continued = expectContinues(target, filled, {
+        log: { debug: note, info: note, warn: note, error: note },
+      });
+      await until(() => said.some((line) => line.includes('conclave restore')));
+      expect(await restore(target, dir)).toMatchObject(succeeded);
+      await continued;
+    },
+  );
+});
+
+describe('the nats command', () => {
+  test('makes a backup that `conclave restore` verifies and restores', async () => {
+    const { url, agent, filled } = await filledFleet();
+    const [cwd, target] = [newFolder(), await newServer()];
+    await agent.leave();
+    await followWithNats('Backups of the `nats` command', url, cwd);
+    expect(await restore(target, join(cwd, 'backups/tuesday'))).toMatchObject({
+      ...succeeded,
+      stderr: expect.stringMatching(/has no digests of its files/),
+    });
+    await expectContinues(target, filled);
+  });
+
+  test('restores a backup of `conclave backup`', async () => {
+    const { url, agent, filled } = await filledFleet();
+    const [cwd, target] = [newFolder(), await newServer()];
+    await agent.leave();
+    await backUp(url, join(cwd, 'backups/monday'));
+    await followWithNats('Restore with the `nats` command', target, cwd);
+    await expectContinues(target, filled);
+  });
+
+  test('makes copies that do not fit together, which a restore refuses', async () => {
+    const { url, agent, streams } = await filledFleet();
+    const [lateSnapshots, earlyValues, noValues, cutOff, changed] = Array.from({ length: 5 }, newFolder);
+    await backUpAsNats(url, lateSnapshots, ['ledger']);
+    await backUpAsNats(url, earlyValues, ['values']);
+    const { last_seq: last } = (await streams.info(LEDGER)).state;
+    await until(async () => {
+      await (await agent.fleet.submit({ type: 'double', payload: 1 })).result();
+      return (await streams.info(LEDGER)).state.first_seq > last + 1;
+    });
+    await fill(agent, streams);
+    await agent.leave();
+    await backUpAsNats(url, lateSnapshots, ['snapshots', 'values']);
+    for (const dir of [earlyValues, noValues]) await backUpAsNats(url, dir, ['snapshots', 'ledger']);
+    for (const dir of [cutOff, changed]) await backUpAsNats(url, dir, ['snapshots', 'ledger', 'values']);
+    truncateSync(join(cutOff, 'ledger/stream.tar.s2'), 200);
+    const archive = join(changed, 'values/stream.tar.s2');
+    const data = readFileSync(archive);
+    writeFileSync(archive, data.fill(65, data.length - 100_000, data.length - 99_990));
+    const target = await newServer();
+    expect(await restore(target, lateSnapshots)).toMatchObject(refused(/is newer than the ledger/));
+    expect(await restore(target, earlyValues)).toMatchObject(refused(/the value stream ends at message/));
+    expect(await restore(target, noValues)).toMatchObject(refused(/the value stream is missing/));
+    expect(await restore(target, cutOff)).toMatchObject(
+      refused(/the archive of the ledger stream is cut off/),
+    );
+    expect(await restore(target, changed)).toMatchObject(
+      refused(/does not match its digest|cannot be decompressed/),
+    );
+    expect(await namesOn(await managerOf(target))).toEqual([]);
+  });
+});
+
+test('the role storage-admin may initialize, back up and restore, and an operator may not', async () => {
+  const start = async () => {
+    const server = await startPermittedServer('default', { 'storage-admin': ['sam'], operator: ['olga'] });
+    cleanUp(() => server.stop());
+    return server;
+  };
+  const [source, target] = [await start(), await start()];
+  const as = (server, name, words) =>
+    conclave([...words, '--servers', server.urlOf(name), '--inbox-prefix', `_INBOX_client.default.${name}`]);
+  const agent = await startAgent(source.urlOf('root'));
+  const filled = await fill(agent, await managerOf(source.url, source.login('root')));
+  await agent.leave();
+  expect(await as(target, 'sam', ['init'])).toMatchObject(succeeded);
+  await (await startAgent(target.urlOf('root'))).leave();
+  await (await managerOf(target.url, target.login('root'))).delete(VALUES);
+  // Before it adds a stream, it reads the ledger.
+  expect(await as(target, 'sam', ['init'])).toMatchObject(succeeded);
+  const dir = newFolder();
+  expect(await as(source, 'olga', ['backup', dir])).toMatchObject(refused(/role storage-admin/));
+  expect(await as(source, 'sam', ['backup', dir])).toMatchObject(succeeded);
+  expect(await as(target, 'olga', ['restore', dir])).toMatchObject(refused(/role storage-admin/));
+  expect(await as(target, 'sam', ['restore', dir])).toMatchObject(succeeded);
+  expect(await as(target, 'sam', ['verify'])).toMatchObject(succeeded);
+  expect([...source.refused(), ...target.refused()].filter((line) => !line.startsWith('olga'))).toEqual([]);
+  const { config } = await (await managerOf(target.url, target.login('root'))).info(LEDGER);
+  expect(restoreMarkIn(config).by).toBe('sam');
+  await expectContinues(target.urlOf('root'), filled);
+});
+
+test.skipIf(older === undefined)(
+  "an older server's backup is restored on that release and on this one",
+  async () => {
+    const { dir, filled } = await backedUpFleet(older);
+    for (const target of [await newServer(older), await newServer()]) {
+      expect(await restore(target, dir)).toMatchObject(succeeded);
+      await (await expectContinues(target, filled)).leave();
+    }
+  },
+);

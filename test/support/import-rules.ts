@@ -204,6 +204,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   // These two work below the client: one examines a fleet's internals, and the other imitates a leader.
   'src/cli/doctor/': anything,
   'src/cli/try-agent/': anything,
+  // A backup reads the streams themselves, and replays the ledger to verify them.
+  'src/cli/backup/': anything,
   'src/index.ts': ['src/', 'actors/'],
   'examples/': [
     'src/index.ts',

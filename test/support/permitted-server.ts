@@ -7,7 +7,15 @@ import { join } from 'node:path';
 import { root } from './docs.ts';
 import { startRawServer, type RawServer } from './raw-server.ts';
 
-export type Role = 'agent' | 'electable-agent' | 'client' | 'person' | 'viewer' | 'http-server' | 'operator';
+export type Role =
+  | 'agent'
+  | 'electable-agent'
+  | 'client'
+  | 'person'
+  | 'viewer'
+  | 'http-server'
+  | 'operator'
+  | 'storage-admin';
 
 export interface PermittedServer {
   readonly url: string;

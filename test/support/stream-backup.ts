@@ -1,5 +1,5 @@
 /** What `nats stream backup` and `nats stream restore` do, for machines that have no `nats` command: the same requests, the same files. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, createInbox, type Msg, type NatsConnection } from 'nats';
 
@@ -31,7 +31,7 @@ export function backUpStream(url: string, stream: string, folder: string): Promi
 export function restoreStream(url: string, folder: string): Promise<void> {
   return connected(url, async (nc) => {
     const { config, state } = JSON.parse(readFileSync(join(folder, 'backup.json'), 'utf8')) as Description;
-    const data = readFileSync(join(folder, 'stream.tar.s2'));
+    const data = readFileSync(join(folder, readdirSync(folder).find((name) => name.endsWith('.s2')) ?? ''));
     const { deliver_subject: subject } = await ask<{ readonly deliver_subject: string }>(
       nc,
       `RESTORE.${config.name}`,

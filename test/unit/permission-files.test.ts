@@ -72,6 +72,17 @@ test.each(['electable-agent', 'http-server', 'operator', 'agent', 'client', 'per
   },
 );
 
+test('a storage admin may create, copy and replace every stream', () => {
+  const needed = streamNamesOf(subjects).flatMap((stream) => [
+    ...['INFO', 'CREATE', 'UPDATE', 'DELETE', 'SNAPSHOT', 'RESTORE', 'MSG.GET'].flatMap((verb) =>
+      ['$JS', '$JS.*'].map((api) => `${api}.API.STREAM.${verb}.${stream}`),
+    ),
+    `$JS.SNAPSHOT.ACK.${stream}.>`,
+    `$JS.SNAPSHOT.RESTORE.${stream}.*`,
+  ]);
+  expect(listOf('storage-admin', 'publish')).toEqual(expect.arrayContaining(needed));
+});
+
 test('an electable agent may write to every stream', () => {
   const written = streamKinds.map((kind) => streamTable[kind].subject(subjects, '*'));
   expect(listOf('electable-agent', 'publish')).toEqual(expect.arrayContaining(written));

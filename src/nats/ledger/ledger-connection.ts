@@ -237,11 +237,12 @@ export class NatsLedgerConnection implements LedgerConnection {
   readBounds(done: (outcome: BoundsOutcome) => void): void {
     callApi(this.request, { verb: `STREAM.INFO.${this.#stream}` }, (outcome) =>
       fence(this.#log, 'ledger bounds', () => {
-        if (outcome.kind === 'answer') {
+        const bounds = boundsOf(outcome);
+        if (outcome.kind === 'answer' && bounds.kind === 'bounds') {
           this.replication = replicationOf(outcome.body);
           this.#onConfig(objectAt(outcome.body, 'config'));
         }
-        done(boundsOf(outcome));
+        done(bounds);
       }),
     );
   }

@@ -1,16 +1,21 @@
 /** Reads a stream's bounds and size, and purges its oldest entries (ledger rule 7 in docs/internals/design.md). */
 import type { BoundsOutcome, PurgeOutcome } from '../../ports.ts';
 import { callApi, numberAt, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
+import { closureOf, unfinishedRestoreText } from './restore-subjects.ts';
 
 export function boundsOf(outcome: ApiOutcome): BoundsOutcome {
   if (outcome.kind === 'fault' && outcome.fault === 'streamMissing')
     return { kind: 'unavailable', reason: outcome.reason, isMissing: true };
   if (outcome.kind !== 'answer') return { kind: 'unavailable', reason: whyNot(outcome) };
+  const config = objectAt(outcome.body, 'config');
+  // The messages of a stream that is being restored say nothing about where it will end.
+  if (closureOf(config) !== null)
+    return { kind: 'unavailable', reason: unfinishedRestoreText(String(config['name'])), isMissing: true };
   const state = objectAt(outcome.body, 'state');
   const first = numberAt(state, 'first_seq');
   const last = numberAt(state, 'last_seq');
   const bytes = numberAt(state, 'bytes');
-  const bytesMax = numberAt(objectAt(outcome.body, 'config'), 'max_bytes');
+  const bytesMax = numberAt(config, 'max_bytes');
   if (first === null || last === null || bytes === null || bytesMax === null) {
     return { kind: 'unavailable', reason: "the broker's stream information is malformed" };
   }

@@ -87,7 +87,7 @@ export function streamFaultOf(kind: StreamKind, info: Json, check: StreamCheck):
     stream,
     contents,
     found: fields.map(({ field, message }) => `${field} ${message}`).join('; '),
-    remedy: wrong.length === 0 ? edit : mismatchRemedy(stream, fields),
+    remedy: wrong.length === 0 ? edit : mismatchRemedy(stream, config, fields),
     isTolerated: wrong.length === 0 && (toleratesFewerReplicas || !hasFewer),
   };
 }

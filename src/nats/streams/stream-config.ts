@@ -7,6 +7,7 @@ import { ConclaveError, type FieldProblem } from '../../domain/base/errors.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../../domain/capacity/ledger-size.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { isSuperseded, supersededError } from '../topology/superseded.ts';
+import { closureOf, unfinishedRestoreText } from './restore-subjects.ts';
 import { streamNamesOf } from './stream-table.ts';
 
 export interface DesiredStream {
@@ -94,7 +95,7 @@ export function streamMismatch(actual: StreamConfig, desired: DesiredStream): Co
   if (fields.length === 0) return null;
   const { stream } = desired;
   const found = fields.map(({ field, message }) => `${field} ${message}`).join('; ');
-  const message = `stream ${stream}: ${found}; ${mismatchRemedy(stream, fields)}`;
+  const message = `stream ${stream}: ${found}; ${mismatchRemedy(stream, actual, fields)}`;
   return new ConclaveError('LEDGER_MISCONFIGURED', message, { fields });
 }
 
@@ -105,9 +106,15 @@ const permanent: ReadonlySet<string> = new Set([
 ]);
 
 /** How to correct these fields. Deleting a stream loses data, so it is advised only where nothing else works. */
-export function mismatchRemedy(stream: string, fields: readonly FieldProblem[]): string {
+export function mismatchRemedy(
+  stream: string,
+  actual: StreamConfig,
+  fields: readonly FieldProblem[],
+): string {
   const isPermanent = ({ field, message }: FieldProblem): boolean =>
     permanent.has(field) || (field === 'retention' && message.includes('workqueue'));
+  // Opening such a stream by hand could pass off part of a ledger as the whole.
+  if (closureOf(actual) !== null) return unfinishedRestoreText(stream);
   const fixed = fields.filter(isPermanent).map(({ field }) => field);
   // Every stream's name ends with that of its fleet, after the first underscore.
   const subjects = subjectsOf(stream.slice(stream.indexOf('_') + 1));

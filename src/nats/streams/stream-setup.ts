@@ -14,6 +14,7 @@ import {
   type SendRequest,
 } from './jetstream-api.ts';
 import { identityOf } from '../topology/stream-census.ts';
+import { closureOf, unfinishedRestoreText } from './restore-subjects.ts';
 import { replicationOf, type Replication } from './stream-check.ts';
 import { streamMismatch, type StreamConfig, type DesiredStream } from './stream-config.ts';
 
@@ -53,6 +54,8 @@ export function setUpStream(setup: StreamSetup, done: (outcome: SetupOutcome) =>
 function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
   if (outcome.kind === 'answer') {
     const config = objectAt(outcome.body, 'config');
+    if (closureOf(config) !== null)
+      return { kind: 'unavailable', reason: unfinishedRestoreText(setup.desired.stream) };
     const error = streamMismatch(config, setup.desired);
     return error === null
       ? {

@@ -52,6 +52,12 @@ export const streamTable = {
 export type StreamKind = keyof typeof streamTable;
 export const streamKinds = Object.keys(streamTable) as StreamKind[];
 
+/** The order of a restore. Agents begin when they find the ledger, so the other streams must be there first. */
+export const ledgerLast: readonly StreamKind[] = [
+  ...streamKinds.filter((kind) => kind !== 'ledger'),
+  'ledger',
+];
+
 export function streamNamesOf(subjects: Subjects): string[] {
   return streamKinds.map((kind) => streamTable[kind].name(subjects));
 }

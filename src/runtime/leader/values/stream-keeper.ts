@@ -325,8 +325,10 @@ export class StreamKeeper {
     });
   }
 
+  /** A restored stream keeps its id, and its ledger may need what this leader has released. So only the ledger's leader may purge. */
   *purge(upTo: number): Coroutine<void> {
     const { id } = yield* this.#usable();
+    yield* this.#proveLeadership();
     yield* this.#watched(
       'purge',
       this.#ask<ValuePurgeOutcome>((stream, done) => stream.purge({ id, upTo }, done)),

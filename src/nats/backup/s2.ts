@@ -1,0 +1,158 @@
+/**
+ * Decodes S2, the extension of Snappy with which nats-server compresses a stream's archive. No package on npm reads it.
+ *
+ * A file is a series of frames: one byte of type, three of length, and a body. The body of a data frame has a checksum and one block,
+ * compressed or not. The checksum is skipped, because the callers check what they read against SHA-256.
+ */
+import { open, type FileHandle } from 'node:fs/promises';
+
+/** The file is not what a server writes. */
+export class DamagedArchive extends Error {}
+
+const HEAD_BYTES = 4;
+const CHECKSUM_BYTES = 4;
+const BLOCK_BYTES_MAX = 4 * 1024 ** 2;
+/** Enough of a frame to know the size of its block: a length has at most five bytes. */
+const PREAMBLE_BYTES = HEAD_BYTES + CHECKSUM_BYTES + 5;
+const frameTypes = { compressed: 0, plain: 1, firstSkippable: 0x80 } as const;
+/** Below this length, a loop is faster than a call into the runtime. */
+const LOOP_BYTES_MAX = 32;
+
+/** The decoded blocks of a file. A block is valid only until the next one is requested. Throws `DamagedArchive`. */
+export async function* blocksOf(path: string): AsyncGenerator<Buffer, void> {
+  const file = await open(path);
+  // Each read also takes the head of the next frame, and runs while the caller works on the block before it.
+  const newBuffer = (): Buffer => Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX + PREAMBLE_BYTES + HEAD_BYTES);
+  let [current, spare] = [newBuffer(), newBuffer()];
+  const output = Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX);
+  let coming: Promise<Frame | null> | null = null;
+  try {
+    coming = readFrame(file, await readInto(file, spare, HEAD_BYTES), current);
+    for (let frame = await coming; frame !== null; frame = await coming) {
+      [current, spare] = [spare, current];
+      coming = readFrame(file, frame.nextHead, current);
+      // The failure is thrown when the frame is awaited.
+      coming.catch(() => undefined);
+      const block = frame.body.subarray(CHECKSUM_BYTES);
+      if (frame.type === frameTypes.plain) yield block;
+      else if (frame.type === frameTypes.compressed) yield decodeBlock(block, output);
+      else if (frame.type < frameTypes.firstSkippable) throw new DamagedArchive('has an unknown frame');
+    }
+  } finally {
+    await coming?.catch(() => undefined);
+    await file.close();
+  }
+}
+
+interface Frame {
+  readonly type: number;
+  readonly body: Buffer;
+  readonly nextHead: Buffer;
+}
+
+async function readFrame(file: FileHandle, head: Buffer, buffer: Buffer): Promise<Frame | null> {
+  if (head.length === 0) return null;
+  if (head.length < HEAD_BYTES) throw new DamagedArchive('is cut off');
+  const [type, length] = [head.readUInt8(0), head.readUIntLE(1, 3)];
+  if (length + HEAD_BYTES > buffer.length) throw new DamagedArchive('has an oversized frame');
+  const read = await readInto(file, buffer, length + HEAD_BYTES);
+  if (read.length < length) throw new DamagedArchive('is cut off');
+  return { type, body: read.subarray(0, length), nextHead: read.subarray(length) };
+}
+
+/** Shorter than `length` only at the end of the file. */
+async function readInto(file: FileHandle, buffer: Buffer, length: number): Promise<Buffer> {
+  let filled = 0;
+  while (filled < length) {
+    const { bytesRead } = await file.read(buffer, filled, length - filled);
+    if (bytesRead === 0) break;
+    filled += bytesRead;
+  }
+  return buffer.subarray(0, filled);
+}
+
+/** An unsigned integer with seven bits in each byte, lowest first. Null if it does not end within `data`. */
+export function varintAt(data: Uint8Array, from: number): { value: number; end: number } | null {
+  let value = 0;
+  for (let at = from, weight = 1; at < data.length; at += 1, weight *= 128) {
+    const byte = data[at] ?? 0;
+    value += (byte & 0x7f) * weight;
+    if (byte < 0x80) return { value, end: at + 1 };
+  }
+  return null;
+}
+
+/**
+ * A block is its decoded length, then elements. The low two bits of an element's first byte say whether it is a literal, or a copy of
+ * earlier output with an offset of one, two or four bytes. A one-byte offset of zero repeats the previous offset, with a longer length.
+ */
+export function decodeBlock(block: Buffer, output: Buffer): Buffer {
+  const size = varintAt(block, 0);
+  const damaged = (): Error => new DamagedArchive('has a block that cannot be decompressed');
+  if (size === null || size.value > output.length) throw damaged();
+  let at = size.end;
+  let written = 0;
+  let offset = 0;
+  const number = (bytes: number): number => {
+    if (at + bytes > block.length) throw damaged();
+    at += bytes;
+    return block.readUIntLE(at - bytes, bytes);
+  };
+  while (at < block.length) {
+    const tag = block[at++] ?? 0;
+    const kind = tag & 3;
+    let length = (tag >> 2) + 1;
+    if (kind === 0) {
+      if (length > 60) length = number(length - 60) + 1;
+      if (at + length > block.length || written + length > size.value) throw damaged();
+      if (length > LOOP_BYTES_MAX) block.copy(output, written, at, at + length);
+      else for (let i = 0; i < length; i += 1) output[written + i] = block[at + i] ?? 0;
+      at += length;
+    } else {
+      if (kind === 1) {
+        const near = ((tag & 0xe0) << 3) | number(1);
+        length = ((tag >> 2) & 7) + 4;
+        if (near !== 0) offset = near;
+        else if (length === 9) length = number(1) + 8;
+        else if (length === 10) length = number(2) + 260;
+        else if (length === 11) length = number(3) + 65_540;
+      } else offset = number(kind === 2 ? 2 : 4);
+      if (offset === 0 || offset > written || written + length > size.value) throw damaged();
+      copyEarlier(output, written, offset, length);
+    }
+    written += length;
+  }
+  if (written !== size.value) throw damaged();
+  return output.subarray(0, written);
+}
+
+/** A copy that is longer than its offset repeats the bytes that it has just written. */
+function copyEarlier(output: Buffer, to: number, offset: number, length: number): void {
+  const from = to - offset;
+  if (length <= LOOP_BYTES_MAX) for (let i = 0; i < length; i += 1) output[to + i] = output[from + i] ?? 0;
+  else
+    for (let done = 0; done < length; done += offset + done)
+      output.copyWithin(to + done, from, from + Math.min(offset + done, length - done));
+}
+
+/** Returns a function that takes the pieces of a file in order, and says how many decoded bytes they stand for so far. */
+export function decodedSizeCounter(): (piece: Uint8Array) => number {
+  let total = 0;
+  let skipped = 0;
+  let rest: Uint8Array = new Uint8Array(0);
+  return (piece) => {
+    const joined = rest.length === 0 ? piece : Buffer.concat([rest, piece]);
+    const data = Buffer.from(joined.buffer, joined.byteOffset, joined.length);
+    let at = skipped;
+    while (at + PREAMBLE_BYTES <= data.length) {
+      const length = data.readUIntLE(at + 1, 3);
+      if (data[at] === frameTypes.plain) total += length - CHECKSUM_BYTES;
+      if (data[at] === frameTypes.compressed)
+        total += varintAt(data, at + HEAD_BYTES + CHECKSUM_BYTES)?.value ?? 0;
+      at += HEAD_BYTES + length;
+    }
+    skipped = Math.max(0, at - data.length);
+    rest = data.subarray(at);
+    return total;
+  };
+}

@@ -1,0 +1,115 @@
+/** The requests about whole streams that a backup and a restore make, as promises. Silence is never taken for an answer. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { NatsBus } from '../bus/bus.ts';
+import { jetStreamMissing } from '../errors.ts';
+import {
+  callApi,
+  inDomain,
+  isFault,
+  numberAt,
+  objectAt,
+  whyNot,
+  type ApiOutcome,
+  type Json,
+  type SendRequest,
+} from '../streams/jetstream-api.ts';
+import type { StreamConfig } from '../streams/stream-config.ts';
+
+export interface StreamAccess {
+  readonly bus: NatsBus;
+  readonly jetstreamDomain: string | undefined;
+  readonly inboxPrefix: string | undefined;
+  /** How long JetStream may be silent, as it is while a cluster elects its leaders. */
+  readonly timeoutMs: number;
+}
+
+/** A stream as the server describes it, and as `backup.json` stores it. */
+export type StreamDescription = Json & { readonly config: StreamConfig; readonly state: Json };
+
+const RETRY_PAUSE_MS = 250;
+/** A cluster does not answer while it has no leader, and never answers that request later. */
+const TRY_TIMEOUT_MS = 3_000;
+
+/** The sequences of a stream's first and last message, and their number. An empty stream has first = last + 1, or both 0. */
+export function rangeOf({ state }: StreamDescription): { first: number; last: number; messages: number } {
+  const count = (field: string): number => numberAt(state, field) ?? NaN;
+  return { first: count('first_seq'), last: count('last_seq'), messages: count('messages') };
+}
+
+export function descriptionIn(body: Json): StreamDescription {
+  return { ...body, config: objectAt(body, 'config'), state: objectAt(body, 'state') };
+}
+
+/** Sends one request below `$JS.API`. */
+export function askOnce(
+  access: StreamAccess,
+  verb: string,
+  body?: Json,
+  timeoutMs?: number,
+): Promise<ApiOutcome> {
+  const send: SendRequest = (message, done) =>
+    access.bus.request({ ...message, endsIfForbidden: true }, done);
+  const call = { verb, timeoutMs: timeoutMs ?? access.timeoutMs, ...(body === undefined ? {} : { body }) };
+  return new Promise((resolve) => callApi(inDomain(send, access.jetstreamDomain), call, resolve));
+}
+
+/** For requests that are safe to repeat. */
+export async function ask(access: StreamAccess, verb: string, body?: Json): Promise<ApiOutcome> {
+  const endsAt = performance.now() + access.timeoutMs;
+  for (;;) {
+    const outcome = await askOnce(access, verb, body, Math.min(access.timeoutMs, TRY_TIMEOUT_MS));
+    const mayPass = outcome.kind !== 'answer' && errorFor(access, outcome, verb).isRetryable;
+    if (!mayPass || performance.now() >= endsAt) return outcome;
+    await sleep(RETRY_PAUSE_MS);
+  }
+}
+
+/** Null if the server says that there is no such stream. */
+export async function describeStream(
+  access: StreamAccess,
+  stream: string,
+): Promise<StreamDescription | null> {
+  const outcome = await ask(access, `STREAM.INFO.${stream}`);
+  if (isFault(outcome, 'streamMissing')) return null;
+  return descriptionIn(answerOf(access, outcome, `stream ${stream} cannot be read`));
+}
+
+export async function updateStream(access: StreamAccess, config: StreamConfig): Promise<void> {
+  const stream = String(config['name']);
+  answerOf(
+    access,
+    await ask(access, `STREAM.UPDATE.${stream}`, config),
+    `stream ${stream} cannot be changed`,
+  );
+}
+
+export async function deleteStream(access: StreamAccess, stream: string): Promise<void> {
+  const outcome = await ask(access, `STREAM.DELETE.${stream}`);
+  if (!isFault(outcome, 'streamMissing')) answerOf(access, outcome, `stream ${stream} cannot be deleted`);
+}
+
+/** The body of an answer. Otherwise throws an error that begins with `what`. */
+export function answerOf(access: StreamAccess, outcome: ApiOutcome, what: string): Json {
+  if (outcome.kind === 'answer') return outcome.body;
+  throw errorFor(access, outcome, what);
+}
+
+export function forbidden(reason: string): ConclaveError {
+  return new ConclaveError('FORBIDDEN', `${reason}, or log in with the role storage-admin`);
+}
+
+function errorFor(
+  { bus, jetstreamDomain }: StreamAccess,
+  outcome: Exclude<ApiOutcome, { kind: 'answer' }>,
+  what: string,
+): ConclaveError {
+  if (isFault(outcome, 'noJetStream')) return jetStreamMissing();
+  if (outcome.kind === 'noResponders' && bus.lacksJetStream && jetstreamDomain === undefined)
+    return jetStreamMissing();
+  const why = whyNot(outcome);
+  if (why.includes('may not publish')) return forbidden(`${what}: ${why}`);
+  // 10008: the cluster has no leader yet.
+  const mayPass = outcome.kind !== 'fault' || outcome.fault === 'peerOffline' || why.includes('error 10008');
+  return new ConclaveError(mayPass ? 'NO_NATS' : 'CONFLICT', `${what}: ${why}`);
+}

@@ -1,0 +1,140 @@
+/**
+ * Reads the messages in a stream's archive, as nats-server sends it for a backup. There are two formats, both compressed with S2:
+ *
+ * - From 2.15 on, a list of messages with an end marker (server/stream_backup.go). The server reads the stream while it is in use, and
+ *   silently leaves out what is purged meanwhile. So only the archive itself says what a backup holds.
+ * - Before, a tar file of the stream's folder (server/filestore.go). Its blocks may also have messages that were purged before the
+ *   backup, or stored after it began.
+ */
+import { blocksOf, DamagedArchive, varintAt } from './s2.ts';
+
+export type ArchiveFormat = 'messages' | 'tar';
+
+export interface ArchivedMessage {
+  readonly sequence: number;
+  readonly subject: string;
+  /** Valid only until the next message is requested. Null: the earlier message with this sequence was deleted. */
+  readonly data: Buffer | null;
+}
+
+const MAGIC = 'NATSARC1';
+/** Twice the largest message that a server can be configured to take. */
+const FIELD_BYTES_MAX = 128 * 1024 ** 2;
+
+/** Throws `DamagedArchive`. */
+export async function formatOf(path: string): Promise<ArchiveFormat> {
+  const bytes = new ByteReader(blocksOf(path));
+  try {
+    return (await bytes.take(MAGIC.length)).toString('latin1') === MAGIC ? 'messages' : 'tar';
+  } finally {
+    await bytes.close();
+  }
+}
+
+/** The messages from the sequence `first` on, in order. Throws `DamagedArchive`, also if the archive's end is missing. */
+export async function* messagesOf(path: string, first: number): AsyncGenerator<ArchivedMessage, void> {
+  const read = (await formatOf(path)) === 'messages' ? listedMessages : messagesInTar;
+  const bytes = new ByteReader(blocksOf(path));
+  try {
+    for await (const message of read(bytes)) if (message.sequence >= first) yield message;
+  } finally {
+    await bytes.close();
+  }
+}
+
+/** An entry has five numbers, a name, headers and data. Those without a sequence describe the stream and its consumers. */
+async function* listedMessages(bytes: ByteReader): AsyncGenerator<ArchivedMessage, void> {
+  await bytes.take(MAGIC.length);
+  for (;;) {
+    const [nameBytes = 0, , sequence = 0, headerBytes = 0, dataBytes = 0] = await bytes.varints(5);
+    if (nameBytes === 0 && sequence === 0) return;
+    const entry = await bytes.take(nameBytes + headerBytes + dataBytes);
+    const subject = entry.toString('utf8', 0, nameBytes);
+    if (sequence > 0) yield { sequence, subject, data: entry.subarray(nameBytes + headerBytes) };
+  }
+}
+
+const TAR_RECORD_BYTES = 512;
+
+async function* messagesInTar(bytes: ByteReader): AsyncGenerator<ArchivedMessage, void> {
+  for (;;) {
+    const head = await bytes.take(TAR_RECORD_BYTES);
+    if (head.every((byte) => byte === 0)) return;
+    const name = head.toString('latin1', 0, head.indexOf(0));
+    const size = Number.parseInt(head.toString('latin1', 124, 136), 8);
+    const file = (await bytes.take(Math.ceil(size / TAR_RECORD_BYTES) * TAR_RECORD_BYTES)).subarray(0, size);
+    if (name === 'errors.txt') throw new DamagedArchive(`has the server's error: ${file.toString()}`);
+    if (/^msgs\/\d+\.blk$/.test(name)) yield* messagesInBlock(file);
+  }
+}
+
+/** A record has its length (4 bytes), sequence (8), time (8) and the length of its subject (2), and ends with a checksum (8). */
+const record = { head: 22, tail: 8, hasHeaders: 2 ** 31, isErased: 0x80, isTombstone: 0x40 } as const;
+
+function* messagesInBlock(block: Buffer): Generator<ArchivedMessage, void> {
+  for (let at = 0; at < block.length;) {
+    const word = at + record.head <= block.length ? block.readUInt32LE(at) : 0;
+    const end = at + (word % record.hasHeaders);
+    if (end < at + record.head + record.tail || end > block.length)
+      throw new DamagedArchive('has a block with a broken record');
+    const sequence = block.readUIntLE(at + 4, 6);
+    const flags = block.readUInt8(at + 11);
+    const subjectEnd = at + record.head + block.readUInt16LE(at + 20);
+    const subject = block.toString('utf8', at + record.head, subjectEnd);
+    if ((flags & record.isTombstone) !== 0) yield { sequence, subject, data: null };
+    else if ((flags & record.isErased) === 0 && sequence > 0) {
+      const hasHeaders = word >= record.hasHeaders && subjectEnd + 4 <= end;
+      const from = hasHeaders ? subjectEnd + 4 + block.readUInt32LE(subjectEnd) : subjectEnd;
+      yield { sequence, subject, data: block.subarray(from, end - record.tail) };
+    }
+    at = end;
+  }
+}
+
+/** Reads fields that may span blocks. What it returns is valid until its next call. */
+class ByteReader {
+  readonly #blocks: AsyncGenerator<Buffer, void>;
+  #rest: Buffer = Buffer.alloc(0);
+  #joined = Buffer.alloc(0);
+
+  constructor(blocks: AsyncGenerator<Buffer, void>) {
+    this.#blocks = blocks;
+  }
+
+  async take(length: number): Promise<Buffer> {
+    if (!(length >= 0 && length <= FIELD_BYTES_MAX)) throw new DamagedArchive('has an invalid length');
+    if (length <= this.#rest.length) return this.#advance(length);
+    if (this.#joined.length < length) this.#joined = Buffer.allocUnsafeSlow(length);
+    for (let filled = 0; ;) {
+      filled += this.#advance(length - filled).copy(this.#joined, filled);
+      if (filled === length) return this.#joined.subarray(0, length);
+      const { value } = await this.#blocks.next();
+      if (value === undefined) throw new DamagedArchive('is cut off');
+      this.#rest = value;
+    }
+  }
+
+  async varints(count: number): Promise<number[]> {
+    const values: number[] = [];
+    while (values.length < count) {
+      let found = varintAt(this.#rest, 0);
+      if (found !== null) this.#advance(found.end);
+      for (const bytes: number[] = []; found === null; found = varintAt(Uint8Array.from(bytes), 0)) {
+        if (bytes.length === 10) throw new DamagedArchive('has an invalid number');
+        bytes.push((await this.take(1)).readUInt8(0));
+      }
+      values.push(found.value);
+    }
+    return values;
+  }
+
+  async close(): Promise<void> {
+    await this.#blocks.return();
+  }
+
+  #advance(length: number): Buffer {
+    const taken = this.#rest.subarray(0, length);
+    this.#rest = this.#rest.subarray(taken.length);
+    return taken;
+  }
+}

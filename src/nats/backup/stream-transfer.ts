@@ -1,0 +1,155 @@
+/** Moves a stream's archive between a server and a file, with JetStream's requests for snapshots and restores. */
+import { createHash } from 'node:crypto';
+import { createReadStream, writeFileSync } from 'node:fs';
+import { createInbox } from 'nats';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { byteSize } from '../../lib/byte-size.ts';
+import type { RequestOutcome } from '../../ports.ts';
+import { statusOf } from '../bus/message.ts';
+import { faultOf } from '../errors.ts';
+import { readOutcome, type ApiOutcome } from '../streams/jetstream-api.ts';
+import { decodedSizeCounter } from './s2.ts';
+import {
+  answerOf,
+  askOnce,
+  descriptionIn,
+  type StreamAccess,
+  type StreamDescription,
+} from './stream-admin.ts';
+
+/** A server gives up if one chunk takes five seconds, so this size needs a link of about 30 KB/s. */
+const CHUNK_BYTES = 131_072;
+/** Chunks of a restore that are sent before the first of them is acknowledged. */
+const CHUNKS_AHEAD = 16;
+const SILENCE_MS = 60_000;
+/** A server before 2.15 unpacks the archive only after its last chunk. */
+const UNPACK_MS = 3_600_000;
+/** The status of the empty message that ends an archive. It has none if the archive fits in one chunk. */
+const endStatus = { none: 0, complete: 204, tooSlow: 408 } as const;
+
+export type ShowBytes = (done: number, total: number) => void;
+
+export interface Download {
+  readonly description: StreamDescription;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+/** Writes the stream's archive, without its consumers, to an open file. */
+export async function downloadStream(
+  access: StreamAccess,
+  { stream, fd, show }: { readonly stream: string; readonly fd: number; readonly show: ShowBytes },
+): Promise<Download> {
+  const what = `stream ${stream} cannot be copied`;
+  const inbox = createInbox(access.inboxPrefix);
+  const hash = createHash('sha256');
+  const decodedSize = decodedSizeCounter();
+  let [bytes, total] = [0, 0];
+  let end: (failure: Error | null) => void = () => undefined;
+  const ended = new Promise<Error | null>((resolve) => (end = resolve));
+  const fail = (why: string): void => end(new ConclaveError('NO_NATS', `${what}: ${why}`));
+  const silence = setTimeout(() => fail('the server stopped sending'), SILENCE_MS + access.timeoutMs);
+  // Chunks that were under way are lost with the connection.
+  const status = access.bus.onStatus(() => access.bus.isOnline || fail('the connection was lost'));
+  const chunks = access.bus.subscribe(inbox, (message) => {
+    const { data } = message;
+    if (data.length === 0) {
+      const code = statusOf(message);
+      if (code === endStatus.none || code === endStatus.complete) end(null);
+      else if (code === endStatus.tooSlow) fail('the server had no acknowledgement of a chunk in time');
+      else fail(`the server ended with status ${code}; its log has the reason`);
+      return;
+    }
+    try {
+      // A blocking write holds the server back, so that a slow disk cannot fill the memory.
+      writeFileSync(fd, data);
+    } catch (error) {
+      end(error as Error);
+      return;
+    }
+    message.respond(new Uint8Array(0));
+    silence.refresh();
+    hash.update(data);
+    bytes += data.length;
+    show(Math.min(decodedSize(data), total), total);
+  });
+  try {
+    const chunkSize = Math.min(CHUNK_BYTES, access.bus.payloadBytesMax);
+    const request = { deliver_subject: inbox, no_consumers: true, chunk_size: chunkSize };
+    const answer = answerOf(access, await askOnce(access, `STREAM.SNAPSHOT.${stream}`, request), what);
+    const { config, state } = descriptionIn(answer);
+    total = Number(state['bytes']);
+    const failure = await ended;
+    if (failure !== null) throw failure;
+    return { description: { config, state }, bytes, sha256: hash.digest('hex') };
+  } finally {
+    clearTimeout(silence);
+    status.close();
+    chunks.close();
+  }
+}
+
+export interface Upload {
+  readonly description: StreamDescription;
+  readonly path: string;
+  readonly bytes: number;
+  readonly show: ShowBytes;
+}
+
+/** Creates a stream from an archive. The server takes the configuration from `description`, and only the messages from the archive. */
+export async function uploadStream(access: StreamAccess, upload: Upload): Promise<void> {
+  const { config, state } = upload.description;
+  const stream = String(config['name']);
+  const accepted = (outcome: ApiOutcome) =>
+    answerOf(access, withRemedy(outcome, Number(config['max_bytes'])), `stream ${stream} cannot be restored`);
+  const begun = accepted(await askOnce(access, `STREAM.RESTORE.${stream}`, { config, state }));
+  const subject = String(begun['deliver_subject']);
+  const send = (data: Uint8Array, timeoutMs: number): Promise<RequestOutcome> =>
+    new Promise((resolve) => {
+      // A reply that was lost with the connection never comes.
+      const status = access.bus.onStatus(() => {
+        if (access.bus.isOnline) return;
+        abandon();
+        finish({ kind: 'offline' });
+      });
+      const finish = (outcome: RequestOutcome): void => {
+        status.close();
+        resolve(outcome);
+      };
+      const abandon = access.bus.request({ subject, data, timeoutMs, endsIfForbidden: true }, finish);
+    });
+  const pending: Promise<RequestOutcome>[] = [];
+  const confirmUntil = async (left: number): Promise<void> => {
+    for (const sent of pending.splice(0, Math.max(0, pending.length - left))) {
+      const outcome = await sent;
+      // The acknowledgement of a chunk is empty.
+      if (outcome.kind !== 'reply' || outcome.data.length > 0) accepted(readOutcome(outcome));
+    }
+  };
+  let done = 0;
+  const highWaterMark = Math.min(CHUNK_BYTES, access.bus.payloadBytesMax);
+  for await (const chunk of createReadStream(upload.path, { highWaterMark }) as AsyncIterable<Buffer>) {
+    pending.push(send(chunk, SILENCE_MS));
+    await confirmUntil(CHUNKS_AHEAD);
+    upload.show((done += chunk.length), upload.bytes);
+  }
+  await confirmUntil(0);
+  accepted(readOutcome(await send(new Uint8Array(0), UNPACK_MS)));
+}
+
+function withRemedy(outcome: ApiOutcome, bytesMax: number): ApiOutcome {
+  if (outcome.kind !== 'fault') return outcome;
+  const advised = (remedy: string): ApiOutcome => ({ ...outcome, reason: `${outcome.reason}; ${remedy}` });
+  // The error of a failed restore has the code of its cause only in its text.
+  const cause = /\((10\d{3})\)/.exec(outcome.reason)?.[1];
+  const fault =
+    cause === undefined ? outcome.fault : faultOf({ err_code: Number(cause), description: outcome.reason });
+  if (fault === 'noCluster') return advised('this server is not part of a cluster: use --replicas 1');
+  if (fault === 'noTier') return advised('set --replicas to a number that the account allows');
+  if (fault === 'noPeers') return advised("--no-placement drops the backup's cluster and tags");
+  if (fault === 'noStorage' || fault === 'streamTooLarge')
+    return advised(
+      `it reserves ${byteSize(bytesMax)}, so raise the storage limits of the servers or the account`,
+    );
+  return outcome;
+}
