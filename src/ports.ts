@@ -5,6 +5,7 @@
  * virtual time is deterministic without draining microtasks. Each `done` is called at most once, and never synchronously.
  */
 import type { Broker, StreamFault } from './domain/health/durability.ts';
+import type { ReplicaSet } from './domain/health/replicas.ts';
 import type { Problem } from './domain/base/errors.ts';
 import type { StreamFacts } from './domain/values/stream-room.ts';
 
@@ -305,6 +306,13 @@ export interface ValueStream {
   ): void;
 }
 
+export interface StreamInspection {
+  /** The streams that are misconfigured, or less safe than the ledger. */
+  readonly faults: readonly StreamFault[];
+  /** Only of the streams whose replicas the broker has described this time. */
+  readonly replicaSets: readonly ReplicaSet[];
+}
+
 /** A dedicated ledger connection (ledger rule 8). It never reconnects: once it is closed, open another. */
 export interface LedgerConnection {
   readonly isClosed: boolean;
@@ -334,10 +342,10 @@ export interface LedgerConnection {
    */
   readBounds(done: (outcome: BoundsOutcome) => void): void;
   /**
-   * Finds the streams of the fleet that are misconfigured, or less safe than the ledger. It asks about the value stream only if the
+   * Describes the configuration and the replicas of the fleet's streams. It asks about the value stream only if the
    * fleet has one, because older roles may not. Absent if the broker's streams have no configuration that an operator can change.
    */
-  inspectStreams?(hasValueStream: boolean, done: (faults: readonly StreamFault[]) => void): void;
+  inspectStreams?(hasValueStream: boolean, done: (inspection: StreamInspection) => void): void;
   /**
    * Removes all entries up to and including `upTo`, but never the last entry. It purges by sequence, not by a count to keep, so a
    * delayed request cannot remove newer entries. Idempotent, and does not affect sequence numbers. It is not fenced: the caller

@@ -58,7 +58,7 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -70,6 +70,12 @@ groups:
         annotations:
           summary: Ended tasks, history and output are about to be dropped early, or are being dropped.
           description: Enlarge the value stream. `conclave status` names the tasks that hold and write most.
+      - alert: ConclaveReplicaMissing
+        expr: max by (job) (conclave_work_problems{cause="missing_replicas"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A stream has lacked a replica for a minute.
+          description: The loss of another NATS server may stop the fleet. `conclave status` names the server and the remedy.
       - alert: ConclaveScheduleNotDone
         expr: max by (job, schedule) (conclave_schedule_degraded) > 0
         for: 1m

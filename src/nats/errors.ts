@@ -12,6 +12,7 @@ export type JetStreamFault =
   | 'otherStream'
   | 'messageMissing'
   | 'streamMissing'
+  | 'streamOffline'
   | 'streamExists'
   | 'subjectTaken'
   | 'noCluster'
@@ -34,6 +35,8 @@ const faults: Readonly<Record<number, JetStreamFault>> = {
   10060: 'otherStream',
   10037: 'messageMissing',
   10059: 'streamMissing',
+  // Every server that holds the stream is offline.
+  10118: 'streamOffline',
   10058: 'streamExists',
   10065: 'subjectTaken',
   10074: 'noCluster',

@@ -26,6 +26,8 @@ export interface ConfiguredServer {
   readonly name: string;
   readonly url: string;
   readonly monitorUrl: string;
+  /** The variables with which it starts. */
+  readonly env: Environment;
   kill(): Promise<void>;
   /** Restarts it with the same ports and folder. */
   start(): Promise<void>;
@@ -176,6 +178,7 @@ export async function newServer(name: string, file: string, env: Environment): P
     name,
     url: `nats://${listen}`,
     monitorUrl: `http://${monitor}`,
+    env,
     async kill() {
       if (child === null) return;
       const ended = once(child, 'exit');

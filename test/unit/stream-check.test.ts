@@ -71,7 +71,7 @@ test('a stream that is not described keeps its fault', () => {
       return () => undefined;
     };
     let streams: string[] = [];
-    run(inspector.inspect(request, true), (faults) => (streams = faults.map(({ stream }) => stream)));
+    run(inspector.inspect(request, true), ({ faults }) => (streams = faults.map(({ stream }) => stream)));
     return streams;
   };
   expect(inspect(infoOf('values', { num_replicas: 1 }))).toEqual([subjects.valueStream]);

@@ -2,9 +2,11 @@
 import { LEDGER_MISSING_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
+import { lacksOf, missingReplicas } from '../../domain/health/replicas.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { isFault, numberAt, objectAt, whyNot, type Json } from '../../nats/streams/jetstream-api.ts';
 import { replicationOf, streamFaultOf } from '../../nats/streams/stream-check.ts';
+import { replicaSetOf } from '../../nats/streams/stream-replicas.ts';
 import { streamKinds, streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
 import { isSuperseded, supersededError } from '../../nats/topology/superseded.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
@@ -138,16 +140,23 @@ function checkStream(kind: StreamKind, diagnostics: Diagnostics): Finding {
   return misconfigurationOf(kind, diagnostics) ?? ok(check, `${stream} is configured correctly`);
 }
 
-/** One finding for each stream whose replicas are not all current, or else one for all. */
-export function checkReplicas({ streams, subjects }: Diagnostics): Finding[] {
+/** Judges by the leader's rule, but without its minute of patience. */
+export function checkReplicas({ streams, streamsLater, subjects }: Diagnostics): Finding[] {
   if (streams.ledger.kind !== 'answer') return [];
   const described = streamKinds.flatMap((kind) => {
-    const info = streams[kind];
-    return info.kind === 'answer' ? { stream: streamTable[kind].name(subjects), info: info.body } : [];
+    const stream = streamTable[kind].name(subjects);
+    const earlier = replicaSetOf(stream, streams[kind]);
+    const set = replicaSetOf(stream, streamsLater[kind]) ?? earlier;
+    return set === null || set.wanted === 0 ? [] : { ...set, lacks: lacksOf(set, earlier ?? set) };
   });
-  const findings = described.flatMap(({ stream, info }) => unsoundReplicas(stream, info) ?? []);
-  if (findings.length > 0) return findings;
-  const count = Math.min(...described.map(({ info }) => replicationOf(info).replicas));
+  const missing = missingReplicas(described.filter(({ lacks }) => lacks.length > 0));
+  const verdict = described.every(({ hasLeader }) => hasLeader) ? warning : error;
+  if (missing !== null) return [verdict('replicas', missing.text, missing.remedy)];
+  const isUndescribed = (kind: StreamKind): boolean =>
+    streams[kind].kind === 'answer' && !described.some(({ stream }) => stream === streamTable[kind].name(subjects));
+  if (streamKinds.some(isUndescribed))
+    return [unknown('replicas', "a stream's leader did not answer", 'run the doctor again')];
+  const count = Math.min(...described.map(({ wanted }) => wanted));
   if (count > 1) return [ok('replicas', `${count}, all current`)];
   if (replicationOf(streams.ledger.body).replicas === 1)
     return [ok('replicas', '1: the ledger is as safe as one disk')];
@@ -158,25 +167,6 @@ export function checkReplicas({ streams, subjects }: Diagnostics): Finding[] {
       'see the result for each stream',
     ),
   ];
-}
-
-function unsoundReplicas(stream: string, info: Json): Finding | null {
-  const count = replicationOf(info).replicas;
-  if (count === 1) return null;
-  const cluster = objectAt(info, 'cluster');
-  const others = Array.isArray(cluster['replicas']) ? (cluster['replicas'] as readonly Json[]) : [];
-  const behind = others.filter((each) => each['current'] !== true || each['offline'] === true);
-  if (typeof cluster['leader'] !== 'string' || cluster['leader'] === '') {
-    const advice = 'check that a majority of its servers are running: `nats server report jetstream`';
-    return error('replicas', `${count}, and none of them leads: nothing can be written to ${stream}`, advice);
-  }
-  if (behind.length === 0) return null;
-  const names = behind.map(
-    (each) =>
-      `${String(each['name'])} (${each['offline'] === true ? 'offline' : `${numberAt(each, 'lag') ?? 0} behind`})`,
-  );
-  const found = `${count}, of which ${names.join(', ')}, for ${stream}`;
-  return warning('replicas', found, 'check why these servers lag: `nats server report jetstream`');
 }
 
 /** Usage that triggers a warning, well before the ledger starts rejecting submits. */

@@ -1,12 +1,13 @@
 /**
  * Gathers the input for the checks of `conclave doctor` over one connection: replies from the broker and the fleet, and the
- * heartbeats received meanwhile. Each request is sent once, with a timeout.
+ * heartbeats received meanwhile. No request is retried, and each has a timeout.
  */
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { PermissionViolation } from '../../nats/connection/server-errors.ts';
 import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
-import { streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
+import { replicationOf } from '../../nats/streams/stream-check.ts';
+import { streamKinds, streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
 import type { DesiredStream } from '../../nats/streams/stream-config.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
@@ -33,6 +34,8 @@ export interface Diagnostics {
   readonly refusals: readonly PermissionViolation[];
   /** The answers to `STREAM.INFO`. */
   readonly streams: Readonly<Record<StreamKind, ApiOutcome>>;
+  /** The same after listening, which tells a replica that keeps up from one that does not. Only replicated streams are asked again. */
+  readonly streamsLater: Diagnostics['streams'];
   readonly account: ApiOutcome;
   /** The server's report on the current user, which also carries the server's time. */
   readonly user: ApiOutcome;
@@ -77,10 +80,19 @@ export async function diagnose(
     asked(client.agents()),
   ]);
   const heartbeats = await listening.end(listenMs);
+  const streams = { snapshots, ledger, values };
+  const streamsLater = { ...streams };
+  await Promise.all(
+    streamKinds.map(async (kind) => {
+      const info = streams[kind];
+      if (info.kind === 'answer' && replicationOf(info.body).replicas > 1) streamsLater[kind] = await describe(kind);
+    }),
+  );
   await client.close();
   return {
     ...parts,
-    streams: { snapshots, ledger, values },
+    streams,
+    streamsLater,
     account,
     user,
     wallAt,

@@ -4,7 +4,8 @@
  * policy is reported as unknown, never as durable.
  */
 import type { RestoreMark } from '../restores/restores-model.ts';
-import { problemReason, type WorkFinding } from '../base/work-problems.ts';
+import { problemReason, type WorkFinding, type WorkProblem } from '../base/work-problems.ts';
+import { problemWith } from './reasons.ts';
 
 export const fsyncPolicies = ['always', 'lazy'] as const;
 /** `always`: an entry is on disk before it is acknowledged. `lazy`: it is flushed later. */
@@ -80,13 +81,16 @@ const notLooked: Durability = {
 };
 
 /**
- * `broker` is null if it has not been inspected yet. It describes only the ledger, so `misconfigured` adds what the leader has found
+ * `broker` is null if it has not been inspected yet. It describes only the ledger, so `problems` add what the leader has found
  * in all streams, the ledger included.
  */
-export function durabilityOf(broker: Broker | null, misconfigured?: WorkFinding): Durability {
+export function durabilityOf(broker: Broker | null, problems: readonly WorkProblem[] = []): Durability {
   if (broker === null) return notLooked;
+  const misconfigured = problemWith('misconfigured_streams', problems);
+  const missing = problemWith('missing_replicas', problems);
   const faults = misconfigured === undefined ? broker.faults : [problemReason(misconfigured)];
   const risks = risksOf({ ...broker, faults });
+  if (missing !== undefined) risks.push(problemReason(missing));
   const gaps = gapsOf(broker);
   const word = risks.length > 0 ? 'at_risk' : gaps.length > 0 ? 'unknown' : 'durable';
   const meaning =

@@ -155,6 +155,7 @@ export const reasonTable = {
   value_stream: { ...byLeader, page: null },
   value_stream_too_small: { ...byLeader, page: null },
   misconfigured_streams: { ...byLeader, page: null },
+  missing_replicas: { ...byLeader, page: null },
   unknown_problem: { health: 'degraded', page: null, advice: null, find: problemsOfLaterRelease },
   dead_agents: {
     health: 'degraded',

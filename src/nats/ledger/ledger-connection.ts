@@ -20,6 +20,7 @@ import type {
   RequestOutcome,
   EntryOutcome,
   Snapshots,
+  StreamInspection,
   ValueStream,
 } from '../../ports.ts';
 import { fullnessOf } from '../streams/account.ts';
@@ -50,7 +51,6 @@ import type { StreamConfig, DesiredStream } from '../streams/stream-config.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { given } from '../../domain/base/fields.ts';
 import { run } from '../../coroutine.ts';
-import type { StreamFault } from '../../domain/health/durability.ts';
 import { placementLike, replicationOf, type Replication } from '../streams/stream-check.ts';
 import type { StreamInspector } from '../streams/stream-inspector.ts';
 import { NatsValueStream } from './value-stream.ts';
@@ -247,8 +247,8 @@ export class NatsLedgerConnection implements LedgerConnection {
     );
   }
 
-  inspectStreams(hasValueStream: boolean, done: (faults: readonly StreamFault[]) => void): void {
-    run(this.#inspector.inspect(this.request, hasValueStream), (faults) => this.#later(() => done(faults)));
+  inspectStreams(hasValueStream: boolean, done: (inspection: StreamInspection) => void): void {
+    run(this.#inspector.inspect(this.request, hasValueStream), (found) => this.#later(() => done(found)));
   }
 
   purge(upTo: number, done: (outcome: PurgeOutcome) => void): void {

@@ -155,8 +155,8 @@ export class Leader {
     return this.stoppedBy ?? (fullness === null ? null : `it ${fullness}`);
   }
 
-  get streamFaults(): LedgerWatch['streamFaults'] {
-    return this.#ledgerWatch.streamFaults;
+  get inspectedStreams(): Pick<LedgerWatch, 'streamFaults' | 'missingReplicas'> {
+    return this.#ledgerWatch;
   }
 
   /** Whether the leader decides requests, only answers them, or does neither. A closed leader ignores the chart's later terms. */

@@ -1,5 +1,5 @@
 /**
- * Polls the broker for the ledger's size and health, the configuration of the streams and the broker's clock, since an idle leader
+ * Polls the broker for the ledger's size and health, the configuration and replicas of the streams, and the broker's clock, since an idle leader
  * would not otherwise notice that it cannot write. Above `ledgerFullShare`, new work is refused so that work in progress can still be recorded (ledger rule 7 in
  * docs/internals/design.md).
  */
@@ -7,6 +7,7 @@ import { burstBytes } from '../../../domain/capacity/ledger-size.ts';
 import type { StreamFault } from '../../../domain/health/durability.ts';
 import type { BoundsOutcome, LedgerConnection } from '../../../ports.ts';
 import type { LeaderOptions } from '../options.ts';
+import { MissingReplicas } from '../work-health/missing-replicas.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { ClockReading } from '../../../domain/schedules/calendar.ts';
 
@@ -36,6 +37,7 @@ export class LedgerWatch {
   #isClosed = false;
   /** What is wrong with the configuration of the fleet's streams, as of the last poll. */
   streamFaults: readonly StreamFault[] = [];
+  readonly missingReplicas = new MissingReplicas();
   #isInspecting = false;
 
   constructor(options: LedgerWatchOptions) {
@@ -92,13 +94,15 @@ export class LedgerWatch {
     });
   }
 
-  /** An operator can edit any stream while the fleet runs, and the broker tells nobody. */
+  /** A stream can be edited or lose a replica while the fleet runs, and the broker tells nobody. */
   #inspect(connection: LedgerConnection): void {
     if (this.#isInspecting || connection.inspectStreams === undefined) return;
     this.#isInspecting = true;
-    connection.inspectStreams(this.#options.replica.state.valueStream !== null, (faults) => {
+    const { replica, clock } = this.#options;
+    connection.inspectStreams(replica.state.valueStream !== null, ({ faults, replicaSets }) => {
       this.#isInspecting = false;
       this.streamFaults = faults;
+      for (const set of replicaSets) this.missingReplicas.observe(set, clock.now());
     });
   }
 

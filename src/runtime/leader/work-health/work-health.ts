@@ -41,7 +41,12 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly log: Log;
   readonly capacity: () => Capacity;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
-  readonly streamFaults?: () => readonly StreamFault[];
+  readonly inspected?: () => InspectedStreams;
+}
+
+interface InspectedStreams {
+  readonly streamFaults: readonly StreamFault[];
+  readonly missingReplicas: { readonly finding: WorkFinding | null };
 }
 
 /** A problem that comes and goes, or whose subject changes, is logged at most this often. */
@@ -86,6 +91,7 @@ export class WorkHealth {
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
     const schedules = troubledSchedules(fleet, state, at, cronCalendar);
     const stream = this.#options.stream?.check();
+    const inspected = this.#options.inspected?.();
     const findings: Record<LeaderCause, WorkFinding | null> = {
       hung_handlers: this.#hung.check(state, now),
       starved_tasks: this.#starved.check(now, at),
@@ -99,7 +105,8 @@ export class WorkHealth {
       clock_went_back: clockProblem(fleet, state, at),
       value_stream: stream?.blocked ?? null,
       value_stream_too_small: stream?.tooSmall ?? null,
-      misconfigured_streams: misconfiguredStreams(this.#options.streamFaults?.() ?? []),
+      misconfigured_streams: misconfiguredStreams(inspected?.streamFaults ?? []),
+      missing_replicas: inspected?.missingReplicas.finding ?? null,
     };
     const problems = leaderCauses
       .flatMap((cause) => problemOf(cause, findings[cause]) ?? [])
@@ -136,7 +143,7 @@ export class WorkHealth {
 
 interface CheckedLeader extends StreamLeader {
   readonly room: StreamLeader['room'] & { readonly capacity: Capacity };
-  readonly streamFaults: readonly StreamFault[];
+  readonly inspectedStreams: InspectedStreams;
   readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
 }
@@ -147,7 +154,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     fleet: leader.options.subjects.fleet,
     state: leader.state,
     capacity: () => leader.room.capacity,
-    streamFaults: () => leader.streamFaults,
+    inspected: () => leader.inspectedStreams,
     stream: new StreamHealth(leader),
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),

@@ -2,7 +2,6 @@
 import { neededVersion } from '../../../domain/versions/task-versions.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
-import { problemWith } from '../../../domain/health/reasons.ts';
 import { durabilityOf, type Broker } from '../../../domain/health/durability.ts';
 import type { People, TaskError } from '../../../domain/base/events.ts';
 import type { Health } from '../../../domain/health/health.ts';
@@ -331,7 +330,7 @@ function durabilityView({
   problems = [],
 }: Pick<StatusFacts, 'broker' | 'problems'>): StatusView['durability'] {
   return {
-    ...durabilityOf(broker, problemWith('misconfigured_streams', problems)),
+    ...durabilityOf(broker, problems),
     version: broker?.version ?? null,
     replicas: broker?.replicas ?? null,
     storage: broker?.storage ?? null,
