@@ -75,7 +75,8 @@ test.concurrent.for([
 
   if (successor === 'c') await shell.serve(startSame.script, env);
   else expect(await shell.run(removeOld.script, env)).toMatchObject({ exitCode: 0 });
-  await until(async () => outputPattern(check.output).test((await shell.run(check.script, env)).all));
+  const untilCopied = () => until(async () => outputPattern(check.output).test((await shell.run(check.script, env)).all));
+  await untilCopied();
   await until(async () => (status = await fleet.status()).health === 'healthy');
   expect(status.durability.word).toBe('durable');
   for (const stream of streams) expect(await serversOf(where, stream)).toEqual(['a', 'b', successor]);
@@ -87,6 +88,7 @@ test.concurrent.for([
   await calls.stop();
   expect((await fleet.actor(list, 'one').state()).items).toEqual(calls.acknowledged);
   await cluster.named('a').start();
+  await untilCopied();
   expect(await verifyLedger(where)).toMatchObject({ problems: [] });
 });
 

@@ -44,7 +44,8 @@ export function restoreStream(url: string, folder: string): Promise<void> {
 }
 
 async function connected(url: string, use: (nc: NatsConnection) => Promise<void>): Promise<void> {
-  const nc = await connect({ servers: url });
+  const { username: user, password: pass, host } = new URL(url);
+  const nc = await connect({ servers: host, ...(user !== '' && { user, pass }) });
   await use(nc).finally(() => nc.close());
 }
 

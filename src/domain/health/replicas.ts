@@ -4,8 +4,11 @@ import type { WorkFinding } from '../base/work-problems.ts';
 /** What a stream's leader knows of one of its servers. */
 export interface Replica {
   readonly server: string;
-  /** `joining`: the stream was assigned to the server, which has not begun to copy it. */
-  readonly state: 'online' | 'offline' | 'joining';
+  /**
+   * `joining`: the stream was assigned to the server, which has not begun to copy it. `unheard`: the leader gives no time for its last
+   * answer, so only its lag tells whether it is offline.
+   */
+  readonly state: 'online' | 'offline' | 'joining' | 'unheard';
   /** How many writes it lacks. */
   readonly lag: number;
   /** For how long the stream's leader has not heard from it, at least. */
@@ -40,8 +43,9 @@ export interface LackingStream {
 export function lacksOf(set: ReplicaSet, earlier: ReplicaSet = set): ReplicaLack[] {
   const written = Math.max(0, set.lastSequence - earlier.lastSequence);
   const lacks = set.replicas.flatMap((replica): ReplicaLack | [] => {
-    if (replica.state !== 'online') return { kind: replica.state, replica };
-    return replica.lag > written ? { kind: 'behind', replica } : [];
+    const { state, lag } = replica;
+    if (state === 'offline' || state === 'joining') return { kind: state, replica };
+    return lag > written ? { kind: state === 'unheard' ? 'offline' : 'behind', replica } : [];
   });
   if (!set.hasLeader) return [{ kind: 'leaderless' }, ...lacks];
   // While a stream moves, it has further servers that are still copying it.

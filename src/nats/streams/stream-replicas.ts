@@ -33,9 +33,8 @@ export function replicaSetOf(stream: string, outcome: ApiOutcome): ReplicaSet | 
 }
 
 /**
- * `current` is not used: it is false for a lag of one write. `offline` alone is not enough: a frozen server keeps its connections, and
- * has no lag while nothing is written. `active` is the time since its last answer in nanoseconds. It is 0 both if this leader has had no answer,
- * which shows as a lag, and if one has just arrived.
+ * `current` is not used: it is false for a lag of one write. `offline` is not enough: it is set only minutes after a crash. `active` is
+ * the time since the server's last answer, in nanoseconds. It is 0 both if this leader has had none, and if one has just arrived.
  */
 function replicaOf(peer: Json, leadingMs: number): Replica {
   const { name, offline, pending, active } = peer;
@@ -46,6 +45,7 @@ function replicaOf(peer: Json, leadingMs: number): Replica {
   const server = serverNameOf(peer, String(name));
   if (offline === true) return { server, state: 'offline', lag, silentMs };
   if (pending === true) return { server, state: 'joining', lag, silentMs: 0 };
+  if (active === 0) return { server, state: 'unheard', lag, silentMs };
   return { server, state: activeMs > SILENCE_MS ? 'offline' : 'online', lag, silentMs };
 }
 

@@ -6,6 +6,7 @@ import type { WorkFinding } from '../../../domain/base/work-problems.ts';
 import {
   lacksOf,
   missingReplicas,
+  type LackingStream,
   type ReplicaLack,
   type ReplicaSet,
 } from '../../../domain/health/replicas.ts';
@@ -24,11 +25,15 @@ interface Observation {
 }
 
 export class MissingReplicas {
-  /** The latest of each stream. A stream that is not described keeps it, since silence proves nothing. */
-  readonly #observations = new Map<string, Observation>();
+  /** The latest answer of each stream's leader. It stands until the next, since nobody else knows whether a replica is back. */
+  readonly #led = new Map<string, Observation>();
+  /** The streams that have had no leader since then. */
+  readonly #leaderless = new Map<string, Observation>();
 
   observe(set: ReplicaSet, at: number): void {
-    const earlier = this.#observations.get(set.stream);
+    if (set.hasLeader) this.#leaderless.delete(set.stream);
+    const observations = set.hasLeader ? this.#led : this.#leaderless;
+    const earlier = observations.get(set.stream);
     const before = earlier?.lacks ?? [];
     const found = lacksOf(set, earlier?.set);
     // A lack that has vanished although its server is not back goes on in another form: the server was removed, and its place is
@@ -44,16 +49,15 @@ export class MissingReplicas {
       // The silence dates the lack for a leader of the fleet that was elected after it began.
       return { lack, since: Math.min(at - (lack.replica?.silentMs ?? 0), ...times) };
     });
-    this.#observations.set(set.stream, { set, at, lacks });
+    observations.set(set.stream, { set, at, lacks });
   }
 
   get finding(): WorkFinding | null {
-    const overdue = [...this.#observations.values()].filter(({ at, lacks }) =>
-      lacks.some(({ since }) => at - since >= LACK_MS),
-    );
-    return missingReplicas(
-      overdue.map(({ set, lacks }) => ({ stream: set.stream, lacks: lacks.map(({ lack }) => lack) })),
-    );
+    const overdue = new Map<string, LackingStream>();
+    for (const [stream, { at, lacks }] of [...this.#led, ...this.#leaderless])
+      if (lacks.some(({ since }) => at - since >= LACK_MS))
+        overdue.set(stream, { stream, lacks: lacks.map(({ lack }) => lack) });
+    return missingReplicas([...overdue.values()]);
   }
 }
 
