@@ -59,9 +59,13 @@ test('one server encrypts its streams, changes its key, and keeps them through a
   writeFileSync(keyFile, first);
   await restart(start);
   expect(server.log()).toContain('Error decrypting our stream metafile');
-  await expect(joinFleet({ ...agentOn(servers), createLedger: false })).rejects.toThrow(/ledger/);
+  const warnings: string[] = [];
+  const log = { ...silentLog, child: () => log, warn: (...said) => warnings.push(JSON.stringify(said)) };
+  const waiting = joinFleet({ ...agentOn(servers), createLedger: false, log });
+  await until(() => warnings.some((each) => each.includes(subjectsOf('default').stream)));
   writeFileSync(keyFile, second);
   await restart(start);
+  await (await waiting).leave();
   await data.expectWhole();
 
   // A server without any key reads the backup.
