@@ -93,9 +93,11 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/infra/kubernetes.test.ts',
     files: [
       'test/infra/agent-health.test.ts',
+      'test/infra/encryption.test.ts',
       'test/infra/image.test.ts',
       'test/infra/nats-servers.test.ts',
       'test/infra/one-ledger.test.ts',
+      'test/infra/replace-server.test.ts',
       'test/infra/secured.test.ts',
       'test/infra/slow-links.test.ts',
       'test/infra/two-regions.test.ts',

@@ -98,7 +98,9 @@ test('three servers get keys one at a time, and change them by replacement', asy
       const ofHost = script.replace(/one-node\.conf|three-nodes\/c\.conf/, `three-nodes/${name}.conf`);
       host.stop = (await shell.serve(ofHost, host.env)).stop;
       const env = { ...host.env, NATS_URL: cluster.urls().join() };
-      await until(async () => outputPattern(checkCopy.output).test((await shell.run(checkCopy.script, env)).all));
+      await until(async () =>
+        outputPattern(checkCopy.output).test((await shell.run(checkCopy.script, env)).all),
+      );
     }
     await data.expectWhole();
     expect(hosts.flatMap(({ env }) => filesWithMarker(env.NATS_STORE_DIR))).toEqual([]);

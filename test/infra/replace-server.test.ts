@@ -14,7 +14,9 @@ import { natsCommandFolder } from '../support/nats-command.ts';
 import { outputPattern, stepsOf } from '../support/tutorial.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
-const [startSame, startNew, removeOld, check] = stepsOf(sectionOf('docs/guides/deploy.md', 'Replace a server'));
+const [startSame, startNew, removeOld, check] = stepsOf(
+  sectionOf('docs/guides/deploy.md', 'Replace a server'),
+);
 const streams = streamNamesOf(subjectsOf('default'));
 const list = defineActor('list', {
   state: () => ({ items: [] as number[] }),
@@ -44,7 +46,14 @@ test.concurrent.for([
   const where = { servers: cluster.urls(), ...login, log: silentLog };
   for (const id of ['ada', 'bob']) {
     const tasks = [list.handle(), size.handle(({ payload }) => payload.length)];
-    const agent = await joinFleet({ ...where, id, replicas: 3, fsync: 'always', tasks, handleSignals: false });
+    const agent = await joinFleet({
+      ...where,
+      id,
+      replicas: 3,
+      fsync: 'always',
+      tasks,
+      handleSignals: false,
+    });
     cleanUp(() => agent.leave());
   }
   const fleet = await connectFleet({ ...where, timeoutMs: PATIENCE_MS });
@@ -75,7 +84,8 @@ test.concurrent.for([
 
   if (successor === 'c') await shell.serve(startSame.script, env);
   else expect(await shell.run(removeOld.script, env)).toMatchObject({ exitCode: 0 });
-  const untilCopied = () => until(async () => outputPattern(check.output).test((await shell.run(check.script, env)).all));
+  const untilCopied = () =>
+    until(async () => outputPattern(check.output).test((await shell.run(check.script, env)).all));
   await untilCopied();
   await until(async () => (status = await fleet.status()).health === 'healthy');
   expect(status.durability.word).toBe('durable');
@@ -94,16 +104,16 @@ test.concurrent.for([
 
 function keepCalling(actor) {
   const acknowledged: number[] = [];
-  let isStopped = false;
+  const stopping = new AbortController();
   const calling = (async () => {
-    for (let item = 0; !isStopped; item += 1) {
+    for (let item = 0; !stopping.signal.aborted; item += 1) {
       await actor.call('add', item, { timeoutMs: PATIENCE_MS });
       acknowledged.push(item);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   })();
   const stop = (): Promise<void> => {
-    isStopped = true;
+    stopping.abort();
     return calling;
   };
   cleanUp(stop);

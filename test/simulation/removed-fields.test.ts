@@ -20,7 +20,13 @@ const person = defineActor('person', {
 });
 
 test('a removed field stays in a quiet fleet, and is certain to go only with its actor', async () => {
-  const settings = { ...smallSettings, snapshotLookMs: 500, valueGraceMs: HOUR, coldAfterMs: 3_000, warmBytes: 1 };
+  const settings = {
+    ...smallSettings,
+    snapshotLookMs: 500,
+    valueGraceMs: HOUR,
+    coldAfterMs: 3_000,
+    warmBytes: 1,
+  };
   const handlers = { person: person.handle().handler, plain: () => 'done' };
   const { fleet, outcome, pass, world, report } = await stage(handlers, { settings });
   const ledger = world.ledger('default');

@@ -22,7 +22,7 @@ export interface GuideShell {
 
 export interface ShellServer {
   log(): string;
-  stop(signal?: 'SIGTERM' | 'SIGKILL'): Promise<void>;
+  readonly stop: (signal?: 'SIGTERM' | 'SIGKILL') => Promise<void>;
 }
 
 /** The text below a heading, up to the next heading. */

@@ -5,7 +5,12 @@ import { MissingReplicas } from '../../src/runtime/leader/work-health/missing-re
 
 const NS = 1e9;
 const online = (name: string, more = {}) => ({ name, current: true, active: 0.2 * NS, ...more });
-const offline = (name: string, seconds = 0) => ({ name, current: false, offline: true, active: seconds * NS });
+const offline = (name: string, seconds = 0) => ({
+  name,
+  current: false,
+  offline: true,
+  active: seconds * NS,
+});
 
 /** Server `a` has led for an hour. */
 function info(replicas: object[], { lastSequence = 100, wanted = 3, ...cluster } = {}) {
@@ -50,7 +55,12 @@ test.each([
     'start `c`',
   ],
   ['a removed server without a successor', info([online('b')]), 'too few', 'add a server'],
-  ['a copy that has not begun', info([online('b'), { name: 'd', pending: true }]), '`d` has not', 'caught up'],
+  [
+    'a copy that has not begun',
+    info([online('b'), { name: 'd', pending: true }]),
+    '`d` has not',
+    'caught up',
+  ],
   ['a copy that stands still', info([online('b'), online('c', { lag: 1 })]), '`c` is behind', 'caught up'],
   [
     'a long copy under load',
@@ -81,7 +91,10 @@ test.each([
   ],
   ['a move to further servers', info([online('b'), online('c'), online('d', { lag: 50 })])],
   ["a follower's answer", info([online('a'), online('c', { current: false, active: 900 * NS })])],
-  ['an answer that arrives at this instant', (at) => info([online('b'), online('c', { active: 0, lag: 1 })], { lastSequence: at })],
+  [
+    'an answer that arrives at this instant',
+    (at) => info([online('b'), online('c', { active: 0, lag: 1 })], { lastSequence: at }),
+  ],
   ['a server outside a cluster', { kind: 'answer', body: { config: { num_replicas: 1 } } }],
   ['one replica in a cluster', info([], { wanted: 1 })],
   ['silence', { kind: 'noAnswer', reason: 'timeout' }],

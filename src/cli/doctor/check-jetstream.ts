@@ -153,7 +153,8 @@ export function checkReplicas({ streams, streamsLater, subjects }: Diagnostics):
   const verdict = described.every(({ hasLeader }) => hasLeader) ? warning : error;
   if (missing !== null) return [verdict('replicas', missing.text, missing.remedy)];
   const isUndescribed = (kind: StreamKind): boolean =>
-    streams[kind].kind === 'answer' && !described.some(({ stream }) => stream === streamTable[kind].name(subjects));
+    streams[kind].kind === 'answer' &&
+    !described.some(({ stream }) => stream === streamTable[kind].name(subjects));
   if (streamKinds.some(isUndescribed))
     return [unknown('replicas', "a stream's leader did not answer", 'run the doctor again')];
   const count = Math.min(...described.map(({ wanted }) => wanted));

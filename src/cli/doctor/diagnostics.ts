@@ -85,7 +85,8 @@ export async function diagnose(
   await Promise.all(
     streamKinds.map(async (kind) => {
       const info = streams[kind];
-      if (info.kind === 'answer' && replicationOf(info.body).replicas > 1) streamsLater[kind] = await describe(kind);
+      if (info.kind === 'answer' && replicationOf(info.body).replicas > 1)
+        streamsLater[kind] = await describe(kind);
     }),
   );
   await client.close();
