@@ -2,7 +2,7 @@
 import type { WorkFinding } from '../base/work-problems.ts';
 
 /** What a stream's leader knows of one of its servers. */
-export interface Replica {
+export interface StreamReplica {
   readonly server: string;
   /**
    * `joining`: the stream was assigned to the server, which has not begun to copy it. `unheard`: the leader gives no time for its last
@@ -22,12 +22,12 @@ export interface ReplicaSet {
   readonly wanted: number;
   readonly hasLeader: boolean;
   /** The leader included. It is shorter than `wanted` if a server was removed and none could take its place. */
-  readonly replicas: readonly Replica[];
+  readonly replicas: readonly StreamReplica[];
   readonly lastSequence: number;
 }
 
 export type ReplicaLack =
-  | { readonly kind: 'offline' | 'joining' | 'behind'; readonly replica: Replica }
+  | { readonly kind: 'offline' | 'joining' | 'behind'; readonly replica: StreamReplica }
   | { readonly kind: 'leaderless' | 'unassigned'; readonly replica?: undefined };
 
 export interface LackingStream {

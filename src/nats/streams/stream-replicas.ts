@@ -1,6 +1,6 @@
 /** Reads a stream's replicas from the answer to `STREAM.INFO`. */
 import { isRecord } from '../../domain/base/fields.ts';
-import type { Replica, ReplicaSet } from '../../domain/health/replicas.ts';
+import type { StreamReplica, ReplicaSet } from '../../domain/health/replicas.ts';
 import { isFault, numberAt, objectAt, type ApiOutcome, type Json } from './jetstream-api.ts';
 import { replicationOf } from './stream-check.ts';
 
@@ -36,7 +36,7 @@ export function replicaSetOf(stream: string, outcome: ApiOutcome): ReplicaSet | 
  * `current` is not used: it is false for a lag of one write. `offline` is not enough: it is set only minutes after a crash. `active` is
  * the time since the server's last answer, in nanoseconds. It is 0 both if this leader has had none, and if one has just arrived.
  */
-function replicaOf(peer: Json, leadingMs: number): Replica {
+function replicaOf(peer: Json, leadingMs: number): StreamReplica {
   const { name, offline, pending, active } = peer;
   const activeMs = typeof active === 'number' ? active / 1e6 : 0;
   // A server listens to the others only while it leads, so an earlier silence proves nothing.
