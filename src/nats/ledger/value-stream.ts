@@ -44,7 +44,12 @@ const FREE_SHARE = 1 / 4;
 /** A fifth of a smaller stream would hold no value above the default inline size. */
 const STREAM_BYTES_MIN = 2 * MIB;
 /** A refused creation fails tasks for good, so the outage of a server must not count as one. A server with a full disk turns JetStream off. */
-const transientFaults: ReadonlySet<JetStreamFault> = new Set(['peerOffline', 'noJetStream', 'other']);
+const transientFaults: ReadonlySet<JetStreamFault> = new Set([
+  'peerOffline',
+  'streamOffline',
+  'noJetStream',
+  'other',
+]);
 
 export interface NatsValueStreamOptions {
   readonly request: SendRequest;
