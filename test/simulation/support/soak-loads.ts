@@ -1,6 +1,6 @@
 /**
  * Steady loads for the soak test. Each is given at full size, and runs with its counts and rates divided like the fleet's limits. The
- * sizes of single values stay, apart from those of uploads. What each load keeps in a week fits the manual's rule for the default stream.
+ * sizes of single values stay, apart from those of uploads. What each load keeps in a week stays below the share at which anything is dropped.
  */
 import { assign, createMachine } from 'xstate';
 import { defineTask, type Fleet } from '../../../src/index.ts';
