@@ -2,27 +2,25 @@
  * Creates the streams of a new fleet, or those that an existing fleet has never used. It never changes a stream that holds data, and never
  * puts an empty stream in the place of one that is lost: that would hide the loss, and could overwrite files that the server has not loaded.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
 import { LEDGER_MISSING_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import type { ConnectOptions } from '../../index.ts';
+import {
+  describeStream,
+  errorFor,
+  forbidden,
+  rangeOf,
+  requestOf,
+  type StreamAccess,
+  type StreamDescription,
+} from '../../nats/backup/stream-admin.ts';
 import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
 import { NatsValueStream } from '../../nats/ledger/value-stream.ts';
 import { openNatsPorts, type NatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';
 import { findHold } from '../../nats/streams/creation-hold.ts';
-import {
-  callApi,
-  inDomain,
-  isFault,
-  numberAt,
-  objectAt,
-  whyNot,
-  type ApiOutcome,
-  type Json,
-  type SendRequest,
-} from '../../nats/streams/jetstream-api.ts';
+import type { SendRequest } from '../../nats/streams/jetstream-api.ts';
 import { placementLike, replicationOf } from '../../nats/streams/stream-check.ts';
 import type { DesiredStream } from '../../nats/streams/stream-config.ts';
 import { createLedgerStreams, createStream } from '../../nats/streams/stream-creation.ts';
@@ -66,39 +64,28 @@ interface Context extends InitOptions {
   readonly ports: NatsPorts;
   readonly subjects: Subjects;
   readonly request: SendRequest;
-  /** The subjects that the broker has denied these credentials. */
-  readonly refused: ReadonlySet<string>;
+  readonly access: StreamAccess;
   readonly warnings: string[];
 }
 
 /** Each stream's description, or null if it is missing. */
-type Streams = Readonly<Record<StreamKind, Json | null>>;
-
-const RETRY_MS = 250;
+type Streams = Readonly<Record<StreamKind, StreamDescription | null>>;
 
 /** Throws `CONFLICT` for a fleet that has lost its ledger, and `LEDGER_BROKEN` for one that has lost another stream. */
 export async function initFleet(options: InitOptions): Promise<Initialized> {
   const { connect, fleet } = options;
   const address = addressOf(connect, { role: 'init', id: realRandom.id(), log: connect.log });
-  const refused = new Set<string>();
-  const ports = await openNatsPorts({
-    ...address,
-    mayCreate: false,
-    refused: ({ subject }) => {
-      refused.add(subject);
-      return 'handled';
-    },
-  });
+  const ports = await openNatsPorts({ ...address, mayCreate: false });
   try {
-    const send: SendRequest = (message, done) =>
-      ports.bus.request({ ...message, endsIfForbidden: true }, done);
-    const request = inDomain(send, connect.jetstreamDomain);
+    const { jetstreamDomain, inboxPrefix } = connect;
+    const access = { bus: ports.bus, jetstreamDomain, inboxPrefix, timeoutMs: options.timeoutMs };
+    const request = requestOf(access);
     const context: Context = {
       ...options,
       ports,
       subjects: subjectsOf(fleet),
+      access,
       request,
-      refused,
       warnings: [],
     };
     const before = await describeAll(context);
@@ -124,12 +111,9 @@ async function requireNewFleet(context: Context, streams: Streams): Promise<void
   if (hold.kind === 'offline') throw new ConclaveError('NO_NATS', 'the connection to NATS is down');
   if (hold.kind === 'held') throw notNew(hold.reason);
   if (hold.kind === 'forbidden' && !isForced)
-    throw new ConclaveError(
-      'FORBIDDEN',
-      `cannot ask whether an agent waits for the ledger: ${hold.reason}; use the role storage-admin, or --force`,
-    );
+    throw forbidden(`cannot ask whether an agent waits for the ledger: ${hold.reason}`);
   const left = streamKinds
-    .filter((kind) => (numberAt(objectAt(streams[kind] ?? {}, 'state'), 'messages') ?? 0) > 0)
+    .filter((kind) => streams[kind] !== null && rangeOf(streams[kind]).messages > 0)
     .map((kind) => streamTable[kind].name(subjects));
   if (left.length === 0) return;
   const found = `data of its earlier ledger is in ${left.join(' and ')}`;
@@ -159,14 +143,14 @@ async function addUnusedStreams(context: Context, streams: Streams): Promise<voi
 
 interface Addition {
   /** Whether the ledger depends on what the stream has held. */
-  readonly isUsed: (context: Context, ledger: Json) => boolean | Promise<boolean>;
-  readonly add: (context: Context, ledger: Json) => Promise<void>;
+  readonly isUsed: (context: Context, ledger: StreamDescription) => boolean | Promise<boolean>;
+  readonly add: (context: Context, ledger: StreamDescription) => Promise<void>;
 }
 
 const additions: Readonly<Record<StreamKind, Addition>> = {
   ledger: { isUsed: () => true, add: (context) => setUpLedger(context, { mayCreate: false }) },
   snapshots: {
-    isUsed: (_, ledger) => (numberAt(objectAt(ledger, 'state'), 'first_seq') ?? 0) > 1,
+    isUsed: (_, ledger) => rangeOf(ledger).first > 1,
     add: addSnapshotStream,
   },
   values: { isUsed: hasValueStream, add: addValueStream },
@@ -182,9 +166,9 @@ function lostStream(kind: StreamKind, subjects: Subjects): ConclaveError {
   return new ConclaveError('LEDGER_BROKEN', message);
 }
 
-function addSnapshotStream(context: Context, ledger: Json): Promise<void> {
+function addSnapshotStream(context: Context, ledger: StreamDescription): Promise<void> {
   const { stream, all: subject } = snapshotSubjectsOf(context.fleet);
-  const bytesMax = Number(objectAt(ledger, 'config')['max_bytes']);
+  const bytesMax = Number(ledger.config['max_bytes']);
   const desired = { stream, subject, bytesMax, ...like(context, ledger) };
   return setUp(context, desired, {
     mayCreate: true,
@@ -192,8 +176,8 @@ function addSnapshotStream(context: Context, ledger: Json): Promise<void> {
   });
 }
 
-async function hasValueStream({ ports, connect }: Context, ledger: Json): Promise<boolean> {
-  if (numberAt(objectAt(ledger, 'state'), 'last_seq') === 0) return false;
+async function hasValueStream({ ports, connect }: Context, ledger: StreamDescription): Promise<boolean> {
+  if (rangeOf(ledger).last === 0) return false;
   const source = new LedgerSource(ports.ledger, connect.log);
   try {
     return (await newestState(source)).valueStream !== null;
@@ -203,7 +187,7 @@ async function hasValueStream({ ports, connect }: Context, ledger: Json): Promis
 }
 
 /** A fleet works without this stream, so an account that has no room for it only gets a warning. */
-async function addValueStream(context: Context, ledger: Json): Promise<void> {
+async function addValueStream(context: Context, ledger: StreamDescription): Promise<void> {
   const { request, subjects, connect, warnings } = context;
   const stream = new NatsValueStream({
     request,
@@ -217,7 +201,7 @@ async function addValueStream(context: Context, ledger: Json): Promise<void> {
   const outcome = await new Promise<ValueCreateOutcome>((resolve) => stream.create(wanted, resolve));
   if (outcome.kind === 'found') return;
   const why = `stream ${subjects.valueStream} cannot be created: ${outcome.reason}`;
-  if (outcome.kind === 'unavailable') throw failure(context, why);
+  if (outcome.kind === 'unavailable') throw failure(context, subjects.valueStream, outcome.reason);
   warnings.push(
     `${why}; the fleet works without it, but refuses large values, and keeps idle tasks in memory`,
   );
@@ -225,7 +209,7 @@ async function addValueStream(context: Context, ledger: Json): Promise<void> {
 
 function like(
   { ports, connect }: Context,
-  ledger: Json,
+  ledger: StreamDescription,
 ): Pick<DesiredStream, 'placement'> & { replicas: number } {
   const replication = replicationOf(ledger);
   // Beyond a leaf connection, the request does not come from this server's cluster.
@@ -245,44 +229,26 @@ async function setUp(
     setUpStream({ ...setup, mayCreate, create }, resolve);
   });
   if (outcome.kind === 'broken') throw outcome.error;
-  if (outcome.kind === 'unavailable') throw failure(context, `stream ${desired.stream}: ${outcome.reason}`);
+  if (outcome.kind === 'unavailable') throw failure(context, desired.stream, outcome.reason);
 }
 
 async function describeAll(context: Context): Promise<Streams> {
-  const infos = await Promise.all(streamKinds.map((kind) => describe(context, kind)));
+  const infos = await Promise.all(
+    streamKinds.map((kind) => describeStream(context.access, streamTable[kind].name(context.subjects))),
+  );
   return Object.fromEntries(streamKinds.map((kind, i) => [kind, infos[i] ?? null])) as Streams;
 }
 
-/** Only the answer that there is no such stream counts as missing. */
-async function describe(context: Context, kind: StreamKind): Promise<Json | null> {
-  const { request, subjects, timeoutMs } = context;
-  const stream = streamTable[kind].name(subjects);
-  for (const giveUpAt = performance.now() + timeoutMs; ; await pause(RETRY_MS)) {
-    const outcome = await new Promise<ApiOutcome>((resolve) => {
-      callApi(request, { verb: `STREAM.INFO.${stream}` }, resolve);
-    });
-    if (outcome.kind === 'answer') return outcome.body;
-    if (isFault(outcome, 'streamMissing')) return null;
-    const error = failure(context, `stream ${stream} cannot be read: ${whyNot(outcome)}`);
-    if (error.code === 'FORBIDDEN' || performance.now() >= giveUpAt) throw error;
-  }
-}
-
 /** The error for a request to JetStream that had no conclusive answer. */
-function failure({ refused }: Context, message: string): ConclaveError {
-  const isForbidden = [...refused].some(
-    (subject) => subject.includes('.API.STREAM.') || subject.startsWith('_INBOX'),
-  );
-  return isForbidden
-    ? new ConclaveError('FORBIDDEN', `${message}, or use the role storage-admin with its inbox prefix`)
-    : new ConclaveError('NO_NATS', message);
+function failure({ access }: Context, stream: string, reason: string): ConclaveError {
+  return errorFor(access, { kind: 'noAnswer', reason }, `stream ${stream} cannot be set up`);
 }
 
 function listOf(subjects: Subjects, before: Streams, after: Streams): InitializedStream[] {
   return streamKinds.flatMap((kind) => {
     const info = after[kind];
     if (info === null) return [];
-    const bytesMax = Number(objectAt(info, 'config')['max_bytes']);
+    const bytesMax = Number(info.config['max_bytes']);
     const { replicas } = replicationOf(info);
     return [{ stream: streamTable[kind].name(subjects), isNew: before[kind] === null, replicas, bytesMax }];
   });

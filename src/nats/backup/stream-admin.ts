@@ -1,4 +1,4 @@
-/** The requests about whole streams that a backup and a restore make, as promises. Silence is never taken for an answer. */
+/** The requests about whole streams that `init`, a backup and a restore make, as promises. Silence is never taken for an answer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { NatsBus } from '../bus/bus.ts';
@@ -41,6 +41,14 @@ export function descriptionIn(body: Json): StreamDescription {
   return { ...body, config: objectAt(body, 'config'), state: objectAt(body, 'state') };
 }
 
+/** Sends to the JetStream of the configured domain. A request that the credentials do not allow ends at once. */
+export function requestOf({ bus, jetstreamDomain }: StreamAccess): SendRequest {
+  return inDomain(
+    (message, done) => bus.request({ ...message, endsIfForbidden: true }, done),
+    jetstreamDomain,
+  );
+}
+
 /** Sends one request below `$JS.API`. */
 export function askOnce(
   access: StreamAccess,
@@ -48,10 +56,8 @@ export function askOnce(
   body?: Json,
   timeoutMs?: number,
 ): Promise<ApiOutcome> {
-  const send: SendRequest = (message, done) =>
-    access.bus.request({ ...message, endsIfForbidden: true }, done);
   const call = { verb, timeoutMs: timeoutMs ?? access.timeoutMs, ...(body === undefined ? {} : { body }) };
-  return new Promise((resolve) => callApi(inDomain(send, access.jetstreamDomain), call, resolve));
+  return new Promise((resolve) => callApi(requestOf(access), call, resolve));
 }
 
 /** For requests that are safe to repeat. */
@@ -99,7 +105,7 @@ export function forbidden(reason: string): ConclaveError {
   return new ConclaveError('FORBIDDEN', `${reason}, or log in with the role storage-admin`);
 }
 
-function errorFor(
+export function errorFor(
   { bus, jetstreamDomain }: StreamAccess,
   outcome: Exclude<ApiOutcome, { kind: 'answer' }>,
   what: string,

@@ -1,6 +1,6 @@
 /**
- * What `conclave restore` writes into the metadata of each stream that it restores. The mark tells the streams of an interrupted restore
- * from those of a fleet that has lost its ledger, and the leader copies it from the ledger's stream into the fleet's history.
+ * What `conclave restore` writes into the metadata of each stream that it restores. The mark tells which restore wrote
+ * a stream, and the leader copies it from the ledger's stream into the fleet's history.
  */
 import type { RestoreMark } from '../../domain/restores/restores-model.ts';
 import { objectAt } from './jetstream-api.ts';

@@ -20,7 +20,7 @@ import {
 import type { NatsLog } from '../log.ts';
 import type { SnapshotSubjects } from '../ledger/snapshot-subjects.ts';
 import { newStreamConfig, type DesiredStream } from './stream-config.ts';
-import { restoreMarkIn } from './restore-mark.ts';
+import { closureOf, unfinishedRestoreText } from './restore-subjects.ts';
 import { planStreams } from './stream-plan.ts';
 
 /** Credentials that may not ask about the account get no answer. The limits are then found by trial. */
@@ -46,8 +46,8 @@ export function* createLedgerStreams({
   const account = yield* answerTo(callApi.bind(null, request, { verb: 'INFO', timeoutMs: accountTimeoutMs }));
   let store = yield* describe(request, snapshots.stream);
   if (store.kind !== 'answer' && !isFault(store, 'streamMissing')) return store;
-  if (store.kind === 'answer' && restoreMarkIn(objectAt(store.body, 'config')) !== null)
-    return yield* existingOr(request, desired.stream, unfinishedRestore(desired.stream, snapshots.stream));
+  if (store.kind === 'answer' && closureOf(objectAt(store.body, 'config')) !== null)
+    return yield* existingOr(request, desired.stream, unfinishedRestore(snapshots.stream));
   const plan = planStreams({
     desired,
     account: account.kind === 'answer' ? account.body : null,
@@ -105,11 +105,8 @@ export function* createStream(
 }
 
 /** A restore writes the ledger last, so the fleet waits for the restore to end or to be repeated. */
-function unfinishedRestore(ledger: string, snapshots: string): ApiFault {
-  const reason =
-    `there is no stream ${ledger}, and ${snapshots} comes from a backup; run \`conclave restore\` again if it was interrupted, ` +
-    "or delete all of the fleet's streams to start empty";
-  return { kind: 'fault', fault: 'other', reason };
+function unfinishedRestore(stream: string): ApiFault {
+  return { kind: 'fault', fault: 'other', reason: unfinishedRestoreText(stream) };
 }
 
 function* describe(request: SendRequest, stream: string): Coroutine<ApiOutcome> {
