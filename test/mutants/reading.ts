@@ -55,8 +55,8 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [11],
     breaks: 'an agent leads on a ledger that has lost its newest entries',
     file: 'src/runtime/ledger/replica.ts',
-    find: 'if (last >= committed) {',
-    replace: 'if (last >= committed || last >= 0) {',
+    find: "(last !== 'missing' && last >= committed)",
+    replace: "last !== 'missing'",
     tests: snapshots(
       "a standby exits when its stream was recreated, but only after the broker's fail-over time",
     ),

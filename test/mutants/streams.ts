@@ -19,8 +19,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a large value is refused for good while a server is offline',
     file: 'src/nats/ledger/value-stream.ts',
-    find: "new Set(['peerOffline', ",
-    replace: 'new Set([',
+    find: "  'peerOffline',",
+    replace: '',
     tests: of('unit/value-stream-creation', 'a creation that meets "%s" is %s'),
   },
   {

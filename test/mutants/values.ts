@@ -196,8 +196,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: "a deposed leader advises deleting its successor's stream",
     file: keeper,
-    find: 'yield* this.#proveLeadership();',
-    replace: 'void 0;',
+    find: 'created.last > 0) yield* this.#proveLeadership();',
+    replace: 'created.last > 0) void 0;',
     tests: of('simulation/deposed-uploads'),
   },
   {

@@ -443,7 +443,7 @@ export const writing: readonly Mutant[] = [
     breaksAlso: [7],
     breaks: 'orders from a past leader put agents to sleep',
     file: 'src/runtime/heartbeats/directive-watch.ts',
-    find: 'if (directives.term < term() || this.#isOutdone(directives)) return;',
+    find: 'if (this.#isOutdone(directives)) return;\n    onClaim?.(directives);\n    if (directives.term < term()) return;',
     replace: '',
     tests: of('simulation/stale-messages', 'commands from a past term are ignored'),
   },
