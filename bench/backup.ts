@@ -50,7 +50,7 @@ interface Cost {
 }
 
 async function fill(servers: string, payload: () => string): Promise<void> {
-  const settings = { leaderSilenceMs: PATIENCE_MS, appendTimeoutMs: 60_000, deadAfterIntervals: 300 };
+  const settings = { leaderSilenceMs: PATIENCE_MS, deadAfterIntervals: 300 };
   const agent = await joinFleet({
     servers,
     id: 'filler',

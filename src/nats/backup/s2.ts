@@ -16,7 +16,8 @@ const BLOCK_BYTES_MAX = 4 * 1024 ** 2;
 const PREAMBLE_BYTES = HEAD_BYTES + CHECKSUM_BYTES + 5;
 const frameTypes = { compressed: 0, plain: 1, firstSkippable: 0x80 } as const;
 /** Below this length, a loop is faster than a call into the runtime. */
-const LOOP_BYTES_MAX = 32;
+const LOOP_BYTES_MAX = 128;
+const SHORT_BYTES = 16;
 
 /** The decoded blocks of a file. A block is valid only until the next one is requested. Throws `DamagedArchive`. */
 export async function* blocksOf(path: string): AsyncGenerator<Buffer, void> {
@@ -88,51 +89,94 @@ export function varintAt(data: Uint8Array, from: number): { value: number; end: 
  */
 export function decodeBlock(block: Buffer, output: Buffer): Buffer {
   const size = varintAt(block, 0);
-  const damaged = (): Error => new DamagedArchive('has a block that cannot be decompressed');
-  if (size === null || size.value > output.length) throw damaged();
-  let at = size.end;
+  if (size === null || size.value > output.length) throw damagedBlock();
+  const input = new DataView(block.buffer, block.byteOffset, block.length);
+  const decoded = new DataView(output.buffer, output.byteOffset, size.value);
+  try {
+    if (decodeElements(input, size.end, decoded) === size.value) return output.subarray(0, size.value);
+  } catch (error) {
+    // The views check every access, so a length or offset that leaves them ends here.
+    if (!(error instanceof RangeError)) throw error;
+  }
+  throw damagedBlock();
+}
+
+function damagedBlock(): DamagedArchive {
+  return new DamagedArchive('has a block that cannot be decompressed');
+}
+
+/** Returns the number of bytes written. This loop takes most of the time of a verification. */
+function decodeElements(input: DataView, start: number, output: DataView): number {
+  const [inputEnd, outputEnd] = [input.byteLength, output.byteLength];
+  let at = start;
   let written = 0;
   let offset = 0;
-  const number = (bytes: number): number => {
-    if (at + bytes > block.length) throw damaged();
-    at += bytes;
-    return block.readUIntLE(at - bytes, bytes);
-  };
-  while (at < block.length) {
-    const tag = block[at++] ?? 0;
+  while (at < inputEnd) {
+    const tag = input.getUint8(at++);
     const kind = tag & 3;
     let length = (tag >> 2) + 1;
     if (kind === 0) {
-      if (length > 60) length = number(length - 60) + 1;
-      if (at + length > block.length || written + length > size.value) throw damaged();
-      if (length > LOOP_BYTES_MAX) block.copy(output, written, at, at + length);
-      else for (let i = 0; i < length; i += 1) output[written + i] = block[at + i] ?? 0;
+      if (length > 60) {
+        const bytes = length - 60;
+        length = numberAt(input, at, bytes) + 1;
+        at += bytes;
+      }
+      if (length <= LOOP_BYTES_MAX && at + length + SHORT_BYTES <= inputEnd && written + length + SHORT_BYTES <= outputEnd)
+        for (let i = 0; i < length; i += SHORT_BYTES) copyShort(input, at + i, output, written + i);
+      else bytesOf(output).set(bytesOf(input).subarray(at, at + length), written);
       at += length;
-    } else {
-      if (kind === 1) {
-        const near = ((tag & 0xe0) << 3) | number(1);
-        length = ((tag >> 2) & 7) + 4;
-        if (near !== 0) offset = near;
-        else if (length === 9) length = number(1) + 8;
-        else if (length === 10) length = number(2) + 260;
-        else if (length === 11) length = number(3) + 65_540;
-      } else offset = number(kind === 2 ? 2 : 4);
-      if (offset === 0 || offset > written || written + length > size.value) throw damaged();
-      copyEarlier(output, written, offset, length);
+      written += length;
+      continue;
     }
+    if (kind === 1) {
+      const near = ((tag & 0xe0) << 3) | input.getUint8(at++);
+      length = ((tag >> 2) & 7) + 4;
+      if (near !== 0) offset = near;
+      else if (length > 8) {
+        const bytes = length - 8;
+        length = numberAt(input, at, bytes) + (bytes === 1 ? 8 : bytes === 2 ? 260 : 65_540);
+        at += bytes;
+      }
+    } else {
+      offset = kind === 2 ? input.getUint16(at, true) : input.getUint32(at, true);
+      at += kind === 2 ? 2 : 4;
+    }
+    if (offset === 0 || offset > written || written + length > outputEnd) throw damagedBlock();
+    if (length <= LOOP_BYTES_MAX && offset >= SHORT_BYTES && written + length + SHORT_BYTES <= outputEnd)
+      for (let to = written; to < written + length; to += SHORT_BYTES) copyShort(output, to - offset, output, to);
+    else copyEarlier(output, written, offset, length);
     written += length;
   }
-  if (written !== size.value) throw damaged();
-  return output.subarray(0, written);
+  if (at > inputEnd) throw damagedBlock();
+  return written;
+}
+
+/** Always copies `SHORT_BYTES`, which is faster than an exact length. The next element overwrites the surplus. */
+function copyShort(source: DataView, from: number, target: DataView, to: number): void {
+  target.setInt32(to, source.getInt32(from, true), true);
+  target.setInt32(to + 4, source.getInt32(from + 4, true), true);
+  target.setInt32(to + 8, source.getInt32(from + 8, true), true);
+  target.setInt32(to + 12, source.getInt32(from + 12, true), true);
 }
 
 /** A copy that is longer than its offset repeats the bytes that it has just written. */
-function copyEarlier(output: Buffer, to: number, offset: number, length: number): void {
+function copyEarlier(output: DataView, to: number, offset: number, length: number): void {
   const from = to - offset;
-  if (length <= LOOP_BYTES_MAX) for (let i = 0; i < length; i += 1) output[to + i] = output[from + i] ?? 0;
+  if (length <= LOOP_BYTES_MAX) for (let i = 0; i < length; i += 1) output.setUint8(to + i, output.getUint8(from + i));
   else
     for (let done = 0; done < length; done += offset + done)
-      output.copyWithin(to + done, from, from + Math.min(offset + done, length - done));
+      bytesOf(output).copyWithin(to + done, from, from + Math.min(offset + done, length - done));
+}
+
+/** An unsigned integer, lowest byte first. */
+function numberAt(view: DataView, at: number, bytes: number): number {
+  let value = 0;
+  for (let i = bytes - 1; i >= 0; i -= 1) value = value * 256 + view.getUint8(at + i);
+  return value;
+}
+
+function bytesOf({ buffer, byteOffset, byteLength }: DataView): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
 /** Returns a function that takes the pieces of a file in order, and says how many decoded bytes they stand for so far. */
