@@ -93,6 +93,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/infra/kubernetes.test.ts',
     files: [
       'test/infra/agent-health.test.ts',
+      'test/infra/backup-guides.test.ts',
       'test/infra/encryption.test.ts',
       'test/infra/image.test.ts',
       'test/infra/nats-servers.test.ts',

@@ -38,6 +38,8 @@ const faults: Readonly<Record<number, JetStreamFault>> = {
   // Every server that holds the stream is offline.
   10118: 'streamOffline',
   10058: 'streamExists',
+  // The same, for a restore.
+  10130: 'streamExists',
   10065: 'subjectTaken',
   10074: 'noCluster',
   10023: 'noResources',

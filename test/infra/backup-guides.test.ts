@@ -9,14 +9,16 @@ import {
   impatient,
   managerOf,
   newFolder,
+  newServer,
   printedIn,
   startAgent,
   streamNames,
 } from '../support/backups.ts';
 import { cleanUp } from '../support/clean-up.ts';
-import { conclave } from '../support/command.ts';
+import { conclave, startConclave } from '../support/command.ts';
 import { login, startOneNode, startThreeNodes } from '../support/configured-servers.ts';
 import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
+import { startTcpProxy } from '../support/tcp-proxy.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
 const list = defineActor('list', {
@@ -125,6 +127,41 @@ test('a restore loses only calls that were made after its backup began', async (
   expect(numbers.filter((number) => number >= resumed)).toEqual(upTo(caller.acknowledged).slice(resumed));
   expect(new Set(numbers).size).toBe(numbers.length);
   expect(numbers.length).toBeLessThan(caller.acknowledged);
+});
+
+test('in a cluster, a killed restore is repeated at once, and the placement can be changed', async () => {
+  const [source, three, dir] = [await newServer(), await started(startThreeNodes), newFolder()];
+  const agent = await startAgent(source);
+  const filled = await fill(agent, await managerOf(source));
+  await agent.leave();
+  await conclave(['backup', dir, '--servers', source]);
+  const env = { ...envOf(three), CONCLAVE_TIMEOUT_MS: String(PATIENCE_MS) };
+  const restore = (from, ...more) => conclave(['restore', from, '--replicas', '3', ...more], { env });
+  expect(await restore(dir, '--ledger-tag', 'nowhere')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/--ledger-tag/),
+  });
+
+  const proxy = await started(() => startTcpProxy({ port: Number(new URL(three.urls()[0]).port) }));
+  let uploads = 0;
+  proxy.judge((frame) => {
+    if (frame.includes('"deliver_subject"')) uploads += 1;
+    return uploads === streamNames.length ? 'lost' : { heldMs: 0 };
+  });
+  const killed = startConclave(['restore', dir, '--replicas', '3', '--servers', proxy.url], { env });
+  await until(() => uploads === streamNames.length);
+  killed.signal('SIGKILL');
+  await killed.ended;
+  const streams = await managerOf(three.urls(), login);
+  const cluster = (await streams.info(streamNames[0])).cluster.name;
+  await follow([`conclave restore ${dir} --replicas 3 --ledger-cluster ${cluster}`], { env });
+  expect((await streams.info('CONCLAVE_default')).config.placement).toEqual({ cluster });
+
+  const [placed, single] = [newFolder(), await newServer()];
+  expect(await conclave(['backup', placed], { env })).toMatchObject({ exitCode: 0 });
+  await follow([`conclave restore ${placed} --servers ${single} --replicas 1 --no-placement`], {});
+  expect((await (await managerOf(single)).info('CONCLAVE_default')).config.placement).toBeUndefined();
+  await expectContinues(single, filled);
 });
 
 test('a fleet is backed up and restored through a leaf node, and never into a second domain', async () => {

@@ -13,6 +13,7 @@ import {
 import { join } from 'node:path';
 import { connect } from 'nats';
 import { describe, expect, test } from 'vitest';
+import { defineActor } from '../../src/index.ts';
 import { restoreMarkIn } from '../../src/nats/streams/restore-mark.ts';
 import {
   expectContinues,
@@ -96,6 +97,25 @@ describe('a backup', () => {
     expect(marks[0]).toMatchObject({ backupAt: made.backupAt, by: expect.stringMatching(/./) });
     expect(marks).toEqual([marks[0], marks[0], marks[0]]);
     await expectContinues(target, filled);
+    const history = await conclave(['history', 'fleet.restored', '--servers', target]);
+    expect(history.stdout).toContain(marks[0].by);
+  });
+
+  test('holds an idle actor whose state has moved to the value stream', async () => {
+    const [url, target, dir] = [await newServer(), await newServer(), newFolder()];
+    const note = defineActor('note', {
+      state: () => ({ text: '' }),
+      methods: { append: ({ state }, text) => (state.text += text).length },
+    });
+    const options = { tasks: [note.handle()], settings: { coldAfterMs: 1, warmBytes: 1 } };
+    const [agent, streams] = [await startAgent(url, options), await managerOf(url)];
+    await agent.fleet.actor(note, 'one').call('append', 'x'.repeat(20_000));
+    await until(async () => (await streams.info(VALUES).catch(() => null))?.state.messages > 0);
+    await agent.leave();
+    expect(await backUp(url, dir)).toMatchObject(succeeded);
+    expect(await restore(target, dir)).toMatchObject(succeeded);
+    const { fleet } = await startAgent(target, options);
+    expect(await fleet.actor(note, 'one').call('append', 'y')).toBe(20_001);
   });
 
   test('is made again if the fleet purges between two streams', async () => {

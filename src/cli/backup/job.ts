@@ -28,9 +28,13 @@ export interface Job extends JobOptions {
   readonly ports: NatsPorts;
 }
 
+/** JetStream needs up to ten seconds to elect a leader, which should not undo a long copy. */
+const TIMEOUT_MS_MIN = 15_000;
+
 /** Connects, lets `use` do its work, and closes. */
 export async function withJob<T>(options: JobOptions, use: (job: Job) => Promise<T>): Promise<T> {
-  const { connect, timeoutMs } = options;
+  const { connect } = options;
+  const timeoutMs = Math.max(options.timeoutMs, TIMEOUT_MS_MIN);
   const address = addressOf(connect, { role: 'client', id: realRandom.id(), log: connect.log });
   const ports = await openNatsPorts({ ...address, mayCreate: false });
   const { jetstreamDomain, inboxPrefix } = connect;

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
 import {
+  deleteStream,
   describeStream,
   forbidden,
   rangeOf,
@@ -14,13 +15,13 @@ import {
   type StreamDescription,
 } from '../../nats/backup/stream-admin.ts';
 import { formatOf } from '../../nats/backup/stream-archive.ts';
-import { uploadStream } from '../../nats/backup/stream-transfer.ts';
+import { uploadStream, type ShowBytes } from '../../nats/backup/stream-transfer.ts';
 import { realRandom } from '../../nats/random.ts';
 import { isAtLeast } from '../../nats/server/server-version.ts';
 import { findHold, holdCreation } from '../../nats/streams/creation-hold.ts';
 import { objectAt, type Json } from '../../nats/streams/jetstream-api.ts';
 import { restoreMarkIn, withRestoreMark, type RestoreMark } from '../../nats/streams/restore-mark.ts';
-import { closed } from '../../nats/streams/restore-subjects.ts';
+import { closed, closureOf } from '../../nats/streams/restore-subjects.ts';
 import type { StreamConfig, StreamPlacement } from '../../nats/streams/stream-config.ts';
 import { ledgerLast, streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
 import {
@@ -59,9 +60,9 @@ interface CheckedBackup {
 
 /** The first release that reads the archives which it writes as lists of messages. */
 const MESSAGE_ARCHIVES_FROM = '2.15.0';
-const REPLICA_POLL_MS = 100;
-/** How long replicas may take to catch up: this time, and a second for each MB. */
-const REPLICA_PATIENCE_MS = 60_000;
+const POLL_MS = 250;
+/** How long a cluster may take to settle a stream. Replicas get another second for each MB. */
+const CLUSTER_PATIENCE_MS = 60_000;
 
 /** No agent creates a ledger while this runs. */
 export async function restore(job: Job, choices: RestoreOptions): Promise<RestoreReport> {
@@ -155,23 +156,49 @@ async function writeStreams(job: Job, { copies, ranges }: CheckedBackup, mark: R
     const [copy, range] = [copies[kind], ranges[kind]];
     return copy === undefined || range === undefined ? [] : [{ ...copy, kind, range }];
   });
-  for (const { kind, description, path, bytes } of streams) {
-    const staged = { ...description, config: closed(description.config, 'staged') };
-    await steps.run(`restoring the ${streamTable[kind].title}`, (show) =>
-      uploadStream(access, { description: staged, path, bytes, show }),
-    );
-  }
+  for (const stream of streams)
+    await steps.run(`restoring the ${streamTable[stream.kind].title}`, (show) => stage(job, stream, show));
   await steps.run('checking the streams and their replicas', async () => {
     for (const stream of streams) await awaitComplete(job, stream, mark);
   });
   for (const { description } of streams) await updateStream(access, description.config);
 }
 
+/**
+ * If an earlier upload to a cluster was cut off, the cluster keeps the stream's name, but reports no such stream for some seconds. Then
+ * it appears, empty and staged, and can be removed.
+ */
+async function stage(
+  { access }: Job,
+  { description, path, bytes }: StreamCopy,
+  show: ShowBytes,
+): Promise<void> {
+  const stream = String(description.config['name']);
+  const upload = {
+    description: { ...description, config: closed(description.config, 'staged') },
+    path,
+    bytes,
+    show,
+  };
+  const endsAt = performance.now() + CLUSTER_PATIENCE_MS;
+  while ((await uploadStream(access, upload)) === 'nameTaken') {
+    const found = await describeStream(access, stream);
+    if (found !== null && closureOf(found.config) !== 'staged')
+      throw new ConclaveError('CONFLICT', `stream ${stream} was created by another process`);
+    if (performance.now() > endsAt)
+      throw new ConclaveError(
+        'TIMEOUT',
+        `the cluster does not release the name ${stream}; remove that stream with \`nats stream rm\``,
+      );
+    await (found === null ? sleep(POLL_MS) : deleteStream(access, stream));
+  }
+}
+
 /** One server receives an archive, and the other replicas then copy from it. Until they have, the stream is on one disk. */
 async function awaitComplete({ access }: Job, written: StreamToWrite, mark: RestoreMark): Promise<void> {
   const { description, range } = written;
   const stream = String(description.config['name']);
-  const endsAt = performance.now() + REPLICA_PATIENCE_MS + Number(description.state['bytes']) / 1_000;
+  const endsAt = performance.now() + CLUSTER_PATIENCE_MS + Number(description.state['bytes']) / 1_000;
   for (;;) {
     const found = await describeStream(access, stream);
     if (found !== null && restoreMarkIn(found.config)?.id !== mark.id)
@@ -179,7 +206,7 @@ async function awaitComplete({ access }: Job, written: StreamToWrite, mark: Rest
     const lack = found === null ? 'is missing' : lackOf(found, range);
     if (lack === null) return;
     if (performance.now() > endsAt) throw new ConclaveError('TIMEOUT', `stream ${stream} ${lack}`);
-    await sleep(REPLICA_POLL_MS);
+    await sleep(POLL_MS);
   }
 }
 

@@ -121,7 +121,11 @@ function decodeElements(input: DataView, start: number, output: DataView): numbe
         length = numberAt(input, at, bytes) + 1;
         at += bytes;
       }
-      if (length <= LOOP_BYTES_MAX && at + length + SHORT_BYTES <= inputEnd && written + length + SHORT_BYTES <= outputEnd)
+      if (
+        length <= LOOP_BYTES_MAX &&
+        at + length + SHORT_BYTES <= inputEnd &&
+        written + length + SHORT_BYTES <= outputEnd
+      )
         for (let i = 0; i < length; i += SHORT_BYTES) copyShort(input, at + i, output, written + i);
       else bytesOf(output).set(bytesOf(input).subarray(at, at + length), written);
       at += length;
@@ -143,7 +147,8 @@ function decodeElements(input: DataView, start: number, output: DataView): numbe
     }
     if (offset === 0 || offset > written || written + length > outputEnd) throw damagedBlock();
     if (length <= LOOP_BYTES_MAX && offset >= SHORT_BYTES && written + length + SHORT_BYTES <= outputEnd)
-      for (let to = written; to < written + length; to += SHORT_BYTES) copyShort(output, to - offset, output, to);
+      for (let to = written; to < written + length; to += SHORT_BYTES)
+        copyShort(output, to - offset, output, to);
     else copyEarlier(output, written, offset, length);
     written += length;
   }
@@ -162,7 +167,8 @@ function copyShort(source: DataView, from: number, target: DataView, to: number)
 /** A copy that is longer than its offset repeats the bytes that it has just written. */
 function copyEarlier(output: DataView, to: number, offset: number, length: number): void {
   const from = to - offset;
-  if (length <= LOOP_BYTES_MAX) for (let i = 0; i < length; i += 1) output.setUint8(to + i, output.getUint8(from + i));
+  if (length <= LOOP_BYTES_MAX)
+    for (let i = 0; i < length; i += 1) output.setUint8(to + i, output.getUint8(from + i));
   else
     for (let done = 0; done < length; done += offset + done)
       bytesOf(output).copyWithin(to + done, from, from + Math.min(offset + done, length - done));

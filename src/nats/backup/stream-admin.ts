@@ -1,6 +1,7 @@
 /** The requests about whole streams that `init`, a backup and a restore make, as promises. Silence is never taken for an answer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { NatsBus } from '../bus/bus.ts';
 import { jetStreamMissing } from '../errors.ts';
 import {
@@ -49,25 +50,24 @@ export function requestOf({ bus, jetstreamDomain }: StreamAccess): SendRequest {
   );
 }
 
-/** Sends one request below `$JS.API`. */
-export function askOnce(
+/**
+ * Sends a request below `$JS.API`, and again while its failure may pass. A request that begins a transfer is repeated only after a
+ * refusal, because silence may mean that the transfer has begun.
+ */
+export async function ask(
   access: StreamAccess,
   verb: string,
   body?: Json,
-  timeoutMs?: number,
+  { beginsTransfer = false } = {},
 ): Promise<ApiOutcome> {
-  const call = { verb, timeoutMs: timeoutMs ?? access.timeoutMs, ...(body === undefined ? {} : { body }) };
-  return new Promise((resolve) => callApi(requestOf(access), call, resolve));
-}
-
-/** For requests that are safe to repeat. */
-export async function ask(access: StreamAccess, verb: string, body?: Json): Promise<ApiOutcome> {
-  const endsAt = performance.now() + access.timeoutMs;
-  for (;;) {
-    const outcome = await askOnce(access, verb, body, Math.min(access.timeoutMs, TRY_TIMEOUT_MS));
-    const mayPass = outcome.kind !== 'answer' && errorFor(access, outcome, verb).isRetryable;
-    if (!mayPass || performance.now() >= endsAt) return outcome;
-    await sleep(RETRY_PAUSE_MS);
+  const timeoutMs = beginsTransfer ? access.timeoutMs : Math.min(access.timeoutMs, TRY_TIMEOUT_MS);
+  const call = { verb, timeoutMs, ...given({ body }) };
+  for (const endsAt = performance.now() + access.timeoutMs; ; await sleep(RETRY_PAUSE_MS)) {
+    const outcome = await new Promise<ApiOutcome>((resolve) => {
+      callApi(requestOf(access), call, resolve);
+    });
+    if (outcome.kind === 'answer' || (beginsTransfer && outcome.kind === 'noAnswer')) return outcome;
+    if (!errorFor(access, outcome, verb).isRetryable || performance.now() >= endsAt) return outcome;
   }
 }
 

@@ -7,15 +7,9 @@ import { byteSize } from '../../lib/byte-size.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { statusOf } from '../bus/message.ts';
 import { faultOf } from '../errors.ts';
-import { readOutcome, type ApiOutcome } from '../streams/jetstream-api.ts';
+import { isFault, readOutcome, type ApiOutcome } from '../streams/jetstream-api.ts';
 import { decodedSizeCounter } from './s2.ts';
-import {
-  answerOf,
-  askOnce,
-  descriptionIn,
-  type StreamAccess,
-  type StreamDescription,
-} from './stream-admin.ts';
+import { answerOf, ask, descriptionIn, type StreamAccess, type StreamDescription } from './stream-admin.ts';
 
 /** A server gives up if one chunk takes five seconds, so this size needs a link of about 30 KB/s. */
 const CHUNK_BYTES = 131_072;
@@ -76,7 +70,11 @@ export async function downloadStream(
   try {
     const chunkSize = Math.min(CHUNK_BYTES, access.bus.payloadBytesMax);
     const request = { deliver_subject: inbox, no_consumers: true, chunk_size: chunkSize };
-    const answer = answerOf(access, await askOnce(access, `STREAM.SNAPSHOT.${stream}`, request), what);
+    const answer = answerOf(
+      access,
+      await ask(access, `STREAM.SNAPSHOT.${stream}`, request, { beginsTransfer: true }),
+      what,
+    );
     const { config, state } = descriptionIn(answer);
     total = Number(state['bytes']);
     const failure = await ended;
@@ -97,13 +95,14 @@ export interface Upload {
 }
 
 /** Creates a stream from an archive. The server takes the configuration from `description`, and only the messages from the archive. */
-export async function uploadStream(access: StreamAccess, upload: Upload): Promise<void> {
+export async function uploadStream(access: StreamAccess, upload: Upload): Promise<'created' | 'nameTaken'> {
   const { config, state } = upload.description;
   const stream = String(config['name']);
   const accepted = (outcome: ApiOutcome) =>
     answerOf(access, withRemedy(outcome, Number(config['max_bytes'])), `stream ${stream} cannot be restored`);
-  const begun = accepted(await askOnce(access, `STREAM.RESTORE.${stream}`, { config, state }));
-  const subject = String(begun['deliver_subject']);
+  const begun = await ask(access, `STREAM.RESTORE.${stream}`, { config, state }, { beginsTransfer: true });
+  if (isFault(begun, 'streamExists')) return 'nameTaken';
+  const subject = String(accepted(begun)['deliver_subject']);
   const send = (data: Uint8Array, timeoutMs: number): Promise<RequestOutcome> =>
     new Promise((resolve) => {
       // A reply that was lost with the connection never comes.
@@ -135,6 +134,7 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
   }
   await confirmUntil(0);
   accepted(readOutcome(await send(new Uint8Array(0), UNPACK_MS)));
+  return 'created';
 }
 
 function withRemedy(outcome: ApiOutcome, bytesMax: number): ApiOutcome {
