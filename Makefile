@@ -177,9 +177,9 @@ bench-million: build ## check that memory stays flat over five million tasks (mi
 bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, SCALE, STORE, KEPT_MIB, LIMIT_MIB)
 	node dist/bench/memory.js $(subst $(comma), ,$(ROWS))
 
-bench-backup: build ## compare the time and memory of a backup and a restore of 1 GiB with the nats command (minutes; Linux; ROUNDS)
+bench-backup: build ## compare the time and memory of a backup and a restore of 1 GiB with the nats command (minutes; Linux; ROWS, ROUNDS)
 	infra/scripts/setup-nats-command.sh
-	ROUNDS='$(ROUNDS)' node dist/bench/backup.js
+	ROUNDS='$(ROUNDS)' node dist/bench/backup.js $(subst $(comma), ,$(ROWS))
 
 bench-console: build ## measure the console with 10,000 agents and with 200,000 runs, and the time to show a new leader and a past state (minutes)
 	node dist/bench/console.js

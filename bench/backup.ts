@@ -16,6 +16,8 @@ const FLEET_BYTES = 1_024 * MIB;
 const SMALL_TASKS = 20_000;
 const PATIENCE_MS = 300_000;
 const rounds = Number(process.env['ROUNDS'] ?? '') || 3;
+/** Names of payloads. Default: all. */
+const rows = process.argv.slice(2);
 const streams = {
   snapshots: 'CONCLAVE-SNAPSHOTS_default',
   ledger: 'CONCLAVE_default',
@@ -105,6 +107,7 @@ function summaryOf(costs: readonly Cost[]): string {
 
 console.log(machineText());
 for (const [name, payload] of Object.entries(payloads)) {
+  if (rows.length > 0 && !rows.includes(name)) continue;
   const costs = new Map<string, Cost[]>();
   const note = (row: string, cost: Cost): unknown => costs.set(row, [...(costs.get(row) ?? []), cost]);
   await withServer(async (source) => {

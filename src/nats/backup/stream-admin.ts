@@ -62,12 +62,14 @@ export async function ask(
 ): Promise<ApiOutcome> {
   const timeoutMs = beginsTransfer ? access.timeoutMs : Math.min(access.timeoutMs, TRY_TIMEOUT_MS);
   const call = { verb, timeoutMs, ...given({ body }) };
-  for (const endsAt = performance.now() + access.timeoutMs; ; await sleep(RETRY_PAUSE_MS)) {
+  const endsAt = performance.now() + access.timeoutMs;
+  for (;;) {
     const outcome = await new Promise<ApiOutcome>((resolve) => {
       callApi(requestOf(access), call, resolve);
     });
     if (outcome.kind === 'answer' || (beginsTransfer && outcome.kind === 'noAnswer')) return outcome;
     if (!errorFor(access, outcome, verb).isRetryable || performance.now() >= endsAt) return outcome;
+    await sleep(RETRY_PAUSE_MS);
   }
 }
 
