@@ -306,6 +306,7 @@ export class FleetNode {
         this.#discovery ??= openDiscovery({
           ...shared,
           standing: () => this.#standing(),
+          isElectable: this.elector !== null,
           term: () => this.term,
           worker: this.worker,
           ended: this.#ended,

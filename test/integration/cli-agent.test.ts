@@ -207,8 +207,11 @@ describe('an agent that runs programs', () => {
     });
     agent.signal('SIGTERM');
     const { exitCode, stderr } = await agent.ended;
-    // On a slow machine, the agent has said that it is waiting to join.
-    expect([exitCode, stderr.replaceAll(/^.*waiting to join.*\n/gm, '')]).toEqual([0, '']);
+    // The agent has created its fleet. On a slow machine, it has also said that it is waiting to join.
+    expect([exitCode, stderr.replaceAll(/^.*(waiting to join|created an empty ledger).*\n/gm, '')]).toEqual([
+      0,
+      '',
+    ]);
     const [left] = await answerOf<AgentView[]>(['agents', '--state', 'left', ...at]);
     expect(left).toMatchObject({ id: 'runner' });
   });

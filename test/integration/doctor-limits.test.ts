@@ -31,7 +31,7 @@ test.concurrent('the limits of a tier are read, before and after the fleet exist
   });
   const before = await doctor(access);
   expect(before['account limits']).toMatch(/^ok .*new ledger of 128 MiB \(R1\)/);
-  expect(before['snapshot stream']).toMatch(/^unknown .*never had a leader/);
+  expect(before['snapshot stream']).toMatch(/^unknown .*this fleet is new/);
   expect((await doctor(access, { replicas: 3 }))['account limits']).toMatch(
     /^error .*no JetStream tier for 3/,
   );

@@ -16,7 +16,7 @@ const server = withServer();
 /** For the one that uses the default fleet and counts what is in it. */
 const fresh = withServer();
 
-/** What it prints, and nothing on standard error. */
+/** What it prints. Standard error has only the warning that a new fleet gets. */
 async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {}): Promise<string> {
   const program = join(root, 'dist', 'examples', `${name}.js`);
   expect(existsSync(program), 'examples are compiled by `make build`').toBe(true);
@@ -25,7 +25,7 @@ async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {})
     env,
     timeout: PATIENCE_MS,
   });
-  expect(stderr).toBe('');
+  expect(stderr.replaceAll(/^.*created an empty ledger.*\n/gm, '')).toBe('');
   return stdout;
 }
 

@@ -14,6 +14,7 @@ import type { AgentDependencies } from '../messaging/dependencies.ts';
 export interface DiscoveryOptions extends AgentDependencies, Pick<WorkOptions, 'standing' | 'ended'> {
   /** Package version. */
   readonly version: string;
+  readonly isElectable: boolean;
   readonly term: () => number;
   /** `lastHeartbeat` holds the latest heartbeat as it was sent. */
   readonly worker: Pick<Worker, 'attempts' | 'lastHeartbeat'>;
@@ -28,6 +29,7 @@ export function openDiscovery(options: DiscoveryOptions): Subscription {
   const { fleet } = subjects;
   return openMicroService(options, {
     name: subjects.services.agents,
+    sharesSubscription: options.isElectable,
     id,
     version,
     description: `${id} is an agent of fleet ${fleet}`,

@@ -15,6 +15,11 @@ export interface MicroService {
   readonly name: string;
   /** A second name that it answers to when addressed by name. It is not listed under this name. */
   readonly alias?: string;
+  /**
+   * Requests for this instance are received for any service name, so that all such services of a process share one subscription: accounts
+   * limit their number. Only the role of an electable agent allows that. Default false.
+   */
+  readonly sharesSubscription?: boolean;
   /** Unique among the instances. */
   readonly id: string;
   /** Semantic version. */
@@ -52,8 +57,8 @@ export function openMicroService(host: Dependencies, service: MicroService): Sub
     const type = `io.nats.micro.v1.${operation.toLowerCase()}_response`;
     message.respond(encode({ type, name: asked, id, version, metadata, ...answer() }, 'json'));
   };
-  // One subscription serves this instance under both names, since accounts limit subscriptions.
-  const named = alias === undefined ? [name, `${name}.${id}`] : [name, alias, `*.${id}`];
+  const ownSubject = service.sharesSubscription === true ? `*.${id}` : `${name}.${id}`;
+  const named = alias === undefined ? [name, ownSubject] : [name, alias, ownSubject];
   return asOne([
     ...['$SRV.*', ...named.map((each) => `$SRV.*.${each}`)].map((subject) => bus.subscribe(subject, found)),
     ...endpoints.map((endpoint) =>

@@ -13,6 +13,7 @@ export function openService(leader: Leader): Subscription {
   const forAgents = openAgentEndpoints(leader);
   const forClients = openMicroService(leader.options, {
     name: subjects.services.api,
+    sharesSubscription: true,
     alias: FORMER_SERVICE_NAME,
     id,
     version,
