@@ -10,7 +10,7 @@ import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, positiveNumber } from '../sdk/options/option-values.ts';
 import { classesCheck, schemaCheck } from '../sdk/steps/kinds/options.ts';
-import { withCode } from '../sdk/tasks/handler-version.ts';
+import { withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
 import { markingKey, type Marking } from '../sdk/tasks/marked-values.ts';
 import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
@@ -43,7 +43,7 @@ export function defineActor<State extends object, Methods extends ActorMethods<S
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   return {
     ...defineTask(type, { version, defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) } }),
-    handle: () => ({ type, handler: withCode(handler, { version }), version }),
+    handle: () => ({ type, handler: withActorCode(type, handler, version), version }),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
     [checkKey]: check,

@@ -10,11 +10,17 @@ export function trackedHandlers(
   world: SimulatedWorld,
   handlers: Readonly<Record<string, AnyHandler>>,
 ): Record<string, AnyHandler> {
-  const tracked = (handler: AnyHandler): AnyHandler =>
-    asWrapperOf<AnyHandler>(handler, (task, context) => track(world, () => handler(task, context)));
-  return Object.fromEntries(
-    Object.entries(handlers).map(([type, handler]) => [type, withCode(tracked(handler), codeOf(handler))]),
-  );
+  const tracked = (handler: AnyHandler): AnyHandler => {
+    const code = codeOf(handler);
+    const wrapper = asWrapperOf<AnyHandler>(handler, (task, context) =>
+      track(world, () => handler(task, context)),
+    );
+    return withCode(
+      wrapper,
+      code?.higher === undefined ? code : { ...code, higher: code.higher.map(tracked) },
+    );
+  };
+  return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, tracked(handler)]));
 }
 
 export function trackedVote(world: SimulatedWorld, vote: VoteHandler): VoteHandler {

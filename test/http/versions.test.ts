@@ -1,5 +1,8 @@
 /** Versions over HTTP and with the command. */
-import { expect, test } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { conclave, startConclave } from '../support/command.ts';
 import { problemLike, root, withSites } from './site.ts';
@@ -40,4 +43,28 @@ test('the command gives programs a version, shows versions and lowers them', asy
   expect(await run('status')).toContain(`conclave lower-version --fleet ${fleet} order 2`);
   expect(await run('lower-version', 'order', '2')).toBe('1 task of type order lowered to version 2\n');
   await expect.poll(() => run('task', id)).toMatch(/version +2\nstatus +completed/);
+});
+
+test('a module lists two versions of a type, and the command and HTTP say that the old one can go', async () => {
+  const { servers, fleet, call } = await open({ agents: [{ id: 'leader' }] });
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-versions-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const module = join(folder, 'handlers.mjs');
+  writeFileSync(
+    module,
+    "export const tasks = [1, 2].map((version) => ({ type: 'order', version, handler: () => version }));",
+  );
+  const where = ['--servers', servers, '--fleet', fleet];
+  const run = async (...words: string[]) => (await conclave([...words, ...where])).stdout;
+  const words = ['agent', '--id', 'bob', '--no-electable', '--module', module, ...where];
+  expect((await conclave([...words, '--type-version', 'order=3'])).stderr).toContain('which has 2 handlers');
+  await startConclave(words).line(/has joined .* handles order\./);
+  expect(await run('agents')).toContain('order v1+v2');
+  expect(JSON.parse(await run('submit', 'order', '--wait', '--json'))).toMatchObject({ result: 2 });
+  expect(await run('type', 'order')).toContain(
+    'version 1 has no open task left, and no failed one that could be retried: its handler can be removed',
+  );
+  await expect
+    .poll(async () => (await call(`${root}/types/order`)).body['versions'])
+    .toMatchObject([{ is_removable: false }, { version: 1, remaining: 0, is_removable: true }]);
 });

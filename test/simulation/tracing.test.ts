@@ -34,6 +34,18 @@ test('a handler runs in the trace in which its task was submitted, also after th
   expect((await fleet.task(handles[0].id)).traceparent).toBe(`00-${traceId}-${spanId}-01`);
 });
 
+test('the higher of two handlers runs in the trace too', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const tasks = [1, 2].map((version) => ({
+    type: 'look',
+    version,
+    handler: () => [version, trace.getSpanContext(context.active())?.traceId],
+  }));
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks, openTelemetry });
+  const task = await fleet.submit({ type: 'look', traceparent: `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01` });
+  expect(await task.result()).toEqual([2, 'a'.repeat(32)]);
+});
+
 test('a trace is optional and can be passed explicitly, and an invalid one is refused', async () => {
   const simulation = simulateFleet({ seed: 1 });
   await simulation.joinFleet({ id: 'ada', tasks: { look: ({ traceparent }) => traceparent } });

@@ -36,6 +36,16 @@ test.each([
   expect(marksOf(versions, assigned, true)).toEqual(marks);
 });
 
+test('a process counts with its highest version, also when it runs a task on an older handler', () => {
+  const members = new Map([0, 1, 2].map((agent) => [agent, { incarnation: agent, joinedAt: agent }]));
+  const deployments = new Deployments();
+  // The second event is of a leader that did not know the higher handler.
+  const events = [{ agent: 0 }, { agent: 1 }, { agent: 1, version: 2 }, { agent: 2, agentVersion: 2 }];
+  for (const [sequence, event] of events.entries())
+    deployments.add({ id: 'order', ...event }, 0, { tasks, members, sequence, at: sequence });
+  expect(deployments.all()).toMatchObject([{ sequence: 2, version: 2, previousVersion: 1 }]);
+});
+
 test('steps beyond 40 of a type, or 200 in all, share the series other', () => {
   const series = new Set<string>();
   const record = (_, { type, step }) => series.add(`${type}/${step}`);

@@ -2,14 +2,14 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { invalidField } from '../../domain/base/errors.ts';
-import type { Handler, VoteHandler, WhileLeading } from '../../index.ts';
+import type { Handler, TaskHandler, VoteHandler, WhileLeading } from '../../index.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { oneLine } from '../input/values.ts';
 import { isTypeName, nameRules } from '../../lib/parse/name.ts';
 
 /** The functions that an agent runs. */
 export interface HandlerSet {
-  readonly tasks: Readonly<Record<string, Handler>>;
+  readonly tasks: Readonly<Record<string, Handler>> | readonly TaskHandler[];
   readonly vote?: VoteHandler | undefined;
   readonly whileLeading?: WhileLeading | undefined;
 }
@@ -22,7 +22,7 @@ export async function handlersOfModule(path: string): Promise<HandlerSet> {
   if (which !== null) {
     throw invalidField(
       'module',
-      `must export \`tasks\`: a record of functions by task type${which} (${path})`,
+      `must export \`tasks\`: a record of functions by task type, or a list of handlers${which} (${path})`,
     );
   }
   for (const [name, value] of Object.entries({ vote, whileLeading }))
@@ -56,8 +56,10 @@ async function load(path: string): Promise<Exports> {
 /** A message suffix that describes the first problem, or null if `tasks` is valid. */
 function wrongIn(tasks: unknown): string | null {
   if (typeof tasks !== 'object' || tasks === null) return '';
-  for (const [type, handler] of Object.entries(tasks)) {
-    if (typeof handler !== 'function') return `; tasks.${type} is not a function`;
+  for (const [key, each] of Object.entries(tasks) as [string, unknown][]) {
+    const { type, handler } = Array.isArray(tasks) ? (Object(each) as Exports) : { type: key, handler: each };
+    if (typeof handler !== 'function' || typeof type !== 'string')
+      return `; tasks.${key} is not ${Array.isArray(tasks) ? "the result of a task type's `handle`" : 'a function'}`;
     if (type !== '*' && !isTypeName(type))
       return `; ${JSON.stringify(type)} is not ${nameRules.type.allowed}`;
   }

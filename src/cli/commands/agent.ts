@@ -35,6 +35,8 @@ const help = `
   export const tasks = { scan: async (task, { signal, progress }) => ({ findings: [] }) };
   export const vote = (proposal) => (proposal.data?.threshold > 0.9 ? 'approve' : 'reject');
   export const whileLeading = async ({ signal, fencingToken }) => { /* runs only on the leader */ };
+\`tasks\` may also be a list, as for joinFleet, which can keep an old version of a type beside the new:
+  export const tasks = [orderV1.handle(oldCode), orderV2.handle(newCode)];
 
 --run: the program is started for each attempt, and must be safe to run twice for one task.
   input    the payload as JSON on standard input; CONCLAVE_TASK_ID, CONCLAVE_TASK_TYPE, CONCLAVE_ATTEMPT,
@@ -144,7 +146,7 @@ async function agent(options: Options, command: Command): Promise<void> {
   const left = new Interrupt().happened.then(() => joined.leave());
   // A failure to leave is reported through `ended`.
   left.catch(() => undefined);
-  const types = Object.keys(handlers.tasks).join(', ') || 'no tasks';
+  const types = [...new Set(listOf(tasks).map(({ type }) => type))].join(', ') || 'no tasks';
   if (!tellParent({ kind: 'joined' })) {
     printItem(shared.isJson, { kind: 'joined', id, fleet, servers, pid: process.pid }, () => {
       return `${id} has joined fleet ${fleet} at ${servers.join(', ')} and handles ${types}. Press Ctrl-C to leave.`;
@@ -184,22 +186,38 @@ async function handlersOf(
   return (await import('../up/demo-handlers.ts')).demoHandlers;
 }
 
-/** Gives an agent's handlers the versions from its configuration. */
-type Handlers = Readonly<Record<string, Handler>>;
+function listOf(tasks: HandlerSet['tasks']): readonly TaskHandler[] {
+  if (Array.isArray(tasks)) return tasks as readonly TaskHandler[];
+  return Object.entries(tasks as Readonly<Record<string, Handler>>).map(([type, handler]) => ({
+    type,
+    handler,
+  }));
+}
 
-/** Throws `INVALID` for a version that is no whole number, or whose type has no handler of its own. */
+/**
+ * Gives an agent's handlers the versions from its configuration. Throws `INVALID` for a version that is no whole number, or whose type
+ * does not have exactly one handler of its own.
+ */
 function withVersions(
-  tasks: Handlers,
+  tasks: HandlerSet['tasks'],
   versions: Readonly<Record<string, string>> | undefined,
-): Handlers | TaskHandler[] {
+): HandlerSet['tasks'] {
   if (versions === undefined) return tasks;
   const parse = integer('type-version', { min: FIRST_VERSION });
   const parsed = new Map(Object.entries(versions).map(([type, text]) => [type, parse(text)]));
-  for (const type of parsed.keys())
-    if (!Object.hasOwn(tasks, type))
+  const listed = listOf(tasks);
+  for (const type of parsed.keys()) {
+    const { length } = listed.filter((each) => each.type === type);
+    if (length === 0)
       throw invalidField('type-version', `names ${type}, for which this agent has no handler`);
-  return Object.entries(tasks).map(([type, handler]) => {
-    const version = parsed.get(type);
-    return version === undefined ? { type, handler } : { type, handler, version };
+    if (length > 1)
+      throw invalidField(
+        'type-version',
+        `names ${type}, which has ${length} handlers: give each its version in defineTask`,
+      );
+  }
+  return listed.map((each) => {
+    const version = parsed.get(each.type);
+    return version === undefined ? each : { ...each, version };
   });
 }

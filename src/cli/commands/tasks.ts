@@ -50,7 +50,8 @@ const optionalColumns = [
   {
     title: 'version',
     isFor: ({ version }: TaskView): boolean => version !== undefined,
-    cell: ({ attempt, version, startVersion }: TaskView): Cell => versionCell(attempt, version, startVersion),
+    cell: ({ attempt, version, startVersion, ranVersion }: TaskView): Cell =>
+      versionCell(attempt, ranVersion ?? version, startVersion),
   },
 ];
 
@@ -271,7 +272,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
   return [
     ['task', task.id],
     ['type', task.type],
-    ['version', taskVersionText(task.version, task.startVersion)],
+    ['version', taskVersionText(task.version, task.startVersion, task.ranVersion)],
     ['status', task.status],
     ...waitingFacts(task, now),
     ...standing,

@@ -1,5 +1,6 @@
 /** `conclave type` shows the steps and the versions of one task type. */
 import type { Command } from 'commander';
+import { removalTexts } from '../../domain/versions/version-text.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { StepSummary, TypeSummary, VersionSummary } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
@@ -76,7 +77,7 @@ function versionsText({ versions, versionsTotal }: TypeSummary): Printable[] {
   ];
   const more =
     versions.length < versionsTotal ? [`${versions.length} of ${versionsTotal} versions shown`] : [];
-  return ['', tableOf(titles, versions.map(versionRow)), ...more];
+  return ['', tableOf(titles, versions.map(versionRow)), ...more, ...removalTexts(versions)];
 }
 
 function versionRow(row: VersionSummary): Cell[] {

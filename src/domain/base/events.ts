@@ -211,8 +211,10 @@ interface EventFields extends FeatureEventFields {
   'task.due': OfTask;
   'task.assigned': OfAttempt & {
     readonly agent: AgentId;
-    /** The agent's version of the task's type, if it is above 1. Format 4. */
+    /** The version of the handler that is to run the task, if it is above 1. Format 4. */
     readonly version?: number;
+    /** The agent's highest version of the type, if that is another one. It only marks deployments. Format 6. */
+    readonly agentVersion?: number;
   };
   /** An operator has lowered the version that the task needs. Its status stays. */
   'task.lowered': OfTask & Asked & { readonly version: number };

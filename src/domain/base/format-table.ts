@@ -126,6 +126,7 @@ export const formatTable = [
     format: 6,
     release: '0.6.0',
     adds: {
+      keptHandlers: "an agent's highest version, when it runs a task on an older handler",
       restores: 'the record of a restore from a backup',
     },
   },

@@ -1,5 +1,5 @@
 /** Assigns pending tasks to agents that have free slots. */
-import { assignedVersion } from '../versions/decide-versions.ts';
+import { assignedVersions } from '../versions/decide-versions.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { interrupt } from '../tasks/decide-attempts.ts';
 import type { Placement } from './placement.ts';
@@ -19,9 +19,9 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
         // The task's timer may not have been handled yet.
         const task = context.state.tasks.get(id);
         if (expireIfDue(context, task)) return;
-        const version = task && assignedVersion(context, task, agent);
+        const versions = task === undefined ? null : assignedVersions(context, task, agent);
         const event = { type: 'task.assigned', id, agent, attempt } as const;
-        context.emit(version === undefined ? event : { ...event, version });
+        context.emit(versions === null ? event : { ...event, ...versions });
       },
       context.at,
     );

@@ -2,10 +2,18 @@
 import { requireFormat } from '../formats/format.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
+import type { EventOf } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
 import type { Task } from '../base/state.ts';
-import { ranVersion } from './task-versions.ts';
-import { askedVersion, FIRST_VERSION, versionIn, type VersionFields } from './versions.ts';
+import { begunVersion, ranVersion } from './task-versions.ts';
+import {
+  askedVersion,
+  chooseVersion,
+  FIRST_VERSION,
+  handlerVersionsIn,
+  versionIn,
+  type VersionFields,
+} from './versions.ts';
 
 /** Raises the format if it can. */
 function canStoreVersions(context: DecisionContext): boolean {
@@ -29,12 +37,21 @@ export function refusalOfVersions(
   return null;
 }
 
-/** The version to record with an assignment, or undefined if it is the first or cannot be stored. */
-export function assignedVersion(context: DecisionContext, task: Task, agent: AgentId): number | undefined {
+type AssignedVersions = Pick<EventOf<'task.assigned'>, 'version' | 'agentVersion'>;
+
+/** Chooses the agent's handler, and returns what to record with the assignment. Null if that is only the first version, or cannot be stored. */
+export function assignedVersions(
+  context: DecisionContext,
+  task: Task,
+  agent: AgentId,
+): AssignedVersions | null {
   const member = context.state.members.get(agent);
-  const version =
-    member === undefined ? FIRST_VERSION : versionIn(context.versionsOf?.(member), task.spec.type);
-  return version > FIRST_VERSION && canStoreVersions(context) ? version : undefined;
+  const announced = member && context.versionsOf?.(member);
+  const highest = versionIn(announced, task.spec.type);
+  if (highest === FIRST_VERSION || !canStoreVersions(context)) return null;
+  const version = chooseVersion(handlerVersionsIn(announced, task.spec.type), begunVersion(task)) ?? highest;
+  const hasHigher = version < highest && requireFormat(context, formatFor.keptHandlers, 'a version') === null;
+  return { ...(version > FIRST_VERSION && { version }), ...(hasHigher && { agentVersion: highest }) };
 }
 
 /** What a task submits or sends to its own type comes from the version that runs it, whether or not its code says so. */

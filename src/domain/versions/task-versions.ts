@@ -27,20 +27,31 @@ export function ranVersion({ versions }: Pick<Versioned, 'versions'>): number {
   return versions?.ran ?? FIRST_VERSION;
 }
 
+/**
+ * Like `ranVersion`, but null if the next attempt begins the task. An assignment begins it even if nothing is saved, since the attempt
+ * may have had an effect. Only a fresh retry begins it again.
+ */
+export function begunVersion(task: Pick<Task, 'attempt' | 'versions'>): number | null {
+  return task.attempt === 0 || task.versions?.start === null ? null : ranVersion(task);
+}
+
 /** The versions by which lists select a task. */
 export interface ListedVersions {
   /** Absent if the task has not run yet, and any version may take it. */
   readonly onVersion?: number;
   /** Absent if its next attempt begins it. */
   readonly startVersion?: number;
+  /** The highest that has run it. Absent if its next attempt begins it. */
+  readonly ranVersion?: number;
 }
 
 export function listedVersionsOf(task: Task): ListedVersions {
   const onVersion = neededVersion(task);
   if (task.attempt === 0) return onVersion === FIRST_VERSION ? {} : { onVersion };
   const { start = FIRST_VERSION } = task.versions ?? {};
+  if (start === null) return { onVersion };
   // After a rollback, the stored start falls only with the next assignment.
-  return start === null ? { onVersion } : { onVersion, startVersion: Math.min(start, onVersion) };
+  return { onVersion, startVersion: Math.min(start, onVersion), ranVersion: ranVersion(task) };
 }
 
 /** The task's spec, asking for the version that wrote its successor's payload instead of the one that submitted it. */

@@ -4,10 +4,18 @@ import type { AgentId, Incarnation } from '../base/ids.ts';
 /** The version of a type that names none. */
 export const FIRST_VERSION = 1;
 export const VERSION_MAX = Number.MAX_SAFE_INTEGER;
+/** Of one type in one process. */
+export const HANDLERS_MAX = 16;
 
 export interface TypeVersion {
   readonly type: string;
+  /**
+   * Of several handlers, the lowest. A leader that does not know `higher` records this version for every task that it assigns, so
+   * it cannot move a begun task to a newer handler.
+   */
   readonly version: number;
+  /** The versions of the agent's other handlers for this type. */
+  readonly higher?: readonly number[];
   /** Of a statechart: tells apart different code that has one version. */
   readonly digest?: string;
 }
@@ -24,9 +32,33 @@ export type VersionsOf = (member: {
   readonly incarnation: Incarnation;
 }) => AnnouncedVersions | null;
 
+const onlyFirst: readonly number[] = [FIRST_VERSION];
+
+/** The versions of an agent's handlers for this type. */
+export function handlerVersionsIn(
+  versions: AnnouncedVersions | null | undefined,
+  type: string,
+): readonly number[] {
+  const found = versions === 'none' ? undefined : versions?.find((each) => each.type === type);
+  return found === undefined ? onlyFirst : [found.version, ...(found.higher ?? [])];
+}
+
+/** An agent's highest version of this type, which decides the tasks that it may take. */
 export function versionIn(versions: AnnouncedVersions | null | undefined, type: string): number {
-  if (versions === 'none') return FIRST_VERSION;
-  return versions?.find((each) => each.type === type)?.version ?? FIRST_VERSION;
+  const available = handlerVersionsIn(versions, type);
+  return available === onlyFirst ? FIRST_VERSION : Math.max(...available);
+}
+
+/**
+ * Which of a process's handlers runs a task. `ran` is the highest version that has run the task, or null if it has not begun. A begun
+ * task gets the lowest handler that is not below `ran`, and any other task gets the highest. Undefined if all handlers are too low.
+ */
+export function chooseVersion(available: readonly number[], ran: number | null): number | undefined {
+  let chosen: number | undefined;
+  for (const version of available)
+    if (ran === null) chosen = Math.max(chosen ?? version, version);
+    else if (version >= ran) chosen = Math.min(chosen ?? version, version);
+  return chosen;
 }
 
 /** Equal for agents that run the same code for this type, as far as they tell. */
@@ -38,7 +70,9 @@ export function codeIn(versions: AnnouncedVersions | undefined, type: string): s
 /** Equal for equal announcements. */
 export function versionsKeyOf(versions: AnnouncedVersions | undefined): string {
   if (versions === undefined || versions === 'none') return versions ?? '*';
-  return versions.map(({ type, version, digest = '' }) => `${type}:${version}:${digest}`).join(' ');
+  return versions
+    .map(({ type, version, higher = [], digest = '' }) => `${type}:${[version, ...higher].join()}:${digest}`)
+    .join(' ');
 }
 
 /** What a task stores. Replaced, never changed in place. Format 4. */

@@ -3,7 +3,7 @@
  * assignments without running them.
  */
 import { FORMAT_BASE, FORMAT_UNKNOWN } from '../../domain/base/format-table.ts';
-import { reportFor, unrecordedVersion } from './attempts/versions.ts';
+import { beginsBelowHighest, reportFor, unrecordedVersion } from './attempts/versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { Holding } from '../../domain/capacity/holding.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
@@ -65,6 +65,7 @@ export class AssignedWork {
   #drainedAt = Infinity;
   /** Assignments received after the drain began but before the leader acknowledged it. */
   readonly #tooLate: Assignment[] = [];
+  #hasWarnedOfLeader = false;
 
   constructor(options: AssignedWorkOptions) {
     this.#options = options;
@@ -196,8 +197,18 @@ export class AssignedWork {
     return assignments.filter((assignment) => {
       const version = unrecordedVersion(versions, assignment, this.#reachableFormat);
       if (version !== undefined) this.attempts.turnAway(assignment, version);
+      else if (beginsBelowHighest(versions, assignment)) this.#warnOfLeader(assignment);
       return version === undefined;
     });
+  }
+
+  #warnOfLeader({ id, type }: Assignment): void {
+    if (this.#hasWarnedOfLeader) return;
+    this.#hasWarnedOfLeader = true;
+    this.#options.log.warn(
+      { task: id, type },
+      `a new task begins on the lowest handler for ${type}, because the leader has not taken the higher ones into account; upgrade the electable agents to 0.6.0 or later`,
+    );
   }
 
   #takeForHeld(assign: readonly Assignment[], { abort, offer = [] }: WorkMessage): void {

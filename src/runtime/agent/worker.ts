@@ -232,7 +232,11 @@ export class Worker {
         requestJoin: () => {
           this.#work.sendResults();
           // The leader assigns tasks in the entry of the join, so it must know the versions by then.
-          if (this.#options.versions?.some(({ version }) => version > FIRST_VERSION) === true)
+          if (
+            this.#options.versions?.some(
+              ({ version, higher }) => version > FIRST_VERSION || higher !== undefined,
+            ) === true
+          )
             this.#heartbeat();
           this.#requests.join((verdict) => {
             this.#joinAnswered(verdict);

@@ -1,5 +1,5 @@
 /** Assembles an agent on its ports, starts it, and releases it when it ends. */
-import { versionsOfHandlers } from '../tasks/handler-version.ts';
+import { handlerTableOf, versionsOfHandlers } from '../tasks/handler-version.ts';
 import { DEFAULT_FLEET } from '../options/defaults.ts';
 import { errorOf, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
 import type { Profile } from '../../domain/base/events.ts';
@@ -57,7 +57,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     else ended.reject(errorOf(problem));
   };
   const plainHandlers = handlersOf(options.tasks);
-  const handlers = withSteps(plainHandlers);
+  const handlers = withSteps(handlerTableOf(plainHandlers));
   const node = new FleetNode({
     ports,
     subjects,

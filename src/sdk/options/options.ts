@@ -1,5 +1,12 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
-import { listedHandler, withCompanions } from '../tasks/handler-version.ts';
+import {
+  listedHandler,
+  migratesState,
+  versionOf,
+  withCompanions,
+  withHigher,
+} from '../tasks/handler-version.ts';
+import { HANDLERS_MAX } from '../../domain/versions/versions.ts';
 import { inheritedMembers, warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
 import {
   effectiveSettings,
@@ -97,7 +104,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /**
    * The handlers: a list like `[scan.handle(…)]` (see `defineTask`), or an object with a function for each task type,
-   * whose payloads are `unknown`. `*` handles every other type. A handler may run more than once for a task.
+   * whose payloads are `unknown`. `*` handles every other type. A handler may run more than once for a task. A list may have
+   * several versions of one type: a task that has begun stays on its version, and new tasks get the highest.
    */
   readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, AnyHandler>> | undefined;
   /** Votes on proposals. Without this function the agent abstains. */
@@ -231,7 +239,7 @@ export function profileFrom(options: JoinOptions): Profile {
   return { ...profile, capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
 }
 
-/** Returns the handlers by task type. Throws `INVALID`. */
+/** Returns the handlers by task type. `handlerFor` chooses among the versions of one type. Throws `INVALID`. */
 export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, AnyHandler>> {
   const fields: FieldProblem[] = [];
   const handlers = handlersIn(tasks, fields);
@@ -256,16 +264,38 @@ function handlersIn(
         fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
     return withCompanions(tasks);
   }
-  const handlers = new Map<string, AnyHandler>();
+  const handlers = new Map<string, [TaskHandler, ...TaskHandler[]]>();
   for (const [i, each] of (tasks as readonly unknown[]).entries()) {
     const field = `tasks.${i}`;
     if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });
     else if (each.version !== undefined && positiveNumber(each.version) !== null)
       fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
-    else if (handlers.has(each.type)) fields.push({ field, message: `is a second handler for ${each.type}` });
-    else handlers.set(each.type, listedHandler(each));
+    else {
+      const others = handlers.get(each.type) ?? [];
+      const message = conflictOf(each, others);
+      if (message === null) handlers.set(each.type, [each, ...others]);
+      else fields.push({ field, message });
+    }
   }
-  return withCompanions(Object.fromEntries(handlers));
+  const entries = [...handlers].map(
+    ([type, [first, ...others]]) =>
+      [type, withHigher([listedHandler(first), ...others.map(listedHandler)])] as const,
+  );
+  return withCompanions(Object.fromEntries(entries));
+}
+
+/** Why a handler cannot be listed beside these others of its type, or null. */
+function conflictOf(added: TaskHandler, others: readonly TaskHandler[]): string | null {
+  if (others.length === 0) return null;
+  const { type } = added;
+  const second = `is a second handler for ${type}`;
+  if (type === '*') return `${second}, which has no versions`;
+  if ([added, ...others].some(({ handler }) => migratesState(type, handler)))
+    return `${second}: list only the newest version of an actor or a machine, which migrates the stored state`;
+  const version = versionOf(listedHandler(added));
+  if (others.some((each) => versionOf(listedHandler(each)) === version))
+    return `${second} with version ${version}: give the newer code a higher version`;
+  return others.length < HANDLERS_MAX ? null : `exceeds the limit of ${HANDLERS_MAX} versions of ${type}`;
 }
 
 function isTaskHandler(given: unknown): given is TaskHandler {

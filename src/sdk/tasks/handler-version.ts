@@ -1,9 +1,18 @@
 /** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
-import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../../domain/versions/versions.ts';
+import { higherHandlerKey } from '../../runtime/agent/attempts/versions.ts';
+import {
+  chooseVersion,
+  FIRST_VERSION,
+  type TypeVersion,
+  type TypeVersions,
+} from '../../domain/versions/versions.ts';
 import type { AnyHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
 
-interface Code extends Omit<TypeVersion, 'type'> {
+interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
+  /** The process's other handlers for the type, in ascending order of their versions. Only the lowest handler has this. */
+  readonly higher?: readonly AnyHandler[];
+  readonly isActor?: true;
   /** The handlers, by type, that an agent with this one needs too. */
   readonly companions?: Readonly<Record<string, AnyHandler>>;
 }
@@ -19,6 +28,9 @@ export type UserFunction = (...args: never[]) => unknown;
  * program may wrap such a handler in a plain function, and its tasks must still reach it.
  */
 const machines = processWide('machineVersions', () => new Map<string, Code>());
+
+/** The types for which this process has made the handler of an actor, which a program may have wrapped too. */
+const actors = processWide('actorTypes', () => new Set<string>());
 
 /** Undefined for a plain function. */
 export function codeOf(handler: AnyHandler): Code | undefined {
@@ -46,6 +58,50 @@ export function withMachineCode<Given extends AnyHandler>(type: string, handler:
   return withCode(handler, code);
 }
 
+export function withActorCode<Given extends AnyHandler>(
+  type: string,
+  handler: Given,
+  version: number,
+): Given {
+  actors.add(type);
+  return withCode(handler, { version, isActor: true });
+}
+
+/** Whether it is the handler of an actor or a machine, which continues from a stored state that it can migrate. */
+export function migratesState(type: string, handler: AnyHandler): boolean {
+  const code = codeOf(handler);
+  if (code === undefined) return machines.has(type) || actors.has(type);
+  return code.digest !== undefined || code.isActor === true;
+}
+
+export function versionOf(handler: AnyHandler): number {
+  return codeOf(handler)?.version ?? FIRST_VERSION;
+}
+
+/** The entry for a type in a record of handlers: its lowest handler, which carries the others. Their versions must differ. */
+export function withHigher(handlers: readonly [AnyHandler, ...AnyHandler[]]): AnyHandler {
+  const [lowest = handlers[0], ...higher] = handlers.toSorted((a, b) => versionOf(a) - versionOf(b));
+  return higher.length === 0 ? lowest : withCode(lowest, { version: versionOf(lowest), higher });
+}
+
+/**
+ * The handler that a process runs a task on. `entry` is the type's entry in `handlersOf`, and `ran` is the highest version that has run
+ * the task, or null if it has not begun. Undefined if all handlers are too low.
+ */
+export function handlerFor(entry: AnyHandler, ran: number | null): AnyHandler | undefined {
+  const all = [entry, ...(codeOf(entry)?.higher ?? [])];
+  const version = chooseVersion(all.map(versionOf), ran);
+  return all.find((each) => versionOf(each) === version);
+}
+
+/** The table in which the runtime finds every handler. */
+export function handlerTableOf(handlers: Readonly<Record<string, AnyHandler>>): Record<string, AnyHandler> {
+  const higher = Object.entries(handlers).flatMap(([type, entry]) =>
+    (codeOf(entry)?.higher ?? []).map((each) => [higherHandlerKey(type, versionOf(each)), each] as const),
+  );
+  return { ...handlers, ...Object.fromEntries(higher) };
+}
+
 /** The handler of an item in a list of `tasks`, with the item's version. */
 export function listedHandler({ handler, version }: { handler: AnyHandler; version?: number }): AnyHandler {
   const code = codeOf(handler);
@@ -70,9 +126,13 @@ export function withCompanions(
 export function versionsOfHandlers(handlers: Readonly<Record<string, AnyHandler>>): TypeVersions {
   return Object.entries(handlers).flatMap(([type, handler]) => {
     const code = codeOf(handler) ?? machines.get(type);
-    const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);
-    return isDefault
-      ? []
-      : { type, version: code.version, ...(code.digest !== undefined && { digest: code.digest }) };
+    const { version = FIRST_VERSION, digest, higher } = code ?? {};
+    if (version === FIRST_VERSION && digest === undefined && higher === undefined) return [];
+    return {
+      type,
+      version,
+      ...(digest !== undefined && { digest }),
+      ...(higher && { higher: higher.map(versionOf) }),
+    };
   });
 }

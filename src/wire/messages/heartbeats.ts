@@ -1,4 +1,5 @@
 /** Schemas of agents' heartbeats and of the leader's periodic broadcast. */
+import { HANDLERS_MAX } from '../../domain/versions/versions.ts';
 import { SLOTLESS_MAX } from '../../domain/base/actor-tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
@@ -87,12 +88,21 @@ export const HeartbeatSchema = Type.Object({
   features: Type.Optional(Type.Array(Text(32), { maxItems: 32 })),
   /**
    * Its version of each task type; one that is not listed has version 1. `digest` tells apart different code with one version. An agent
-   * without this field gets the tasks that no version above 1 has run.
+   * without this field gets the tasks that no version above 1 has run. An agent with several handlers for a type gives the lowest as
+   * `version`, and the others as `higher`.
    */
   versions: Type.Optional(
-    Type.Array(Type.Object({ type: TypeName, version: Version, digest: Type.Optional(Text(32)) }), {
-      maxItems: 256,
-    }),
+    Type.Array(
+      Type.Object({
+        type: TypeName,
+        version: Version,
+        higher: Type.Optional(Type.Array(Version, { maxItems: HANDLERS_MAX - 1 })),
+        digest: Type.Optional(Text(32)),
+      }),
+      {
+        maxItems: 256,
+      },
+    ),
   ),
   /**
    * It holds too many results that wait for the value stream, and takes only those tasks of their `types` that have data there. With

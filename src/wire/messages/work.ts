@@ -162,7 +162,7 @@ export const InboxSchema = Type.Union([
         tags: Type.Optional(Type.Array(Type.String())),
         /** The version of the type that first ran the task. Default 1. */
         startVersion: Type.Optional(Count),
-        /** The version that the leader has recorded for this attempt. Default 1. */
+        /** The version that the leader has recorded for this attempt, and so the handler to run. Default 1. */
         version: Type.Optional(Count),
         /** An operator has lowered the task's version, so the agent may continue from what a higher one stored. */
         isLowered: Type.Optional(Type.Boolean()),

@@ -2,7 +2,7 @@
 import { TypeName, Version } from '../messages/fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Quantiles } from './task-types.ts';
-import { Closed, Count, described, Described, Nullable, Text, type Shown } from './views.ts';
+import { Closed, Count, described, Described, Flag, Nullable, Text, type Shown } from './views.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 
 export const STEP_ROWS_MAX = 100;
@@ -49,6 +49,14 @@ const VersionSummarySchema = Closed({
   openStarted: Count('open tasks that started on it, whichever version they have now'),
   completed: Count('retained tasks that completed with it'),
   failed: Count('retained tasks that failed with it'),
+  remaining: Type.Optional(
+    Count('open or failed tasks that may still run on its handler; absent from a leader before 0.6.0'),
+  ),
+  isRemovable: Type.Optional(
+    Flag(
+      'its handler can go: no task remains, an agent has a higher version, and none begins tasks on this one',
+    ),
+  ),
   failedShare: Nullable(
     Type.Number(),
     `share of failures among the latest ${VERSION_SAMPLE} of those; null if there are none`,

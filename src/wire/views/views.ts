@@ -158,6 +158,9 @@ const taskFields = {
   tick: Type.Optional(TickSchema),
   version: Type.Optional(Count('the version of its type that an agent needs to take it; default 1')),
   startVersion: Type.Optional(Count('the version that first ran it; once it has run, default 1')),
+  ranVersion: Type.Optional(
+    Count('the highest version that has run it, if an unread message has raised `version` above that'),
+  ),
   parent: Type.Optional(Text('id of the task whose child it is')),
   predecessor: Type.Optional(Text('id of the task that it continues')),
   successor: Type.Optional(
@@ -327,7 +330,13 @@ export const AgentViewSchema = Closed({
   handles: Texts('task types it has handlers for; *: any'),
   versions: Type.Optional(
     Type.Array(
-      Closed({ type: Text('a task type'), version: Count('its version of that type') }),
+      Closed({
+        type: Text('a task type'),
+        version: Count('its highest version of that type'),
+        lower: Type.Optional(
+          Type.Array(Count('a version'), described('the older handlers that it keeps for begun tasks')),
+        ),
+      }),
       described('types that are not listed have version 1; absent if it has announced no versions'),
     ),
   ),

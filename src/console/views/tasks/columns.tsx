@@ -87,8 +87,8 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
       isWide && {
         head: 'Version',
         width: 80,
-        cell: ({ attempt, version, start_version: start }) => (
-          <Titled text={versionCell(attempt, version, start)} />
+        cell: ({ attempt, version, start_version: start, ran_version: ran }) => (
+          <Titled text={versionCell(attempt, ran ?? version, start)} />
         ),
       },
     hasGroups &&

@@ -174,7 +174,7 @@ export function factsOf(task: Task): readonly Fact[] {
       </a>,
     ]);
   }
-  const version = taskVersionText(task.version, task.start_version);
+  const version = taskVersionText(task.version, task.start_version, task.ran_version);
   if (version !== null) facts.push(['Version', version]);
   facts.push(['Statechart', <ChartLink task={task} />]);
   if (timeout !== null) facts.push(['Timeout', duration(timeout)]);

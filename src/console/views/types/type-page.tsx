@@ -1,4 +1,5 @@
 /** The page of one task type: where its tasks are, which step is slow or fails, and how its versions compare. */
+import { removalTexts } from '../../../domain/versions/version-text.ts';
 import type { ComponentChildren } from 'preact';
 import { isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { TypeSummary } from '../../api/shapes.ts';
@@ -171,10 +172,13 @@ function Versions({ summary }: { readonly summary: TypeSummary }) {
     },
   });
   const more = versions.length < total ? ` ${versions.length} of ${count(total)} versions are shown.` : '';
+  const removals = removalTexts(versions.map((row) => ({ ...row, isRemovable: row.is_removable })))
+    .map((text) => ` V${text.slice(1)}.`)
+    .join('');
   return (
     <ReportTable<Version>
       title="Versions"
-      note={`The failure rate and the run times are of the latest tasks that ended on each version.${more}`}
+      note={`The failure rate and the run times are of the latest tasks that ended on each version.${more}${removals}`}
       empty="No agent has this type, and none of its retained tasks has run."
       columns={[
         { head: 'Version', isText: true, cell: ({ version }) => `Version ${version}` },

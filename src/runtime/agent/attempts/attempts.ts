@@ -3,7 +3,7 @@
  * attempt that is running, or has ended here, is not started again.
  */
 import { ActorAttempts } from './actor-attempts.ts';
-import { versionNeededBy } from './versions.ts';
+import { handlerVersionFor, higherHandlerKey, versionNeededBy } from './versions.ts';
 import { shareOf } from '../../../domain/base/share.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -343,9 +343,14 @@ export class Attempts {
 
   #handle(running: RunningAttempt): unknown {
     const { assignment } = running;
-    const { handlers } = this.#options;
-    const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
-    if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
+    const { handlers, versions } = this.#options;
+    const { type, version } = assignment;
+    const higher =
+      version === undefined
+        ? undefined
+        : handlers[higherHandlerKey(type, handlerVersionFor(versions, assignment))];
+    const handler = higher ?? handlers[Object.hasOwn(handlers, type) ? type : '*'];
+    if (handler === undefined) throw new DoNotRetry(`no handler for ${type}`);
     return handler(assignedTaskOf(assignment), contextOf(running, this.#host));
   }
 

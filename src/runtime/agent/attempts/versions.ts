@@ -1,5 +1,11 @@
 /** The agent's side of placement by version. `format` is the highest ledger format that the leader can reach. */
-import { FIRST_VERSION, versionIn, type TypeVersions } from '../../../domain/versions/versions.ts';
+import {
+  chooseVersion,
+  FIRST_VERSION,
+  handlerVersionsIn,
+  versionIn,
+  type TypeVersions,
+} from '../../../domain/versions/versions.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
@@ -29,9 +35,20 @@ export function versionNeededBy(thrown: unknown): number | null {
 /** How long a task waits for another agent, if the leader cannot store the version that it needs. */
 export const HAND_BACK_MS = 1_000;
 
+/** The version of the handler that runs this assignment. The leader has chosen it, unless it could not record a version. */
+export function handlerVersionFor(versions: TypeVersions | undefined, assignment: Assignment): number {
+  const { type, version = FIRST_VERSION } = assignment;
+  return chooseVersion(handlerVersionsIn(versions, type), version) ?? versionIn(versions, type);
+}
+
+/** In an agent's table of handlers, the lowest version of a type is under the type's name, and each higher one under this key. */
+export function higherHandlerKey(type: string, version: number): string {
+  return `${type} v${version}`;
+}
+
 /**
- * This agent's version, if the leader assigned the task before it had heard of it, and otherwise undefined. Such a task is handed back:
- * it would get a wrong `startVersion`, and older code could continue it.
+ * The version that is to run the task, if the leader assigned it before it had heard of this agent's versions, and otherwise undefined.
+ * Such a task is handed back: it would get a wrong `startVersion`, and older code could continue it.
  */
 export function unrecordedVersion(
   versions: TypeVersions,
@@ -39,8 +56,19 @@ export function unrecordedVersion(
   format: number,
 ): number | undefined {
   if (assignment.version !== undefined || format < formatFor.versions) return undefined;
-  const version = versionIn(versions, assignment.type);
+  // An older leader knows only the lowest handler, and would find no agent for a task that needs a higher one.
+  const getsHighest = assignment.attempt === 1 && format >= formatFor.keptHandlers;
+  const version = getsHighest
+    ? versionIn(versions, assignment.type)
+    : handlerVersionFor(versions, assignment);
   return version > FIRST_VERSION ? version : undefined;
+}
+
+/** Whether a new task is to begin on a handler that is not this agent's highest. */
+export function beginsBelowHighest(versions: TypeVersions, assignment: Assignment): boolean {
+  return (
+    assignment.attempt === 1 && handlerVersionFor(versions, assignment) < versionIn(versions, assignment.type)
+  );
 }
 
 /** The report as a fleet in this format can take it. Its leader may be of a release that rejects the fields. */

@@ -94,7 +94,9 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     term: term(),
     format: supportedFormat(source.settings),
     features: [...agentFeatures],
-    versions: [...(source.versions ?? [])],
+    versions: (source.versions ?? []).map(({ higher, ...each }) =>
+      higher === undefined ? each : { ...each, higher: [...higher] },
+    ),
     running: now.running,
     reportsPending: now.reportsPending,
     maxPayload: source.bus.payloadBytesMax,

@@ -1,6 +1,7 @@
 /** Implements `WorkflowAttempt` for one running attempt, and holds back its last report until its commits are answered. */
 import { setListener } from '../attempts/actor-attempts.ts';
-import { FIRST_VERSION, versionIn, type TypeVersions } from '../../../domain/versions/versions.ts';
+import { FIRST_VERSION, type TypeVersions } from '../../../domain/versions/versions.ts';
+import { handlerVersionFor } from '../attempts/versions.ts';
 import { ConclaveError, type Problem } from '../../../domain/base/errors.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import type { Blame } from '../../../domain/base/events.ts';
@@ -107,7 +108,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     const { id, attempt, assignment, sentAt } = running;
     this.#running = running;
     this.#host = host;
-    this.version = versionIn(host.versions, assignment.type);
+    this.version = handlerVersionFor(host.versions, assignment);
     this.startVersion = assignment.startVersion ?? FIRST_VERSION;
     this.isLowered = assignment.isLowered === true;
     this.beforeRollback = assignment.beforeRollback;

@@ -90,7 +90,7 @@ export interface WorkflowAttempt {
   reportLate(step: string): void;
   /** Keys of the open children and votes. */
   readonly open: ReadonlySet<string>;
-  /** This agent's version of the task's type. */
+  /** The version of the handler that runs this attempt. */
   readonly version: number;
   /** The version that first ran the task. */
   readonly startVersion: number;

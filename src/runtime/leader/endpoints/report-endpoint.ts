@@ -1,6 +1,7 @@
 /** Handles what agents send on their report subject: reports on attempts, and requests for the rest of an attempt's input. */
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { ranVersion } from '../../../domain/versions/task-versions.ts';
+import { versionIn } from '../../../domain/versions/versions.ts';
 import type { TaskChanges } from '../../../domain/reports/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
 import {
@@ -44,7 +45,7 @@ import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
 import { bytesOfValue } from '../requests/request-bytes.ts';
 import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domain/output/stored-output.ts';
-import { announcedFeatures } from '../../heartbeats/announcements.ts';
+import { announcedFeatures, announcedVersions } from '../../heartbeats/announcements.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
 
 type WireReport = ReportMessage['reports'][number];
@@ -257,9 +258,12 @@ export function fetchPage(
   if (isNews && isOwned) {
     const readsLarge =
       member !== undefined && announcedFeatures(options.roster)(member)?.includes('largeValues') === true;
+    // A sender's version chooses the agent, so an older handler on a newer agent gets its messages.
+    const announced = member && announcedVersions(options.roster)(member);
+    const version = Math.max(ranVersion(task ?? {}), versionIn(announced, task?.spec.type ?? ''));
     const news = (): FetchReply => ({
       term,
-      page: newsOf(task?.durable, wanted, { version: ranVersion(task ?? {}), readsLarge }),
+      page: newsOf(task?.durable, wanted, { version, readsLarge }),
       now: leader.committer.at,
       isWatched: attempt.end === null,
     });

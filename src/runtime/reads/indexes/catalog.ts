@@ -242,6 +242,12 @@ export class Catalog {
     return sets === null ? 0 : countOf(sets);
   }
 
+  /** Like `count`, of the begun tasks for which this is the highest version that has run them. */
+  countRunBy(version: number, filter: CatalogFilter): number {
+    const [sets, ran] = [this.#setsFor(filter), this.details.by.ranVersion.get(version)];
+    return sets === null || ran === undefined ? 0 : countOf([...sets, ran]);
+  }
+
   /** The matches that were submitted last, latest first. */
   latest(filter: CatalogFilter, take: number): readonly Task[] {
     return this.tasks(filter, { skip: 0, take, order: 'newest' }).items;

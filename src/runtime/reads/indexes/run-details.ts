@@ -15,11 +15,20 @@ import { StepIndex } from './step-index.ts';
 /** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
 export const EXAMINED_AT_ONCE = 500;
 
-const firstVersions: ListedVersions = { onVersion: FIRST_VERSION, startVersion: FIRST_VERSION };
+const firstVersions: ListedVersions = {
+  onVersion: FIRST_VERSION,
+  startVersion: FIRST_VERSION,
+  ranVersion: FIRST_VERSION,
+};
+const facets = [...versionFilters, 'ranVersion'] as const;
 
 export class RunDetails {
   readonly steps = new StepIndex();
-  readonly by = { onVersion: new Facet<number>(), startVersion: new Facet<number>() };
+  readonly by = {
+    onVersion: new Facet<number>(),
+    startVersion: new Facet<number>(),
+    ranVersion: new Facet<number>(),
+  };
   readonly #state: FleetState;
   /** By ordinal: the versions under which a task is indexed, unless none of them is above the first. */
   readonly #versions = new BlockMap<ListedVersions>();
@@ -50,7 +59,7 @@ export class RunDetails {
 
   #setVersions(ordinal: number, versions: ListedVersions): void {
     const before = this.#versions.get(ordinal) ?? firstVersions;
-    for (const name of versionFilters) {
+    for (const name of facets) {
       const [old, current] = [before[name], versions[name]];
       if (old !== undefined && old !== current) this.by[name].remove(old, ordinal);
       if (current !== undefined) this.by[name].add(current, ordinal);

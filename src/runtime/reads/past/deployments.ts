@@ -52,7 +52,12 @@ export class Deployments {
 
   /** `state`: after the entry. Entries may come in any order. */
   add(
-    { id, agent, version = FIRST_VERSION }: EventOf<'task.assigned'>,
+    {
+      id,
+      agent,
+      version: ofHandler = FIRST_VERSION,
+      agentVersion: version = ofHandler,
+    }: EventOf<'task.assigned'>,
     index: number,
     state: FleetState,
   ): void {
@@ -61,7 +66,13 @@ export class Deployments {
     if (this.#types.size >= TYPES_MAX && !this.#types.has(typeOf(task))) return;
     const processes = getOrMake(this.#types, typeOf(task), () => new Map<string, FirstTask>());
     const { sequence, at } = state;
-    if ((processes.get(member.incarnation)?.sequence ?? Infinity) <= sequence) return;
+    const known = processes.get(member.incarnation);
+    // A process's version is the highest that is recorded for it: an earlier format or leader may have recorded a lower one.
+    if (
+      known !== undefined &&
+      (known.version === version ? known.sequence <= sequence : known.version > version)
+    )
+      return;
     processes.set(member.incarnation, { agent, joinedAt: member.joinedAt, version, sequence, index, at });
     if (processes.size <= PROCESSES_MAX) return;
     const kept = new Set(changesAmong(processes).slice(-PROCESSES_MAX / 2));

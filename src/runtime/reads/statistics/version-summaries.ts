@@ -1,7 +1,7 @@
 /** The versions of one task type: which agents and tasks have each, and how its latest tasks have fared. */
 import { isPresent } from '../../../domain/base/state.ts';
 import { runMsOf } from '../../../domain/tasks/durations.ts';
-import { versionIn } from '../../../domain/versions/versions.ts';
+import { chooseVersion, handlerVersionsIn } from '../../../domain/versions/versions.ts';
 import {
   VERSION_ROWS_MAX,
   VERSION_SAMPLE,
@@ -19,16 +19,30 @@ export function versionSummaries(
 ): Pick<TypeSummary, 'versions' | 'versionsTotal'> {
   const { catalog } = source;
   const { by } = catalog.details;
-  const agents = agentsByVersion(type, members);
-  const all = [...new Set([...agents.keys(), ...by.onVersion.values(), ...by.startVersion.values()])]
+  const agents = handlersOfAgents(type, members);
+  const remaining = remainingByVersion(catalog, type, agents);
+  // An agent begins new tasks on its highest handler, so that handler is in use even without tasks.
+  const isSuperseded = (version: number): boolean =>
+    agents.some((each) => Math.max(...each) > version) &&
+    agents.every((each) => Math.max(...each) !== version);
+  const all = [
+    ...new Set([
+      ...agents.flat(),
+      ...remaining.keys(),
+      ...by.onVersion.values(),
+      ...by.startVersion.values(),
+    ]),
+  ]
     .sort((a, b) => b - a)
     .map((version) => ({
       version,
-      agents: agents.get(version) ?? 0,
+      agents: agents.filter((each) => each.includes(version)).length,
       open: catalog.count({ type, onVersion: version, status: 'open' }),
       openStarted: catalog.count({ type, startVersion: version, status: 'open' }),
       completed: catalog.count({ type, onVersion: version, status: 'completed' }),
       failed: catalog.count({ type, onVersion: version, status: 'failed' }),
+      remaining: remaining.get(version) ?? 0,
+      isRemovable: (remaining.get(version) ?? 0) === 0 && isSuperseded(version),
     }))
     .filter((row) => isInUse(row) || row.completed + row.failed > 0);
   // The lowest version in use says which old code must stay, so it keeps a row.
@@ -46,21 +60,35 @@ export function versionSummaries(
   return { versions, versionsTotal: all.length };
 }
 
-function isInUse({
-  agents,
-  open,
-  openStarted,
-}: Pick<VersionSummary, 'agents' | 'open' | 'openStarted'>): boolean {
-  return agents + open + openStarted > 0;
+function isInUse(row: Pick<VersionSummary, 'agents' | 'open' | 'openStarted' | 'remaining'>): boolean {
+  return row.agents + row.open + row.openStarted + (row.remaining ?? 0) > 0;
 }
 
-function agentsByVersion(type: string, members: Iterable<Seen>): Map<number, number> {
-  const counts = new Map<number, number>();
-  for (const { member, heartbeat } of members) {
+/** For each present agent of the type, the versions of its handlers. */
+function handlersOfAgents(type: string, members: Iterable<Seen>): (readonly number[])[] {
+  return [...members].flatMap(({ member, heartbeat }) => {
     const canRun = member.profile.handles.some((each) => each === type || each === '*');
-    if (heartbeat === undefined || !isPresent(member) || !canRun) continue;
-    const version = versionIn(heartbeat.versions, type);
-    counts.set(version, (counts.get(version) ?? 0) + 1);
+    return heartbeat !== undefined && isPresent(member) && canRun
+      ? [handlerVersionsIn(heartbeat.versions, type)]
+      : [];
+  });
+}
+
+/**
+ * By version, the open and failed tasks that may still run on it. Those include the tasks of an earlier version, if some agent would
+ * give them to this one: they too would move to other code if its handler were removed.
+ */
+function remainingByVersion(
+  catalog: SampleSource['catalog'],
+  type: string,
+  agents: readonly (readonly number[])[],
+): Map<number, number> {
+  const remaining = new Map<number, number>();
+  for (const ran of catalog.details.by.ranVersion.values()) {
+    const count =
+      catalog.countRunBy(ran, { type, status: 'open' }) + catalog.countRunBy(ran, { type, status: 'failed' });
+    for (const version of new Set([ran, ...agents.map((each) => chooseVersion(each, ran) ?? ran)]))
+      remaining.set(version, (remaining.get(version) ?? 0) + count);
   }
-  return counts;
+  return remaining;
 }

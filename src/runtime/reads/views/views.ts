@@ -1,6 +1,6 @@
 /** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
-import { neededVersion } from '../../../domain/versions/task-versions.ts';
-import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import { begunVersion, neededVersion } from '../../../domain/versions/task-versions.ts';
+import { FIRST_VERSION, type TypeVersion } from '../../../domain/versions/versions.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
 import { durabilityOf, type Broker } from '../../../domain/health/durability.ts';
@@ -95,6 +95,8 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   const [version, startVersion] = [neededVersion(task), task.versions?.start ?? null];
   if (version > FIRST_VERSION || task.versions !== undefined) Object.assign(view, { version });
   if (startVersion !== null) Object.assign(view, { startVersion });
+  const ranVersion = begunVersion(task) ?? version;
+  if (ranVersion < version) Object.assign(view, { ranVersion });
   if (spec.tick !== undefined) Object.assign(view, { tick: spec.tick });
   if (spec.parent !== undefined) Object.assign(view, { parent: spec.parent.id });
   if (task.durable !== undefined || task.status === 'suspended')
@@ -232,6 +234,16 @@ export function loadOf(member: Member, heartbeat: ReceivedHeartbeat | undefined)
   return heartbeat?.isLoadSet === true ? Math.max(heartbeat.load, used) : used;
 }
 
+function typeVersionView({
+  type,
+  version,
+  higher = [],
+}: TypeVersion): NonNullable<AgentView['versions']>[number] {
+  const highest = Math.max(version, ...higher);
+  const lower = [version, ...higher].filter((each) => each < highest);
+  return { type, version: highest, ...(lower.length > 0 && { lower }) };
+}
+
 /** `now`: monotonic. */
 export function agentView(
   { member, state, suspicion, heartbeat }: Seen,
@@ -247,7 +259,7 @@ export function agentView(
     capabilities: profile.capabilities,
     handles: profile.handles,
     ...(heartbeat?.versions !== undefined && {
-      versions: heartbeat.versions.map(({ type, version }) => ({ type, version })),
+      versions: heartbeat.versions.map(typeVersionView),
     }),
     priority: profile.priority,
     slots: profile.slots,
