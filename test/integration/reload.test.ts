@@ -108,3 +108,21 @@ test('a join replaces the old agent also if the package is evaluated again while
   expect((await joining).state).toContain('active');
   await expect(old.ended).rejects.toMatchObject({ code: 'REPLACED' });
 });
+
+test('a reload that adds a version leaves a begun workflow on its handler', async () => {
+  const fleet = freshName();
+  const versions = (...numbers: number[]) =>
+    numbers.map((version) => ({
+      type: 'order',
+      version,
+      handler: (_, { receive }) => receive('go').then(() => version),
+    }));
+  await load({ fleet, tasks: versions(1) });
+  const caller = await client(fleet);
+  const begun = await caller.submit({ type: 'order' });
+  await vi.waitFor(async () => expect(await begun.status()).toBe('suspended'), PATIENCE_MS);
+  await load({ fleet, tasks: versions(1, 2) });
+  const tasks = [begun, await caller.submit({ type: 'order' })];
+  for (const task of tasks) await task.send('go');
+  expect(await Promise.all(tasks.map((task) => task.result()))).toEqual([1, 2]);
+});
