@@ -17,7 +17,6 @@ const server = defineConfig({
     command: 'src/cli/main.ts',
     // `index` requires each of these when a program first uses it.
     actors: 'src/plain-actors/define.ts',
-    'handler-text': 'src/sdk/steps/syntax/handler-text.ts',
     charts: 'src/sdk/protocol-charts.ts',
     errors: 'src/sdk/steps/errors/load-errors.ts',
     // Each runs in a thread of its own.
@@ -58,7 +57,7 @@ function lazyModules(): Plugin {
     name: 'lazy-modules',
     resolveId: {
       filter: {
-        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^(\.\/load-errors|\.\.\/syntax\/handler-text)\.ts|^\.\/(actors|handler-text|charts|errors)\.cjs)$/,
+        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\.\/(actors|charts|errors)\.cjs)$/,
       },
       handler: (id) =>
         id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),

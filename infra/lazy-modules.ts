@@ -6,13 +6,11 @@ import type Pino from 'pino';
 import type * as Actors from '../src/plain-actors/define.ts';
 import type * as Charts from '../src/sdk/protocol-charts.ts';
 import type * as Errors from '../src/sdk/steps/errors/load-errors.ts';
-import type * as HandlerText from '../src/sdk/steps/syntax/handler-text.ts';
 
 declare function require(name: 'pino'): typeof Pino;
 declare function require(file: './charts.cjs'): Record<keyof typeof Charts, object>;
 declare function require(file: './actors.cjs'): typeof Actors;
 declare function require(file: './errors.cjs'): typeof Errors;
-declare function require(file: './handler-text.cjs'): typeof HandlerText;
 
 // In place of `src/sdk/options/load-pino.ts`.
 export function loadPino(): typeof Pino {
@@ -21,10 +19,6 @@ export function loadPino(): typeof Pino {
 
 // In place of `src/sdk/steps/errors/load-errors.ts`.
 export const restored: typeof Errors.restored = (...given) => require('./errors.cjs').restored(...given);
-
-// In place of `src/sdk/steps/syntax/handler-text.ts`.
-export const findingsIn: typeof HandlerText.findingsIn = (source) =>
-  require('./handler-text.cjs').findingsIn(source);
 
 // In place of `src/plain-actors/define.ts`.
 export const defineActor: typeof Actors.defineActor = (type, definition) =>

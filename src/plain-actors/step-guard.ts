@@ -66,9 +66,9 @@ export class StepGuard {
     return promise;
   }
 
-  /** Wraps the function of a step. The wrapper has the same text, from which the journal tells whether an inner step has moved. */
+  /** Wraps the function of a step. */
   watched(name: string, fn: (info: unknown) => unknown): typeof fn {
-    const wrapper = async (info: unknown): Promise<unknown> => {
+    return async (info: unknown): Promise<unknown> => {
       // The function begins after the method's turn, so that its first changes cannot pass for the method's own.
       while (this.#openTurns > 0)
         await new Promise<void>((resolve) => {
@@ -84,7 +84,6 @@ export class StepGuard {
         if (this.#running.length === 0) this.#expected = null;
       }
     };
-    return Object.assign(wrapper, { toString: () => String(fn) });
   }
 
   #openTurn(): void {

@@ -1,5 +1,5 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
-import { asWrapperOf, codeOf, withCode } from '../sdk/tasks/handler-version.ts';
+import { codeOf, withCode } from '../sdk/tasks/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import type { AnyHandler } from '../sdk/tasks/handler.ts';
 import type { WhileLeading } from '../sdk/agent/while-leading.ts';
@@ -12,9 +12,7 @@ export function trackedHandlers(
 ): Record<string, AnyHandler> {
   const tracked = (handler: AnyHandler): AnyHandler => {
     const code = codeOf(handler);
-    const wrapper = asWrapperOf<AnyHandler>(handler, (task, context) =>
-      track(world, () => handler(task, context)),
-    );
+    const wrapper: AnyHandler = (task, context) => track(world, () => handler(task, context));
     return withCode(
       wrapper,
       code?.higher === undefined ? code : { ...code, higher: code.higher.map(tracked) },

@@ -266,33 +266,6 @@ export const steps: readonly Mutant[] = [
   },
   {
     rule: 'workflows, failures',
-    breaks: 'changed code refunds an order that has shipped',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '|| this.#isExplained(alternative, cause)',
-    replace: '|| true',
-    tests: of('workflows/compensation', 'is refused before its catch runs: %s'),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'a raised limit pays an expense that has been rejected',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '() => isClaimed(answer) || isClaimed(missed)',
-    replace: '() => true',
-    tests: of('workflows/changed-conditions', 'a raised limit does not pay a rejected expense'),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'a cancellation pays an expense that has been rejected',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: 'operation.contradictsRun = doubts.length > 0',
-    replace: 'operation.contradictsRun = false',
-    tests: of(
-      'workflows/changed-conditions',
-      'a cancellation does not pay the expense either, and its cleanup runs',
-    ),
-  },
-  {
-    rule: 'workflows, failures',
     breaks: 'newer code repeats, under another name, a step that older code was stopped in',
     file: 'src/sdk/steps/kinds/step.ts',
     find: 'attempt.beforeRollback !== undefined',
@@ -309,14 +282,6 @@ export const steps: readonly Mutant[] = [
       'workflows/changed-conditions',
       'a step that a repair runs again may lead to the other branch of %s',
     ),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'an added fallback ships an order that has been refunded',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '() => isClaimed(undone)',
-    replace: '() => true',
-    tests: of('workflows/fallbacks', 'is refused if that swallows the failure: %s'),
   },
   {
     rule: 'workflows, failures',
@@ -373,17 +338,6 @@ export const steps: readonly Mutant[] = [
     tests: of(
       'workflows/rollbacks',
       'once the older code has gone on, the newer omits the guarded steps too',
-    ),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'a transaction commits without the inner step that its rollback has undone',
-    file: 'src/sdk/steps/journal/rollbacks.ts',
-    find: 'if (saved !== undefined)',
-    replace: 'if (false)',
-    tests: of(
-      'workflows/databases',
-      'is not begun again by a retry of %s, and commits whole once it is corrected',
     ),
   },
   {

@@ -129,22 +129,6 @@ test('an exported chart loads at its first use, and is an XState machine whateve
   expect([...bytes.keys()]).toContain('actors/task.ts');
 });
 
-test('the parser loads with the first workflow, and not for plain tasks', async () => {
-  const run = (type: string): Promise<Loaded> =>
-    loadedBy(
-      script(`
-        import { joinFleet } from 'conclave';
-        const flow = async (_, { step }) => { let paid; await step('pay', () => (paid = true)); return paid; };
-        const agent = await joinFleet({ servers: '${server().url}', id: '${type}', tasks: { flow, plain: () => 1 } });
-        for await (const piece of (await agent.fleet.submit({ type: '${type}' })).output()) console.log(JSON.stringify(piece));
-        await agent.leave();`),
-    );
-  expect(sizesOf(await run('plain'))).not.toHaveProperty('acorn');
-  const flow = await run('flow');
-  expect(sizesOf(flow)).toHaveProperty('acorn');
-  expect(flow.stdout).toContain('changes the variable paid');
-});
-
 function sizesOf({ bytes }: Loaded): Sizes {
   const parts = new Map<string, number>();
   for (const [path, length] of bytes) {

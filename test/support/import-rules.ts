@@ -164,12 +164,6 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:worker_threads',
   ],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
-  'src/sdk/steps/syntax/': [
-    'src/domain/workflows/step-kinds.ts',
-    'npm:acorn',
-    'npm:acorn-walk',
-    'npm:eslint-scope',
-  ],
   'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
   // These files of machines load no XState.
   'src/plain-actors/': [

@@ -219,7 +219,7 @@ test.each([
       for (let i = 0; i < 6; i += 1)
         jobs[i] = Promise.allSettled([jobs[i - 2]]).then(() => {
           if (isTested) signal.throwIfAborted();
-          return step(`pay-${'abcdef'[i]}`, () => (effects.push(i), simulation.sleep(3_000)));
+          return step(`pay-${i}`, () => (effects.push(i), simulation.sleep(3_000)));
         });
       await Promise.all(jobs).catch(() =>
         step('refund', () => effects.push('refund'), { cancellable: false }),
@@ -231,7 +231,7 @@ test.each([
   await task.cancel();
   const pieces = [];
   for await (const piece of task.output()) pieces.push(piece);
-  expect([effects, JSON.stringify(pieces).includes('pay-e follows a Cancelled')]).toEqual([
+  expect([effects, JSON.stringify(pieces).includes('pay-4 follows a Cancelled')]).toEqual([
     expected,
     !isTested,
   ]);

@@ -1,6 +1,5 @@
 /** A `catch` or `finally` compensates when plain code would, and otherwise the task is refused or its log says what was left out. */
 import { describe, expect, test } from 'vitest';
-import { findingsIn } from '../../src/sdk/steps/syntax/handler-text.ts';
 import { HOUR, MINUTE } from '../simulation/support/workflow-stage.ts';
 import { fails, run } from './support/order-run.ts';
 
@@ -74,39 +73,7 @@ describe('a handler that throws', () => {
 });
 
 describe('changed code that throws before a step which has succeeded', () => {
-  test.each(['a missing field', 'an added step'])('is refused before its catch runs: %s', async (how) => {
-    const { error, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
-      try {
-        const paid = await step('charge', act('charge'));
-        if (isNew()) await (how === 'an added step' ? step('check', fails) : paid.card.number);
-        await step('ship', act('ship'));
-        await sleep('delivery', HOUR);
-      } catch (thrown) {
-        await step('refund', act('refund'));
-        throw thrown;
-      }
-    });
-    expect(effects).toEqual(['charge', 'ship']);
-    expect(error).toContain('begins step refund in a catch or finally without reaching ship');
-  });
 
-  test.each([
-    [1, ['ship-1', 'ship-2'], 'failed'],
-    [0, ['ship-1', 'ship-2', 'release-0'], 'completed'],
-  ])('is refused in a loop only if item %i has run', async (item, expected, outcome) => {
-    const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
-      for (const i of [0, 1, 2]) {
-        const isSkipped = i === 0 || (isNew() && i === item);
-        try {
-          if (!isSkipped) await step('ship-' + i, act(`ship-${i}`));
-        } finally {
-          if (isNew() && i === item) await step(`release-${i}`, act(`release-${i}`));
-        }
-      }
-      await sleep('delivery', HOUR);
-    });
-    expect([effects, status]).toEqual([expected, outcome]);
-  });
 
   test('is not suspected of a step that a later round of a loop has run', async () => {
     const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
@@ -134,56 +101,9 @@ describe('changed code that throws before a step which has succeeded', () => {
     expect(log).toContain('ran the new step refund, and left out ship');
   });
 
-  test('names are read from texts, templates and concatenations, and not from variables', () => {
-    const [{ skipped, taken, others }] = findingsIn(
-      'async (_, c) => { c.sleep("a.b"); try { c.step("x" + i + "y" + j); c.step(name); log("z") } catch { c.call(`(${i})`) } }',
-    ).alternatives;
-    expect([skipped, taken, others].map(String)).toEqual([
-      '/^x(.*)y(.*)$/s',
-      String.raw`/^\((.*)\)$/s`,
-      String.raw`/^a\.b$/s,/^x(.*)y(.*)$/s`,
-    ]);
-  });
 });
 
 describe('a decision that is added before a payment which has been made', () => {
-  const handlers = {
-    'a wait, with an early return':
-      ({ act, isNew }, isApproved) =>
-      async (_, { step, sleep }) => {
-        if (isNew() && !(await sleep('approval', HOUR).then(() => isApproved)))
-          return step('reject', act('reject'));
-        await step('pay', act('pay'));
-        return sleep('settle', HOUR);
-      },
-    'a wait, with an else':
-      ({ act, isNew }, isApproved) =>
-      async (_, { step, sleep }) => {
-        if (isNew()) await sleep('approval', HOUR);
-        await (!isNew() || isApproved ? step('pay', act('pay')) : step('reject', act('reject')));
-        await sleep('settle', HOUR);
-      },
-    'a step, with an early return':
-      ({ act, isNew }, isApproved) =>
-      async (_, { step, sleep }) => {
-        if (isNew() && !(await step('approval', () => isApproved))) {
-          await step('reject', act('reject'));
-          return;
-        }
-        await step('pay', act('pay'));
-        await sleep('settle', HOUR);
-      },
-  };
-
-  test.each(Object.entries(handlers))('may confirm it, but not reverse it: %s', async (_name, handler) => {
-    const [approved, rejected] = [
-      await run((parts) => handler(parts, true)),
-      await run((parts) => handler(parts, false)),
-    ];
-    expect([approved.status, approved.effects, rejected.effects]).toEqual(['completed', ['pay'], ['pay']]);
-    expect(rejected.error).toContain('approval leads to step reject instead of pay, which has succeeded');
-  });
-
   test('may be a switch between two steps', async () => {
     const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
       if (isNew() && (await step('switch', () => true))) await step('fetch', act('fetch'));
@@ -248,47 +168,8 @@ describe('a method of a stored error', () => {
 });
 
 describe('the log reports', () => {
-  test.each([HOUR, 3 * HOUR])(
-    'a finally that the loser of a race does not reach (%i ms)',
-    async (limitMs) => {
-      const { log, effects } = await run(({ act }) => async (_, { step, sleep }) => {
-        const work = async () => {
-          try {
-            await sleep('job', 2 * HOUR);
-          } finally {
-            await step('stop', act('stop'));
-          }
-        };
-        await Promise.race([work(), sleep('limit', limitMs)]);
-      });
-      expect(log.includes('the finally around it does not run')).toBe(!effects.includes('stop'));
-    },
-  );
 
-  test('a compensating child that a cancellation ends', async () => {
-    const { log } = await run(
-      () =>
-        async (_, { step, call }) => {
-          try {
-            await step('ship', fails);
-          } catch {
-            await call('refund', { type: 'child' });
-          }
-        },
-      { cancelAfterMs: MINUTE },
-    );
-    expect(log).toContain('call refund throws Cancelled inside a catch or finally');
-  });
 
-  test('a helper that is not awaited, also after a race of waits', async () => {
-    const { log } = await run(({ act }) => async (_, { step, sleep }) => {
-      await Promise.race([sleep('short', 1).then(() => null), sleep('long', HOUR)]);
-      const notify = async () => await step('mail', act('mail', 500));
-      void notify();
-      await step('done', act('done'));
-    });
-    expect(log).toContain('returned without waiting for step mail,');
-  });
 
   test.each([false, true])(
     'an inner step that is left open, unless it has lost a race: %s',
@@ -301,13 +182,6 @@ describe('the log reports', () => {
     },
   );
 
-  test('a sleep that nothing awaits', async () => {
-    const { log } = await run(({ act }) => async (_, { step, sleep }) => {
-      void sleep('later', HOUR).then(() => step('survey', act('survey')));
-      await step('ship', act('ship'));
-    });
-    expect(log).toContain('returned without waiting for sleep later');
-  });
 
   test.each([0, MINUTE])(
     'a cleanup step in a type without cleanupMs (cancelled at %i ms)',
@@ -366,12 +240,4 @@ describe('the log reports', () => {
     expect(log).toContain('did not run its inner step status again');
   });
 
-  test('forEach with an async function, also after a race', async () => {
-    const { log } = await run(({ act }) => async ({ payload }, { step, sleep }) => {
-      await Promise.race([sleep('short', 1), sleep('long', HOUR)]);
-      (payload ?? ['a']).forEach(async (each) => await step(`charge-${each}`, act(each, 500)));
-      await step('done', act('done'));
-    });
-    expect(log).toContain('returned without waiting for step charge-a');
-  });
 });

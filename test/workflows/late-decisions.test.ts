@@ -113,37 +113,6 @@ describe('the log warns of a catch block', () => {
   });
 });
 
-describe('an inner step that moves out of a completed step', () => {
-  test('is refused', async () => {
-    let charges = 0;
-    const charge = () => (charges += 1);
-    const { error } = await outcomeOf(async ({ step, sleep, isNew }) => {
-      await step('reserve', isNew ? () => null : () => step('charge', charge));
-      await sleep('later', 2 * HOUR);
-      await step('ship', () => step('charge', charge));
-    });
-    expect([error?.message, charges]).toEqual([expect.stringContaining('has run inside reserve'), 1]);
-  });
-
-  test('is named in the log if it is in a helper, which two steps may also share', async () => {
-    const { status, log } = await outcomeOf(async ({ step, sleep, act, isNew }) => {
-      await step('reserve', () => isNew || act('charge'));
-      await sleep('later', 2 * HOUR);
-      await step('ship', () => act('charge'));
-    });
-    expect([status, log]).toEqual(['completed', expect.stringContaining('where it runs again')]);
-  });
-
-  test('is not suspected of two steps that give a helper different constants', async () => {
-    const { effects, log } = await outcomeOf(async ({ step, sleep, act }) => {
-      const bill = (_month) => act('charge');
-      await step('jan', () => bill('jan'));
-      await sleep('later', 2 * HOUR);
-      await step('feb', () => bill('feb'));
-    });
-    expect([effects, log]).toEqual([['charge', 'charge'], expect.not.stringContaining('warning')]);
-  });
-});
 
 describe('a changed number of tries in a loop', () => {
   test.each([

@@ -71,29 +71,6 @@ test.each([undefined, 60_000])(
   },
 );
 
-test('an approval that only the older code asks for does not keep the newer from finishing', async () => {
-  const { fleet, deploy, pass } = await deployedFleet();
-  const effects = [];
-  const expense = (version) =>
-    defineTask('expense', { version }).handle(async ({ startVersion }, { step, ask, sleep }) => {
-      if (startVersion >= 2 || (await ask('approval', { type: 'expense', people: ['finance'] })).approved)
-        await step('pay', () => effects.push('pay'));
-      else await step('reject', () => effects.push('reject'));
-      await sleep('settle', HOUR);
-      await step('archive', () => effects.push('archive'));
-    });
-  const newer = await deploy('newer', [expense(2)]);
-  const task = await fleet.submit({ type: 'expense' });
-  await pass(5_000);
-  await newer.leave();
-  const older = await deploy('older', [expense(1)]);
-  await fleet.lowerVersion('expense', 1);
-  expect((await task.outcome()).status).toBe('failed');
-  await older.leave();
-  await deploy('again', [expense(2)]);
-  await fleet.retry(task.id);
-  expect([(await task.outcome()).status, effects]).toEqual(['completed', ['pay', 'archive']]);
-});
 
 test('once the older code has gone on, the newer omits the guarded steps too', async () => {
   const { task, effects, redeploy, lowered } = await rolledBack(guardedStep);

@@ -43,27 +43,6 @@ test('work that forEach has begun is named in the log, and shown as given up', a
 
 const hang = () => new Promise(() => undefined);
 
-test.each([
-  [
-    'a helper that is not awaited',
-    ['step render'],
-    async (_, { step, receive }) => {
-      void receive('stop').then(() => null);
-      void step('render', hang).then(() => step('mail', () => 1));
-      await step('ship', () => 1);
-    },
-  ],
-  [
-    'the sibling of a caught failure',
-    ['step book'],
-    (_, { step }) => Promise.all([step('book', hang), step('pay', fail)]).catch(() => null),
-  ],
-  ['the loser of a race', [], (_, { step }) => Promise.race([step('slow', hang), step('fast', () => 1)])],
-])('after later steps, the log of %s names %j', async (_name, expected, work) => {
-  const { fleet, outcome } = await stage({ work });
-  const log = await logOf(fleet.handle((await outcome('work')).id));
-  expect(log.match(/(?<=without waiting for ).*?(?=, so)/g) ?? []).toEqual(expected);
-});
 
 test('continueAsNew fails the task if its value is not returned, unless it was only prepared', async () => {
   const { outcome } = await stage({

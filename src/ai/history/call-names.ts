@@ -2,6 +2,7 @@
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { markDivergence } from '../../runtime/agent/attempts/divergence.ts';
 import type { Journal } from '../../sdk/steps/journal/journal.ts';
 import type { StepTry } from '../../sdk/steps/journal/operation.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
@@ -15,7 +16,7 @@ export const CALL_NAME_LENGTH_MAX = 80;
 export function nameConflict(what: string): ConclaveError {
   const remedy =
     'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
-  return new ConclaveError('CONFLICT', `${what}; ${remedy}`);
+  return markDivergence(new ConclaveError('CONFLICT', `${what}; ${remedy}`), { expected: null, instead: null });
 }
 
 /** Gives `name`, `name#2`, `name#3` and so on. */

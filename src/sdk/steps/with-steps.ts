@@ -23,7 +23,6 @@ import { ask } from './kinds/ask.ts';
 import { accept } from './kinds/accept.ts';
 import { awaitOutcome, request } from './kinds/request.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
-import { originalOf } from '../tasks/handler-version.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -45,7 +44,7 @@ function addSteps(taskId: string, context: AttemptContext & Tagging, handler: An
   let made: Journal | undefined;
   let definition: Definition = {};
   const journal = (): Journal =>
-    (made ??= new Journal(workflowOf(context), () => definition, originalOf(handler)));
+    (made ??= new Journal(workflowOf(context), () => definition, handler));
   const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),

@@ -19,9 +19,6 @@ interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
 
 /** The same symbol in every copy of this package. */
 const codeKey: unique symbol = Symbol.for('conclave.version');
-const originalKey: unique symbol = Symbol.for('conclave.original');
-
-export type UserFunction = (...args: never[]) => unknown;
 
 /**
  * By type, the code of the machine whose handler this process made last. Machines had versions before agents announced them, so a
@@ -37,20 +34,11 @@ export function codeOf(handler: AnyHandler): Code | undefined {
   return (handler as { readonly [codeKey]?: Code })[codeKey];
 }
 
-/** The function that the user wrote, beneath Conclave's wrappers. */
-export function originalOf(handler: UserFunction): UserFunction {
-  return (handler as { readonly [originalKey]?: UserFunction })[originalKey] ?? handler;
-}
-
-export function asWrapperOf<Given extends AnyHandler>(wrapped: UserFunction, wrapper: Given): Given {
-  return Object.assign(wrapper, { [originalKey]: originalOf(wrapped) });
-}
-
 /** Leaves `handler` unchanged, since other types may share it. */
 export function withCode<Given extends AnyHandler>(handler: Given, code: Code | undefined): Given {
   if (code === undefined) return handler;
   const marked = ((task, context) => handler(task, context)) as Given;
-  return Object.assign(asWrapperOf(handler, marked), { [codeKey]: code });
+  return Object.assign(marked, { [codeKey]: code });
 }
 
 export function withMachineCode<Given extends AnyHandler>(type: string, handler: Given, code: Code): Given {

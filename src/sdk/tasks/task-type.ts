@@ -12,7 +12,7 @@ import {
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
-import { asWrapperOf, withCode } from './handler-version.ts';
+import { withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define, warningsIn } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
@@ -188,7 +188,7 @@ export function defineTask<
             warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
       };
-      return { type, handler: withCode(asWrapperOf(run, handler), { version }), version };
+      return { type, handler: withCode(handler, { version }), version };
     },
   };
   return definition;

@@ -28,7 +28,7 @@ export class GracefulCancellation {
   #awaited: unknown[] = [];
   /** For the work that was open at the first throw, how often it had been awaited by then. */
   #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
-  /** The traits of the ordinary work that ran beside other work. */
+  /** The patterns of the names of the ordinary work that ran beside other work. */
   #parallelWork: Set<string> | undefined;
   /** The patterns of the names that `prevented` has warned of. */
   #prevented: Set<string> | undefined;
@@ -113,7 +113,7 @@ export class GracefulCancellation {
   /** Call for work that a deployment has added before steps that need cleaning up. A wait for a time or a person could outlast the cleanup. */
   addedBefore(operation: Operation): void {
     const { kind, name } = operation;
-    operation.precedesCancellation = !operation.contradictsRun && (waitOf(kind) ?? 'children') === 'children';
+    operation.precedesCancellation = (waitOf(kind) ?? 'children') === 'children';
     if (!operation.precedesCancellation)
       this.#attempt.warn(
         `the new ${kind} ${name} throws Cancelled, so the cleanup does not know of the steps that had run after it`,
@@ -125,8 +125,7 @@ export class GracefulCancellation {
     if (this.cleanupMs === 0 && this.#informed === null) return;
     const { kind, name, behaviour } = operation;
     if (!this.isCleanup(cause)) {
-      if (this.#open.size > 1)
-        for (const trait of traitsOf(operation)) (this.#parallelWork ??= new Set<string>()).add(trait);
+      if (this.#open.size > 1) (this.#parallelWork ??= new Set<string>()).add(patternOf(name));
       return;
     }
     if (this.#handlerEnd !== undefined) {
@@ -136,7 +135,7 @@ export class GracefulCancellation {
     // The next job of a limiter resembles the earlier ones. So may a cleanup, which must not be withheld for that.
     if (
       behaviour.cancellable !== false &&
-      traitsOf(operation).filter((trait) => this.#parallelWork?.delete(trait) === true).length > 0
+      this.#parallelWork?.delete(patternOf(name)) === true
     )
       this.#attempt.warn(
         `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted(), and the cleanup with await Promise.allSettled(jobs)`,
@@ -289,9 +288,4 @@ export class GracefulCancellation {
 
 function isRunningStep({ kind, state }: Operation): boolean {
   return kind === 'step' && (state === 'running' || state === 'finished');
-}
-
-/** What the jobs of one limiter have in common: the pattern of their names, or the text of their functions. */
-function traitsOf({ name, behaviour: { fn } }: Operation): string[] {
-  return fn === undefined ? [patternOf(name)] : [patternOf(name), String(fn)];
 }

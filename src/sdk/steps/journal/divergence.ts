@@ -4,11 +4,15 @@
  * doubt, which the rest of the replay may resolve. While a doubt is open, nothing new runs and the task does not complete.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import type { RecordedWork } from './history.ts';
 
 export interface Doubt {
   readonly isResolved: () => boolean;
   readonly error: () => ConclaveError;
+  /** The record that the replay does not follow. Null if the error blames something other than changed code, which other code would not cure. */
+  readonly expected: NamedOperation | null;
 }
 
 /** An end that was delivered although work which had run beside it was missing. */
@@ -34,9 +38,12 @@ export class Divergence {
     return this.#doubts.length > 0;
   }
 
-  /** The error for the oldest open doubt, or null. */
-  refusal(): ConclaveError | null {
-    return this.isInDoubt ? (this.#doubts[0]?.error() ?? null) : null;
+  /** The error for the oldest open doubt, or null. `instead` is the first new work that the doubt holds. */
+  refusal(instead: NamedOperation | null): ConclaveError | null {
+    const doubt = this.isInDoubt ? this.#doubts[0] : undefined;
+    if (doubt === undefined) return null;
+    const { expected, error } = doubt;
+    return expected === null ? error() : markDivergence(error(), { expected, instead });
   }
 
   /** Whether the handler has begun nothing since an overtaking of rivals, none of which is a plain timer. */
@@ -93,28 +100,23 @@ export class Divergence {
   /** Call before delivering an end that led to further work. If it now leads to nothing, another branch has taken its place as the winner. */
   expectReaction(end: RecordedWork, missing: RecordedWork): void {
     const before = this.#beginnings;
-    this.#doubts.push({
-      isResolved: () => this.#beginnings > before,
-      error: () =>
-        refusal(
-          `${stepOf(end)} ended while ${stepOf(missing)} was still open, and the replay goes on without waiting for either`,
-          missing,
-        ),
-    });
+    this.doubt(
+      `${stepOf(end)} ended while ${stepOf(missing)} was still open, and the replay goes on without waiting for either`,
+      missing,
+      () => this.#beginnings > before,
+    );
   }
 
   /** Call when a plain timer leads to the new work `by` before this end is delivered. The timer has won no race if the end leads to what it did before. */
   expectFollowers(end: RecordedWork, by: string): void {
     const what = `plain I/O or a timer led to ${by} before the replay reached the end of ${stepOf(end)}`;
-    this.#doubts.push({
-      isResolved: () => end.state === 'done' && end.followers.every(isClaimed),
-      error: () => refusal(what, { ...end, isUnprompted: true }),
-    });
+    this.doubt(what, { ...end, isUnprompted: true }, () => end.state === 'done' && end.followers.every(isClaimed));
   }
 
   /** `what` says how the replay differs from the run, in the code around `place`. */
   doubt(what: string, place: RecordedWork, isResolved: () => boolean): void {
-    this.#doubts.push({ isResolved, error: () => refusal(what, place) });
+    const expected = place.isUnprompted ? null : operationOf(place);
+    this.#doubts.push({ isResolved, expected, error: () => refusal(what, place) });
   }
 
   raise(doubt: Doubt): void {
@@ -135,6 +137,12 @@ export function isClaimed({ state }: RecordedWork): boolean {
 
 export function stepOf({ name, saved }: RecordedWork): string {
   return saved.kind === 'failure' ? (saved.journal?.of ?? name) : name;
+}
+
+/** The record of a step's tries or failure stands for that step. */
+export function operationOf(entry: RecordedWork): NamedOperation {
+  const { kind = 'step' } = entry.saved;
+  return { kind: kind === recordKinds.try || kind === recordKinds.failure ? 'step' : kind, name: stepOf(entry) };
 }
 
 function refusal(what: string, missing: RecordedWork): ConclaveError {

@@ -96,6 +96,7 @@ export class Failures {
     };
     replay.divergence.raise({
       isResolved,
+      expected: null,
       error: () => otherPath(name, next, lacks, unmatchedClassOf(error)),
     });
   }

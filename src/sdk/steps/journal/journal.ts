@@ -13,12 +13,10 @@ import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflo
 import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
-import type { UserFunction } from '../../tasks/handler-version.ts';
 import { warnOfLostVersion, warnOfRollback } from '../warnings/changed-version.ts';
-import { ExaminedHandler } from '../warnings/examined-handler.ts';
+import { HandlerWarnings } from '../warnings/handler-warnings.ts';
 import { ChangedOrder } from '../warnings/changed-order.ts';
 import { GracefulCancellation } from './cancellation.ts';
-import { ChangedBranches } from './changed-branches.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -37,7 +35,7 @@ import type { NamedFormat } from '../../../domain/base/format-table.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
-  readonly handler: ExaminedHandler;
+  readonly warnings: HandlerWarnings;
   readonly work: OpenWork;
   readonly records: StepRecords;
   readonly names: StepNames;
@@ -51,17 +49,15 @@ export class Journal implements JournalParts {
   /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
   intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
   readonly #definition: () => Definition;
-  /** Null if the handler's text shows no alternatives, or there is nothing to replay. */
-  readonly #branches: ChangedBranches | null;
   /** Null if there is nothing to replay. */
   readonly #order: ChangedOrder | null;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
-  constructor(attempt: WorkflowAttempt, definition: () => Definition, code: UserFunction) {
+  constructor(attempt: WorkflowAttempt, definition: () => Definition, handler: object) {
     this.#definition = definition;
     this.attempt = attempt;
-    this.handler = ExaminedHandler.of(code, attempt, definition());
+    this.warnings = new HandlerWarnings(attempt, handler);
     warnOfRollback(attempt);
     warnOfLostVersion(attempt, definition());
     this.work = new OpenWork(attempt);
@@ -77,17 +73,14 @@ export class Journal implements JournalParts {
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
     this.cancellation = new GracefulCancellation(attempt, this.work.operations);
     this.late = new LateBranches(attempt);
-    this.lifecycle = new Lifecycle(this, this.handler);
+    this.lifecycle = new Lifecycle(this);
     this.scopes = this.lifecycle.scopes;
     attempt.supervisor = this.lifecycle;
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
-    const { alternatives } = this.handler.findings;
-    const isChecked = alternatives.length > 0 && attempt.saved.size > 0;
-    this.#branches = isChecked ? new ChangedBranches(attempt, alternatives) : null;
     const { replay } = this.scopes.handler;
-    this.#order = replay && new ChangedOrder(attempt, replay.history, alternatives);
+    this.#order = replay && new ChangedOrder(attempt, replay.history);
   }
 
   get mailbox(): Mailbox {
@@ -123,8 +116,7 @@ export class Journal implements JournalParts {
     }
     const intercepted = this.intercept?.(operation) ?? null;
     if (intercepted !== null) return intercepted;
-    const moved = operation.name === name ? null : this.names.refusalOfMove(name, operation);
-    const problem = moved ?? this.#claim(operation) ?? this.#open(operation, sequencer);
+    const problem = this.#claim(operation) ?? this.#open(operation, sequencer);
     if (problem instanceof DoNotRetry && this.lifecycle.abandonFor(problem)) return forever();
     return problem === null ? operation.promise : this.fail(problem, operation);
   }
@@ -187,7 +179,7 @@ export class Journal implements JournalParts {
 
   /** A conversion that changes nothing, and warns of the instances in a value that no schema restores. */
   noteLosses(field: string): (value: object) => void {
-    return (value) => this.handler.storingObject(this.attempt, field, value);
+    return (value) => this.warnings.storingObject(field, value);
   }
 
   cancelledAt(operation: Operation): number | null {
@@ -224,7 +216,6 @@ export class Journal implements JournalParts {
     if (saved !== undefined) this.#restore(operation, recordName, saved);
     if (scope === null) {
       this.#order?.begun(operation, sequencer.causingEnd);
-      this.#branches?.begun(operation);
       this.lifecycle.begun(operation, saved);
     } else this.#openInner(operation, scope, recordName);
     const { journal } = saved ?? {};
@@ -247,6 +238,8 @@ export class Journal implements JournalParts {
 
   #openInner(operation: Operation, scope: StepTry, recordName: string): void {
     scope.inner.push(operation);
+    if (this.records.get(recordName)?.kind === 'step' && this.records.ownerOf(recordName) === scope.step)
+      this.warnings.skippingInnerStep(scope.step, recordName);
     // A deployment may have moved one of the handler's steps into another step.
     this.scopes.handler.replay?.history.claim(recordName, 'done');
   }
@@ -274,8 +267,6 @@ export class Journal implements JournalParts {
       this.#signals ??= new WaitSignals((each) => sequencer.withdrawIfAborted(each));
       operation.release = this.#signals.listen(behaviour.signal, operation);
     }
-    if (scope === null && operation.saved === undefined && sequencer.replay !== null)
-      this.#branches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
     if (scope === null && operation.isAdded) this.#order?.added(operation);

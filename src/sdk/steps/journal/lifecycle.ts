@@ -1,16 +1,14 @@
 /** The handler's side of an attempt with steps, and how that ends: it suspends, returns or throws, or one of Conclave's own conditions stops it. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { hasEffect, isWait, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { RESULT_DISCARDED } from '../../../runtime/agent/attempts/running-attempt.ts';
 import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../errors/cancelled.ts';
-import type { ExaminedHandler } from '../warnings/examined-handler.ts';
-import { warningOfInterruptedUndo } from '../warnings/hidden-effects.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
-import { warningOfCutOff, warningOfSkippedFinally, warningOfUnawaited } from '../warnings/abandoned-work.ts';
+import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
 import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
@@ -42,8 +40,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
   onMistake: ((error: unknown) => void) | null = null;
   #isAbandoned = false;
   readonly #parts: JournalParts;
-  /** It serves only for warnings. */
-  readonly #code: ExaminedHandler;
   readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
   readonly #readLast: number[] = [];
@@ -59,8 +55,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
-  constructor(parts: JournalParts, code: ExaminedHandler) {
-    this.#code = code;
+  constructor(parts: JournalParts) {
     this.#parts = parts;
     this.scopes = new Scopes(parts, this);
     this.#handler = this.scopes.handler;
@@ -207,8 +202,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
 
   #fail(thrown: unknown): void {
     const { attempt, work, failures, outbox } = this.#parts;
-    attempt.settleWithheld(true);
     const refusal = this.#refusalToEnd();
+    attempt.settleWithheld(refusal === null);
     if (refusal !== null) {
       void attempt.fail(Object.assign(refusal, { cause: thrown }));
       return;
@@ -292,10 +287,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
       cancellation.failed(operation, outcome.error);
     if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
-    if (record?.mark === 'cancelled' && !isReplayed && isWait(operation.kind)) {
-      const warning = warningOfInterruptedUndo(operation, this.#code.findings.alternatives);
-      if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
-    }
     const isOvertaken = operation.deliveries < this.#handler.deliveries - 1;
     if (isOvertaken && record?.message !== undefined && operation.behaviour.isBackground !== true)
       (this.#ignored ??= new IgnoredMessages()).add(operation);
@@ -356,7 +347,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #refusalToEnd(): Error | null {
     const { replay } = this.#handler;
     replay?.divergence.beganNew();
-    return replay?.divergence.refusal() ?? null;
+    return this.#handler.refusal();
   }
 
   #refusalToContinue(): Error | null {
@@ -378,7 +369,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #warnOfLosses(): void {
     const { attempt, cancellation } = this.#parts;
     this.#ignored?.actedOn(this.#cause);
-    const warning = this.#ignored?.warning(this.#code.source) ?? null;
+    const warning = this.#ignored?.warning() ?? null;
     if (warning !== null) attempt.warn(warning);
     if (attempt.cancellation !== null && !cancellation.hasThrown)
       attempt.warn(
@@ -389,9 +380,9 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #dropLosers(): void {
     const { attempt, work, failures, recorder, outbox } = this.#parts;
     this.#phase = 'finishing';
-    attempt.settleWithheld(true);
-    attempt.isReplaying = false;
     const refusal = this.#refusalToEnd() ?? this.#refusalToContinue();
+    attempt.settleWithheld(refusal === null);
+    attempt.isReplaying = false;
     // An actor's driver checks its methods by itself, and a cancelled handler may end anywhere.
     const isChecked = this.onMistake === null && attempt.cancellation === null;
     if (refusal === null) this.#handler.warnOfReplacement(isChecked);
@@ -403,9 +394,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     const own = [...work.operations].filter(({ scope }) => scope === null);
     const losers = own.filter(isLoser);
     const maySuspend = losers.length < own.length;
-    const warning =
-      warningOfUnawaited(losers, this.#handler.deliveries, this.#code) ??
-      warningOfSkippedFinally(losers, this.#code.findings.alternatives, this.#parts.names);
+    const warning = warningOfUnawaited(losers, this.#handler.deliveries);
     if (warning !== null) attempt.warn(warning);
     // What is stored from here on follows from the return, and so from the failures that led to it.
     if (maySuspend) failures.storeHandled(null);

@@ -8,6 +8,8 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../../domain/workflows/step-names.ts';
+import { markDivergence } from '../../../runtime/agent/attempts/divergence.ts';
+import { operationOf } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
 
 /** Call when the handler has returned a continuation with this payload. `begun` has the names of all its operations in this attempt. */
@@ -31,11 +33,12 @@ export function refusalOfLostRounds(
   const lost = later.find((each) => hasMessage(each) || (hasEffect(each) && !rounds.has(roundOf(each))));
   // A successor without a payload begins in the same way after any number of rounds.
   if (lost === undefined || ((payload ?? null) === null && areWholeRounds(later, claimed))) return null;
-  return new ConclaveError(
+  const error = new ConclaveError(
     'CONFLICT',
     `the handler continues as new before ${lost.name}, so its successor would forget or repeat the later rounds of that loop; ` +
       'keep the earlier number of rounds for tasks that have begun, as with startVersion, and retry the task',
   );
+  return markDivergence(error, { expected: operationOf(lost), instead: null });
 }
 
 /** Whether the later rounds stop where the last replayed one does, or at the wait that begins the next. */

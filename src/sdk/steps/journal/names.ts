@@ -1,12 +1,12 @@
 /** The names that an attempt has used, and the room for their records. */
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../../domain/base/errors.ts';
-import { failureName, recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { failureName, isStepKind, recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { DIGEST_LENGTH, digestOf } from '../../../wire/encoding/digest.ts';
-import { warnOfSharedKey } from '../warnings/repeated-steps.ts';
 import type { Operation, StepTry } from './operation.ts';
 import type { StepRecords } from './records.ts';
 
@@ -20,12 +20,13 @@ export function misuse(message: string, code: ErrorCode = 'INVALID', cause?: unk
   return Object.assign(new DoNotRetry(message, cause === undefined ? undefined : { cause }), { code });
 }
 
-/** The error for code that no longer matches what was saved. A retry may reach an agent with other code. */
-export function changed(what: string): ConclaveError {
-  return new ConclaveError(
+/** The error for code that no longer matches the record `expected`, and begins `instead` in its place. Other code may follow that record. */
+export function changed(what: string, expected: NamedOperation, instead = expected): ConclaveError {
+  const error = new ConclaveError(
     'CONFLICT',
     `${what}; keep the earlier code for tasks that have begun, as with startVersion; to do that work again, give the changed step a new name, or retry the task with from or fresh`,
   );
+  return markDivergence(error, { expected, instead });
 }
 
 /** Throws `INVALID`. */
@@ -37,11 +38,6 @@ export function checkName(name: string, kind: StepKind): void {
 /** Whether two names have the same digits, as `charge-17` and `ship-17` do. */
 export function isSameItem(one: string, other: string): boolean {
   return one.replaceAll(/\D/g, '') === other.replaceAll(/\D/g, '');
-}
-
-/** `() => charge('jan')` and `() => charge('feb')` are the same code for two items. */
-function withoutLiterals(code: string): string {
-  return code.replaceAll(/(["'])[^"'\n]*\1|\b\d+\b/g, '');
 }
 
 export class StepNames {
@@ -98,25 +94,6 @@ export class StepNames {
     return name;
   }
 
-  /**
-   * Call for an inner step whose record does not have the `given` name. Two outer steps may share a helper, but a deployment may also have
-   * moved the step out of one that has completed, and then it would run twice. The records cannot tell, because a completed step is not
-   * called again. Returns an error if the text of the two functions shows a move, and warns if it shows nothing.
-   */
-  refusalOfMove(given: string, { name, scope }: Operation): Error | null {
-    const owner = this.#used.get(this.#ownerOf(given) ?? '');
-    const wasReplayed = typeof owner === 'object' && owner.running === null;
-    if (!wasReplayed || scope === null || this.#ownerOf(name) !== undefined) return null;
-    const outer = scope.operation;
-    const [before, now] = [String(owner.behaviour.fn), String(outer.behaviour.fn)];
-    if (withoutLiterals(before) === withoutLiterals(now) || beginsStep(before, given)) return null;
-    const what = `step ${given} has run inside ${owner.name}, and is now inside ${outer.name}`;
-    const remedy = 'if it was moved, guard that with startVersion; if it is other work, give it its own name';
-    if (beginsStep(now, given)) return new ConclaveError('CONFLICT', `${what}; ${remedy}`);
-    this.#attempt.warn(`${what}, where it runs again; ${remedy}`);
-    return null;
-  }
-
   /** How often this attempt has begun an operation of this name. */
   usesOf(name: string): number {
     const used = this.#used.get(name);
@@ -131,7 +108,6 @@ export class StepNames {
       const isFree = used !== 'save' && used.hasFailed && used.isObserved && !isWait(used.kind);
       if (!isFree) return usedTwice(name);
       operation.use = used.use + 1;
-      warnOfSharedKey(this.#attempt, used, operation);
     }
     this.#used.set(name, operation);
     return this.#mismatch(name, kind);
@@ -202,27 +178,19 @@ export class StepNames {
     const saved = this.#saved.get(name);
     const savedBy = saved?.kind === recordKinds.try ? 'step' : (saved?.kind ?? 'save');
     if (saved === undefined || savedBy === kind) return null;
-    return changed(`${name} was saved by ${savedBy}, and is now used for ${kind}`);
+    return changed(`${name} was saved by ${savedBy}, and is now used for ${kind}`, named(savedBy, name), named(kind, name));
   }
 }
 
-/** Whether the text of a function has a call of `step` with this name written out. */
-function beginsStep(text: string, name: string): boolean {
-  return [...text.matchAll(/\bstep\d*\(\s*(['"`])(.*?)\1\s*,/g)].some(([, , each]) => each === name);
+/** A `save` is no kind of step. */
+function named(kind: string, name: string): NamedOperation {
+  return isStepKind(kind) ? { kind, name } : { name };
 }
 
 function qualifiedName(outer: string, inner: string): string {
   const name = `${outer} > ${inner}`;
   if (name.length <= STEP_NAME_LENGTH_MAX) return name;
   return firstCharacters(name, STEP_NAME_LENGTH_MAX - DIGEST_LENGTH) + digestOf(name);
-}
-
-/** The name that the code gave to a step inside `outer`. Null if the name of its record may have been shortened, which loses that. */
-export function givenNameOf(recorded: string, outer: string): string | null {
-  const prefix = qualifiedName(outer, '');
-  const hasPrefix = recorded.startsWith(firstCharacters(prefix, STEP_NAME_LENGTH_MAX - DIGEST_LENGTH));
-  if (hasPrefix && recorded.length >= STEP_NAME_LENGTH_MAX) return null;
-  return recorded.startsWith(prefix) ? recorded.slice(prefix.length) : recorded;
 }
 
 function usedTwice(name: string): Error {

@@ -78,8 +78,6 @@ export interface Behaviour {
   readonly run: (operation: Operation) => Promise<End>;
   /** Copies its arguments, if it is held and so runs only after the handler has gone on. Never throws. */
   readonly readAhead?: (() => void) | undefined;
-  /** The function of a step. Its text helps to recognise likely mistakes, and never decides that something runs. */
-  readonly fn?: (...args: never[]) => unknown;
   /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */
   readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;
@@ -143,8 +141,6 @@ export class Operation implements PromiseUse {
   isAdded = false;
   /** It was added before work that had ended when the task was cancelled. It runs, so that the replay reaches that work's cleanup. */
   precedesCancellation = false;
-  /** It was added to a cancelled task, and would run instead of work that has succeeded. */
-  contradictsRun = false;
   /** Null unless it is `waiting`. */
   wait: OpenWait | null = null;
   /** The latest call of a step's function. */

@@ -58,7 +58,7 @@ export class Scopes {
       this.#parts.failures.storeHandled(scope);
     else this.#parts.failures.forget(scope);
     replay?.release();
-    return replay?.divergence.refusal() ?? null;
+    return sequencer.refusal();
   }
 
   /**

@@ -116,6 +116,12 @@ export class ScopeSequencer {
     return this.replay?.divergence.isInDoubt === true;
   }
 
+  /** The error for the oldest open doubt, or null. */
+  refusal(): Error | null {
+    const [held] = this.#held;
+    return this.replay?.divergence.refusal(held === undefined ? null : { kind: held.kind, name: held.name }) ?? null;
+  }
+
   openWaits(): OpenWaits {
     const { attempt, recorder, cancellation } = this.#parts;
     return (this.waits ??= new OpenWaits(attempt, recorder, cancellation, () => this.schedule()));
@@ -357,7 +363,7 @@ export class ScopeSequencer {
   /** New work is held by a doubt, which only plain I/O or a running step can still resolve. */
   #awaitResolution(): void {
     if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch();
-    else void this.#parts.work.fail(this.replay?.divergence.refusal(), this.#scope?.operation);
+    else void this.#parts.work.fail(this.refusal(), this.#scope?.operation);
   }
 
   #rest(waits: OpenWaits): void {

@@ -79,7 +79,7 @@ async function replayed(call: Call, saved: SavedValue, operation: Operation): Pr
   const change = changeOf(call, record);
   if (change !== null) throw change;
   if (value.failure !== undefined) {
-    if (call.settled === true) throw changed(`call ${name} threw, and is now made with settled`);
+    if (call.settled === true) throw changed(`call ${name} threw, and is now made with settled`, { kind: 'call', name });
     return { error: childFailed(name, value.failure) };
   }
   const unread = endsOf(call, record);
@@ -146,9 +146,9 @@ function excessOf({ name, tasks }: Call): Error | null {
 
 function changeOf({ name, tasks }: Call, { count, digests }: CallRecord): Error | null {
   if (count !== tasks.length)
-    return changed(`call ${name} was made with ${count} tasks, and is now made with ${tasks.length}`);
+    return changed(`call ${name} was made with ${count} tasks, and is now made with ${tasks.length}`, { kind: 'call', name });
   const change = digests === undefined ? null : changeIn(digests, tasks);
-  return change === null ? null : changed(`call ${name} now has ${change}`);
+  return change === null ? null : changed(`call ${name} now has ${change}`, { kind: 'call', name });
 }
 
 /** The positions of the children to submit now. One is missing if an operator's retry has dropped its end. */

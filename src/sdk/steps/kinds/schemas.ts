@@ -1,5 +1,6 @@
 /** What a schema means for a value that is already stored. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
+import { markDivergence } from '../../../runtime/agent/attempts/divergence.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { Operation, StepOutcome } from '../journal/operation.ts';
@@ -7,18 +8,19 @@ import type { Operation, StepOutcome } from '../journal/operation.ts';
 /** The outcome of a check that an earlier attempt passed. Rejects, which ends the attempt, if the schema has changed so that it fails. */
 export async function replayedThrough(
   { attempt }: Journal,
-  { name }: Operation,
+  { kind, name }: Operation,
   checked: Promise<unknown>,
 ): Promise<StepOutcome> {
   try {
     return { value: await checked };
   } catch (error) {
-    throw new ConclaveError(
+    const refusal = new ConclaveError(
       'CONFLICT',
       `the schema of ${name} refuses the value that is stored for this task, whose startVersion is ${attempt.startVersion}: ${(error as Error).message}; ` +
         'let the schema accept it, or retry the task with from',
       { cause: error },
     );
+    throw markDivergence(refusal, { expected: { kind, name }, instead: { kind, name } });
   }
 }
 

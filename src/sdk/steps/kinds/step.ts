@@ -15,7 +15,6 @@ import { received } from '../../tasks/standard-schema.ts';
 import { unstorable } from '../journal/lifecycle.ts';
 import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
 import { misuse } from '../journal/names.ts';
-import { refusalAfterRollback } from '../journal/rollbacks.ts';
 import { isCancellation } from '../errors/cancelled.ts';
 import type { Journal } from '../journal/journal.ts';
 import { forever, type End, type Operation, type StepOutcome, type StepTry } from '../journal/operation.ts';
@@ -52,8 +51,10 @@ export function step(
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
     const options = given === undefined ? {} : checkedStepOptions(given);
     const described = Object.assign({ journal, taskId, fn }, options);
+    // An actor has no `cleanupMs` to give.
+    const { cleanupMs, keyPrefix } = journal.definition;
+    if (options.cancellable === false && (cleanupMs ?? keyPrefix) === undefined) journal.warnings.cleanupWithoutTime();
     return {
-      fn,
       errors: options.errors,
       cancellable: options.cancellable,
       needsOrder:
@@ -79,7 +80,6 @@ function replayed(
       ? restored(saved.value, errors)
       : structuredClone(saved.value);
   if (schema !== undefined) return replayedThrough(journal, operation, received(schema, value, 'result'));
-  journal.handler.replayedResult(journal.attempt, operation.name, value);
   return { value };
 }
 
@@ -102,11 +102,10 @@ async function run(step: Step, operation: Operation): Promise<End> {
       journal.cancellation.prevented(operation);
       return interruptedEnd(operation, journal.cancellation.error());
     }
-    if (isCutOff && journal.cancelledAt(operation) !== null && /signal/i.test(String(step.fn)))
+    // A function without a parameter has no signal to obey.
+    if (isCutOff && journal.cancelledAt(operation) !== null && step.fn.length > 0)
       attempt.warn(warningOfAbortedRepeat(operation.name), { isAboutReplay: true });
     if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
-    const refusal = refusalAfterRollback(operation, journal.records, journal.handler.findings);
-    if (refusal !== null) return journal.fail(refusal, operation);
     const current = new StepScope(journal.scopes, operation);
     current.try = { number: tries, startedAt: attempt.now() };
     let error: unknown;
@@ -229,7 +228,7 @@ async function succeeded(
   const found = { hasErrors: false };
   const convert = (value: object): unknown => {
     if (!isError(value)) {
-      if (schema === undefined) journal.handler.storingObject(journal.attempt, field, value);
+      if (schema === undefined) journal.warnings.storingObject(field, value);
       return undefined;
     }
     if (!journal.recorder.prefer()) return withoutClasses(storedInResult(value));
@@ -251,8 +250,7 @@ async function succeeded(
     schema === undefined
       ? copy
       : await received(schema, found.hasErrors ? copy : structuredClone(copy), 'result');
-  if (schema === undefined) journal.handler.newResult(journal.attempt, operation.name, result, value);
-  else warnOfUnstableDefaults(schema, { input: stored, output: value }, journal.attempt);
+  if (schema !== undefined) warnOfUnstableDefaults(schema, { input: stored, output: value }, journal.attempt);
   const divergence = journal.scopes.returned(current);
   if (divergence !== null) return journal.fail(divergence, operation);
   const record = {

@@ -4,20 +4,17 @@
  */
 import { isRecord } from '../../../domain/base/fields.ts';
 import { failureName, hasEffect, isWait } from '../../../domain/workflows/step-kinds.ts';
+import { foldedName } from '../../../domain/workflows/step-names.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History, RecordedWork } from '../journal/history.ts';
-import { isSameItem } from '../journal/names.ts';
-import type { Behaviour, Operation } from '../journal/operation.ts';
-import type { Alternative } from '../syntax/alternatives.ts';
-import { isAmong } from '../syntax/name-patterns.ts';
+import type { Operation } from '../journal/operation.ts';
 
 export class ChangedOrder {
   readonly #attempt: WorkflowAttempt;
   readonly #history: History;
-  readonly #alternatives: readonly Alternative[];
   /** For each operation, the latest recorded wait of its branch, which may be its own record. */
   readonly #waits = new Map<Operation | null, RecordedWork>();
-  /** By the text of their function, the steps whose stored failure has led to other work. */
+  /** By their names without numbers, the steps whose stored failure has led to other work. */
   readonly #failed = new Map<string, string>();
   /** Likewise, the steps that the run did not have. */
   readonly #added = new Map<string, string>();
@@ -27,8 +24,7 @@ export class ChangedOrder {
   readonly #unfinished = new Set<Operation | null>();
   #hasWarned = false;
 
-  constructor(attempt: WorkflowAttempt, history: History, alternatives: readonly Alternative[]) {
-    this.#alternatives = alternatives;
+  constructor(attempt: WorkflowAttempt, history: History) {
     this.#attempt = attempt;
     this.#history = history;
   }
@@ -65,45 +61,22 @@ export class ChangedOrder {
   }
 
   /** Call when the handler begins a step whose failure has this record. */
-  failedBefore({ name, behaviour: { fn } }: Operation, record: string): void {
-    if (this.#history.get(record)?.followers.length !== 0) this.#noteItem(this.#failed, fn, name);
+  failedBefore({ name }: Operation, record: string): void {
+    if (this.#history.get(record)?.followers.length !== 0) this.#noteItem(this.#failed, name);
   }
 
   /** Call when the handler begins work that the run did not have. */
   added(operation: Operation): void {
-    const { kind, name, behaviour } = operation;
     this.#unfinished.add(operation);
-    this.#noteItem(this.#added, behaviour.fn, name);
-    const undo = this.#hasWarned || !hasEffect(kind) ? undefined : this.#recordedCatchOf(name);
-    if (undo !== undefined)
-      this.#warn(
-        `the new ${kind} ${name} begins in a try block that has failed, and whose catch has already run ${undo.name}; if it must not follow that, guard it with startVersion`,
-      );
-  }
-
-  /** Work that the replay has yet to reach, in the `catch` of a `try` block which has this name. In a loop, it must be for the same item. */
-  #recordedCatchOf(name: string): RecordedWork | undefined {
-    for (const { skipped, catching, others, isInLoop } of this.#alternatives) {
-      if (catching.length === 0 || !isAmong(name, skipped)) continue;
-      const found = this.#history.entries.find(
-        (each) =>
-          each.state === 'unclaimed' &&
-          hasEffect(each.saved.kind) &&
-          isAmong(each.name, catching) &&
-          !isAmong(each.name, others) &&
-          (!isInLoop || isSameItem(each.name, name)),
-      );
-      if (found !== undefined) return found;
-    }
-    return undefined;
+    if (operation.kind === 'step') this.#noteItem(this.#added, operation.name);
   }
 
   /** A larger pool begins further items before it learns of the failure at which the run had stopped. */
-  #noteItem(items: Map<string, string>, fn: Behaviour['fn'], name: string): void {
-    if (fn === undefined || this.#hasWarned) return;
-    const text = String(fn);
-    items.set(text, name);
-    const [added, failed] = [this.#added.get(text), this.#failed.get(text)];
+  #noteItem(items: Map<string, string>, name: string): void {
+    if (this.#hasWarned) return;
+    const pattern = foldedName(name);
+    items.set(pattern, name);
+    const [added, failed] = [this.#added.get(pattern), this.#failed.get(pattern)];
     if (added !== undefined && failed !== undefined)
       this.#warn(
         `step ${added} runs although the task had gone on without it after ${failed} failed; if a larger pool has begun it, guard that change with startVersion`,

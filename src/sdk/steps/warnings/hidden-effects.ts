@@ -3,8 +3,6 @@ import { formatFor } from '../../../domain/base/format-table.ts';
 import { counted } from '../../../lib/counted.ts';
 import type { Mailbox } from '../journal/mailbox.ts';
 import type { Operation } from '../journal/operation.ts';
-import type { Alternative } from '../syntax/alternatives.ts';
-import { isAmong } from '../syntax/name-patterns.ts';
 
 /** `running` is a step that has outlasted the time for which a cancellation waits. */
 export function warningOfHiddenEffects(
@@ -36,16 +34,4 @@ export function warningOfAbortedRepeat(step: string): string {
 
 export function warningOfEarlierTry(step: string): string {
   return `step ${step} throws Cancelled, but an earlier try may have had its effect; let the cleanup check for that, or give the step { cancellable: false }`;
-}
-
-/** A cancellation may also arrive while a `catch` or `finally` compensates for a failure. The rest of that block is then left out. */
-export function warningOfInterruptedUndo(
-  { kind, name }: Operation,
-  alternatives: readonly Alternative[],
-): string | null {
-  return alternatives.some(
-    (each) => each.kind === 'catch' && isAmong(name, each.taken) && !isAmong(name, each.others),
-  )
-    ? `${kind} ${name} throws Cancelled inside a catch or finally; if that block undoes work, give its waits { cancellable: false } too`
-    : null;
 }

@@ -17,12 +17,9 @@ export class IgnoredMessages {
     if (cause !== null) this.#waits.delete(cause);
   }
 
-  /** `source` is the handler's text. */
-  warning(source: string): string | null {
+  warning(): string | null {
     const [wait] = [...this.#waits].find(([each, awaits]) => each.awaits === awaits) ?? [];
-    // A handler that mentions no such wait is a wrapper, whose text says nothing about the code inside.
-    const hasNoRace = /\b(?:receive|accept)\b/.test(source) && !/\brace|Race|\.any\b/.test(source);
-    return wait === undefined || hasNoRace
+    return wait === undefined
       ? null
       : `receive ${wait.name} took a message that led to no step or wait, and the successor does not get it; if it had lost a race, use one receive with a list of types and timeoutMs, or withdraw the loser with a signal`;
   }

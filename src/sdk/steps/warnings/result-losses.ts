@@ -1,8 +1,6 @@
 /** What a value loses without an error when a step returns it. Each text completes "the result of the step …". */
 import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
-import { isError } from '../../../runtime/agent/errors/copy.ts';
 import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
-import type { Comparison } from '../syntax/result-uses.ts';
 
 /** Methods that the language or a library calls only if they exist, such as `toString`, or `toPostgres` in a query's parameter. */
 const conversion = /^(?:to[A-Z]\w*|valueOf)$/;
@@ -39,25 +37,5 @@ export function lossInTaskResult(result: unknown): string | null {
   } catch {
     // The code that reports the result refuses it with the reason.
     return null;
-  }
-}
-
-/** Returns null if the stored copy of this result compares as the result itself does. */
-export function lossInComparison(comparison: Comparison, result: unknown): string | null {
-  const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-  const copied = 'is a copy, which the handler compares by identity; compare ids instead';
-  switch (comparison) {
-    case 'identity':
-      return isObject(result) ? copied : null;
-    case 'items':
-      return Array.isArray(result) && result.some(isObject) ? copied : null;
-    case 'class':
-      return isObject(result) && !isPlainObject(result) && !Array.isArray(result) && !isError(result)
-        ? 'loses its class, which the handler tests with instanceof; test a field instead'
-        : null;
-    case 'undefined':
-      return result === undefined
-        ? 'is null instead of undefined, with which the handler compares it; compare it with null'
-        : null;
   }
 }

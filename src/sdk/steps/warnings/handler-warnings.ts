@@ -1,0 +1,58 @@
+/** The warnings that most tasks of a handler would repeat. The handler may not depend on what is wrong, so a process gives each only once. */
+import { foldedName } from '../../../domain/workflows/step-names.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { isPlainObject } from '../../../wire/encoding/plain.ts';
+import { lossInResult } from './result-losses.ts';
+
+/** Names may be computed, so a handler gets at most this many of these warnings. */
+const SETTLED_MAX = 100;
+
+/** For each handler, the matters that need no further warning: each has had one, or has proved harmless. */
+const settledByHandler = new WeakMap<object, Set<string>>();
+
+export class HandlerWarnings {
+  readonly #attempt: WorkflowAttempt;
+  readonly #handler: object;
+
+  constructor(attempt: WorkflowAttempt, handler: object) {
+    this.#attempt = attempt;
+    this.#handler = handler;
+  }
+
+  /** Call for each object in a value that no schema restores. `field` is like `result of step load`. */
+  storingObject(field: string, value: object): void {
+    // A promise is refused with an error of its own.
+    if (isPlainObject(value) || value instanceof Promise) return;
+    const { constructor } = value as { readonly constructor?: { readonly name?: string } };
+    if (!this.#settle(`class ${constructor?.name} in ${foldedName(field)}`)) return;
+    const loss = lossInResult(value);
+    if (loss !== null) this.#attempt.warn(`the ${field} ${loss}`);
+  }
+
+  /** Call when a try of `outer` gets the result that `inner` had in an earlier try. */
+  skippingInnerStep(outer: string, inner: string): void {
+    if (this.#settle(`skipped ${foldedName(inner)}`))
+      this.#attempt.warn(
+        `step ${outer} runs again without its inner step ${inner}, which is saved; if a transaction has rolled that work back, it is lost, so call its function directly`,
+        { isAboutReplay: true },
+      );
+  }
+
+  /** Call for a step with `cancellable: false` in a type without `cleanupMs`. */
+  cleanupWithoutTime(): void {
+    if (this.#settle('cleanupMs'))
+      this.#attempt.warn(
+        'a step has { cancellable: false }, but its task type has no cleanupMs, so a cancellation or an expiry runs no further step; give defineTask a cleanupMs',
+        { isAboutReplay: true },
+      );
+  }
+
+  /** Returns whether the matter is new. */
+  #settle(matter: string): boolean {
+    const settled = getOrMake(settledByHandler, this.#handler, () => new Set<string>());
+    if (settled.has(matter) || settled.size >= SETTLED_MAX) return false;
+    settled.add(matter);
+    return true;
+  }
+}
