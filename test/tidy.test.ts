@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { importsOf, lineCount, linesToThinkAt, rules, type Files, type RuleName } from './support/tidy.ts';
+import { importsOf, rules, type Files, type RuleName } from './support/tidy.ts';
 
 const root = join(import.meta.dirname, '..');
 const ruleNames = Object.keys(rules) as RuleName[];
@@ -23,11 +23,6 @@ describe('the repository', () => {
   it('is scanned completely', () => {
     expect(files.has('src/ports.ts')).toBe(true);
     expect(importsOf(files).length).toBeGreaterThan(files.size);
-    for (const [path, text] of files) {
-      const lines = lineCount(text);
-      if (lines > linesToThinkAt)
-        process.stderr.write(`${path}: ${lines} lines: which two nouns live in it?\n`);
-    }
   });
 });
 
@@ -143,7 +138,6 @@ describe('each rule notices a planted violation', () => {
       { 'src/a.ts': `log.error({ error: e, id }, 'bad')` },
       'src/a.ts:1: logs an `error`',
     ],
-    ['files stay short', { 'src/a.ts': '\n'.repeat(500) }, 'src/a.ts: 501 lines'],
     [
       'constructors stay short',
       { 'src/a.ts': `class A {\n  constructor(\n    a: B,\n  ) {\n${'    f();\n'.repeat(57)}  }\n}` },

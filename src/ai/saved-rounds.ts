@@ -117,7 +117,12 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
     if (error === null) continue;
     // The call of an ended turn begins no step that the doubt could hold, and would be saved as failed.
     if (generation.hasEnded) void journal.fail(error);
-    else replay.divergence.raise({ isResolved: () => hasBegun(journal, next), error: () => error, expected: { name: next } });
+    else
+      replay.divergence.raise({
+        isResolved: () => hasBegun(journal, next),
+        error: () => error,
+        expected: { name: next },
+      });
   }
 }
 

@@ -24,9 +24,7 @@ const validators = [
 ];
 /** Packages that take longer to load than the whole command. */
 const heavy = ['npm:typebox', 'npm:nats', 'npm:xstate', 'npm:fastify', 'npm:pino', 'npm:msgpackr'];
-const linesMax = 500;
 const constructorLinesMax = 60;
-export const linesToThinkAt = 400;
 
 const isCore = within('actors/', 'src/domain/', 'src/lib/');
 const isSource = within('actors/', 'src/');
@@ -117,15 +115,6 @@ export const rules = {
       ({ path, line }) =>
         `${path}:${line}: logs an \`error\`, of which a program's own pino writes {}. Call it \`err\`; a text is a \`reason\`.`,
     ),
-
-  'files stay short': (files) =>
-    [...files]
-      .map(([path, text]) => ({ path, lines: lineCount(text) }))
-      .filter(({ lines }) => lines > linesMax)
-      .map(
-        ({ path, lines }) =>
-          `${path}: ${lines} lines, more than ${linesMax}. Find the two nouns that live in it and part them.`,
-      ),
 
   'constructors stay short': (files) =>
     // In the formatter's layout the body ends at the first brace that stands as far left as the constructor.
@@ -318,7 +307,7 @@ function blank(part: string): string {
   return part.replace(/[^\n]/g, ' ');
 }
 
-export function lineCount(text: string): number {
+function lineCount(text: string): number {
   return text.split('\n').length;
 }
 

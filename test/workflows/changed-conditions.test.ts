@@ -108,7 +108,6 @@ const forms = {
 };
 
 describe.each(Object.entries(forms))('with %s', (_name, handler) => {
-
   test('a raised limit pays an approved expense once', async () => {
     const { status, effects } = await expense(handler, [100, 500], 'yes');
     expect([status, effects]).toEqual(['completed', ['pay']]);
@@ -118,7 +117,6 @@ describe.each(Object.entries(forms))('with %s', (_name, handler) => {
     const { status, effects } = await expense(handler, [100, 500]);
     expect([status, effects]).toEqual(['completed', ['pay']]);
   });
-
 
   test('crashes alone are never refused', async () => {
     const { status, effects } = await expense(handler, [100, 100], 'no', { crashes: 1 });
@@ -145,9 +143,6 @@ test('an added throw that the handler catches leaves out nothing after its try s
   );
   expect([status, effects]).toEqual(['completed', ['pay', 'flag', 'note']]);
 });
-
-
-
 
 test('a step that follows any answer is no decision, and may be replaced', async () => {
   const { status, effects } = await expense(
@@ -197,7 +192,6 @@ test('an answer that a raised limit leaves out is reported, although it has led 
   );
   expect(log).toContain('returned without approval, which had ended');
 });
-
 
 test('a step of the rejection that the main path has too is no other branch', async () => {
   const { status, effects } = await expense(
@@ -261,4 +255,3 @@ test('a checkpoint may lead past an answer into another branch', async () => {
   );
   expect([status, effects]).toEqual(['completed', ['book', 'pay']]);
 });
-

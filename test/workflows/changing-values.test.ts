@@ -15,8 +15,6 @@ async function warningsOf(options, handler, payload: unknown = {}) {
   return (await logOf(task)).match(/warning: [^;]*/g) ?? [];
 }
 
-
-
 describe('a default of a schema', () => {
   const schemaWith = (make) => z.object({ reference: z.string().default(make) });
 
@@ -74,7 +72,6 @@ test('a sleep for a timestamp is reported', async () => {
   );
   expect(warnings).toEqual([expect.stringContaining('sleep due lasts')]);
 });
-
 
 test('work that follows a caught failure gets its arguments as they were when it began', async () => {
   const seen = [];

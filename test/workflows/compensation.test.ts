@@ -73,8 +73,6 @@ describe('a handler that throws', () => {
 });
 
 describe('changed code that throws before a step which has succeeded', () => {
-
-
   test('is not suspected of a step that a later round of a loop has run', async () => {
     const { status, effects } = await run(({ act, isNew }) => async (_, { step, sleep }) => {
       for (const round of [1, 2])
@@ -100,7 +98,6 @@ describe('changed code that throws before a step which has succeeded', () => {
     });
     expect(log).toContain('ran the new step refund, and left out ship');
   });
-
 });
 
 describe('a decision that is added before a payment which has been made', () => {
@@ -168,9 +165,6 @@ describe('a method of a stored error', () => {
 });
 
 describe('the log reports', () => {
-
-
-
   test.each([false, true])(
     'an inner step that is left open, unless it has lost a race: %s',
     async (isRace) => {
@@ -181,7 +175,6 @@ describe('the log reports', () => {
       expect(log.includes('step order returned without waiting for step mail')).toBe(!isRace);
     },
   );
-
 
   test.each([0, MINUTE])(
     'a cleanup step in a type without cleanupMs (cancelled at %i ms)',
@@ -239,5 +232,4 @@ describe('the log reports', () => {
     });
     expect(log).toContain('did not run its inner step status again');
   });
-
 });

@@ -56,7 +56,6 @@ describe.each([
   { how: 'leave', cleanupMs: HOUR },
   { how: 'leave', cleanupMs: undefined },
 ])('a payment that a $how has cut off (cleanupMs $cleanupMs)', (options) => {
-
   test('is completed if the new approval grants it', async () => {
     const { status, effects } = await deployedDuring('pay', payout, { ...options, answer: 'yes' });
     expect([status, effects]).toEqual(['completed', ['file', 'pay']]);
@@ -70,8 +69,6 @@ test.each([
   const { status, effects } = await deployedDuring('pay', payout, { cleanupMs: HOUR, throws });
   expect([status, effects]).toEqual(['completed', ['file', 'reject']]);
 });
-
-
 
 test('a refund that has failed may be replaced by a fallback', async () => {
   const { status, effects } = await deployedDuring('refund', order, { throws: new Error('not refundable') });

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
-
 /** Its first commit fails, as one does that cannot be serialised. */
 function database({ failures = 1 } = {}) {
   const rows = [];
@@ -17,8 +16,6 @@ function database({ failures = 1 } = {}) {
   };
   return { rows, state, transaction };
 }
-
-
 
 test.each([
   ['the step', { retries: 3 }],

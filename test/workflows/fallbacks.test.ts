@@ -19,9 +19,6 @@ describe('a deployment that adds work after a failure which has been compensated
   const refundUnlessShipped =
     "finally { if (!isShipped) await step('refund', act('refund')); await sleep('pause', 3e6) }";
 
-
-
-
   test('is reported before a failed step whose catch is a callback', async () => {
     const { log } = await run(
       sagaOf(`if (isNew()) await ${add}; await ${ship}.catch(() => step('undo', act('undo')))`),

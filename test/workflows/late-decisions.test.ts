@@ -113,7 +113,6 @@ describe('the log warns of a catch block', () => {
   });
 });
 
-
 describe('a changed number of tries in a loop', () => {
   test.each([
     ['does not ship a refunded order', [1, 3], ['refund']],

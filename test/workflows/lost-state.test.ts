@@ -1,7 +1,6 @@
 /** State that a step's saved result lacks is reported in the first run, before a replay can miss it. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineTask } from '../../src/index.ts';
 import { stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
@@ -11,7 +10,6 @@ async function warningsOf({ fleet, outcome }) {
   const log = await logOf(fleet.handle(id));
   return log.match(/warning: [^;]*/g) ?? [];
 }
-
 
 test('a result that loses a getter is warned of, unless a schema rebuilds it', async () => {
   class Invoice {
@@ -49,12 +47,6 @@ test.each([
     expect.stringContaining(`step load-1 holds a value of the class ${name}`),
   ]);
 });
-
-class Rejected {
-  reason = 'no';
-}
-const bids = [{ id: 1 }];
-
 
 test.each([
   ['begins from saved', true, 1],

@@ -71,7 +71,6 @@ test.each([undefined, 60_000])(
   },
 );
 
-
 test('once the older code has gone on, the newer omits the guarded steps too', async () => {
   const { task, effects, redeploy, lowered } = await rolledBack(guardedStep);
   expect(lowered.warnings).toEqual([expect.stringContaining('no guard protects version 1')]);

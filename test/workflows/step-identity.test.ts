@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
-
 /** The log of a task whose handler gets `isNew()`, which turns true after a minute. */
 async function logOfRun(handler) {
   let isNew = false;
@@ -14,9 +13,6 @@ async function logOfRun(handler) {
   expect((await task.outcome()).status).toBe('completed');
   return logOf(task);
 }
-
-
-
 
 test('a step that is added to a loop is reported when it runs for a past round', async () => {
   const log = await logOfRun((isNew) => async (_, { step, sleep }) => {

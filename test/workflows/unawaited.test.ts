@@ -41,9 +41,6 @@ test('work that forEach has begun is named in the log, and shown as given up', a
   expect((await fleet.workflow(task.id)).saved.map(({ mark }) => mark)).toEqual(['dropped', 'dropped']);
 });
 
-const hang = () => new Promise(() => undefined);
-
-
 test('continueAsNew fails the task if its value is not returned, unless it was only prepared', async () => {
   const { outcome } = await stage({
     forgets: async (_, { continueAsNew }) => {

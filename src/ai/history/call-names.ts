@@ -16,7 +16,10 @@ export const CALL_NAME_LENGTH_MAX = 80;
 export function nameConflict(what: string): ConclaveError {
   const remedy =
     'keep the name of each durable call, give a call that you add a name of its own, and retry the task';
-  return markDivergence(new ConclaveError('CONFLICT', `${what}; ${remedy}`), { expected: null, instead: null });
+  return markDivergence(new ConclaveError('CONFLICT', `${what}; ${remedy}`), {
+    expected: null,
+    instead: null,
+  });
 }
 
 /** Gives `name`, `name#2`, `name#3` and so on. */

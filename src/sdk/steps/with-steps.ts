@@ -43,8 +43,7 @@ export function withSteps(handlers: Readonly<Record<string, AnyHandler>>): Recor
 function addSteps(taskId: string, context: AttemptContext & Tagging, handler: AnyHandler): TaskContext {
   let made: Journal | undefined;
   let definition: Definition = {};
-  const journal = (): Journal =>
-    (made ??= new Journal(workflowOf(context), () => definition, handler));
+  const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition, handler));
   const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),

@@ -133,10 +133,7 @@ export class GracefulCancellation {
       return;
     }
     // The next job of a limiter resembles the earlier ones. So may a cleanup, which must not be withheld for that.
-    if (
-      behaviour.cancellable !== false &&
-      this.#parallelWork?.delete(patternOf(name)) === true
-    )
+    if (behaviour.cancellable !== false && this.#parallelWork?.delete(patternOf(name)) === true)
       this.#attempt.warn(
         `${kind} ${name} follows a Cancelled, and so runs as part of the cleanup; if a limiter had queued it, begin each job with signal.throwIfAborted(), and the cleanup with await Promise.allSettled(jobs)`,
       );

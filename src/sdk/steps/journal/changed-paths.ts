@@ -6,7 +6,7 @@ import { failureName, hasEffect, recordKinds } from '../../../domain/workflows/s
 import { usesCheckpoints } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { AddedWork } from './added-work.ts';
-import { isClaimed, type Divergence } from './divergence.ts';
+import { isClaimed, type Doubts } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
 import type { Operation } from './operation.ts';
 
@@ -15,11 +15,11 @@ export class ChangedPaths {
   firstAddedEffect: Operation | undefined;
   readonly #history: History;
   readonly #added: AddedWork;
-  readonly #divergence: Divergence;
+  readonly #divergence: Doubts;
   /** The added work that has run in this attempt. */
   readonly #addedEffects: Operation[] = [];
 
-  constructor(history: History, added: AddedWork, divergence: Divergence) {
+  constructor(history: History, added: AddedWork, divergence: Doubts) {
     this.#history = history;
     this.#added = added;
     this.#divergence = divergence;

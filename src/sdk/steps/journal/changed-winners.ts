@@ -7,17 +7,17 @@
  */
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { AddedWork } from './added-work.ts';
-import { isClaimed, stepOf, type Divergence } from './divergence.ts';
+import { isClaimed, stepOf, type Doubts } from './divergence.ts';
 import type { History, RecordedWork } from './history.ts';
 
 export class ChangedWinners {
   readonly #history: History;
   readonly #added: AddedWork;
-  readonly #divergence: Divergence;
+  readonly #divergence: Doubts;
   /** Recorded work that the handler began before its cause was delivered, with the end that led to it instead. */
   readonly #early = new Map<RecordedWork, RecordedWork>();
 
-  constructor(history: History, added: AddedWork, divergence: Divergence) {
+  constructor(history: History, added: AddedWork, divergence: Doubts) {
     this.#history = history;
     this.#added = added;
     this.#divergence = divergence;

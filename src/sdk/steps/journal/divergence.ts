@@ -23,7 +23,7 @@ export interface Overtaking {
   readonly rivals: readonly RecordedWork[];
 }
 
-export class Divergence {
+export class Doubts {
   #doubts: Doubt[] = [];
   /** Since these, the handler has begun nothing. */
   #unconfirmed: Overtaking[] = [];
@@ -110,7 +110,11 @@ export class Divergence {
   /** Call when a plain timer leads to the new work `by` before this end is delivered. The timer has won no race if the end leads to what it did before. */
   expectFollowers(end: RecordedWork, by: string): void {
     const what = `plain I/O or a timer led to ${by} before the replay reached the end of ${stepOf(end)}`;
-    this.doubt(what, { ...end, isUnprompted: true }, () => end.state === 'done' && end.followers.every(isClaimed));
+    this.doubt(
+      what,
+      { ...end, isUnprompted: true },
+      () => end.state === 'done' && end.followers.every(isClaimed),
+    );
   }
 
   /** `what` says how the replay differs from the run, in the code around `place`. */
@@ -142,7 +146,10 @@ export function stepOf({ name, saved }: RecordedWork): string {
 /** The record of a step's tries or failure stands for that step. */
 export function operationOf(entry: RecordedWork): NamedOperation {
   const { kind = 'step' } = entry.saved;
-  return { kind: kind === recordKinds.try || kind === recordKinds.failure ? 'step' : kind, name: stepOf(entry) };
+  return {
+    kind: kind === recordKinds.try || kind === recordKinds.failure ? 'step' : kind,
+    name: stepOf(entry),
+  };
 }
 
 function refusal(what: string, missing: RecordedWork): ConclaveError {

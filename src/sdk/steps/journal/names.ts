@@ -1,7 +1,13 @@
 /** The names that an attempt has used, and the room for their records. */
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../../domain/base/errors.ts';
-import { failureName, isStepKind, recordKinds, type StepKind, isWait } from '../../../domain/workflows/step-kinds.ts';
+import {
+  failureName,
+  isStepKind,
+  recordKinds,
+  type StepKind,
+  isWait,
+} from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -178,7 +184,11 @@ export class StepNames {
     const saved = this.#saved.get(name);
     const savedBy = saved?.kind === recordKinds.try ? 'step' : (saved?.kind ?? 'save');
     if (saved === undefined || savedBy === kind) return null;
-    return changed(`${name} was saved by ${savedBy}, and is now used for ${kind}`, named(savedBy, name), named(kind, name));
+    return changed(
+      `${name} was saved by ${savedBy}, and is now used for ${kind}`,
+      named(savedBy, name),
+      named(kind, name),
+    );
   }
 }
 

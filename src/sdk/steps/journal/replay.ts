@@ -10,7 +10,7 @@ import { AddedWork, holdUntil, type Addition } from './added-work.ts';
 import { notBegun } from './cancellation.ts';
 import { ChangedPaths } from './changed-paths.ts';
 import { ChangedWinners } from './changed-winners.ts';
-import { Divergence, isClaimed, stepOf } from './divergence.ts';
+import { Doubts, isClaimed, stepOf } from './divergence.ts';
 import { History, markSkipped, type RecordedWork } from './history.ts';
 import { isSameItem } from './names.ts';
 import type { Operation, StepOutcome } from './operation.ts';
@@ -42,7 +42,7 @@ export const UNPROMPTED_GRACE_MS = 30_000;
 
 export class Replay {
   readonly history: History;
-  readonly divergence = new Divergence();
+  readonly divergence = new Doubts();
   readonly paths: ChangedPaths;
   /** The highest order that has been delivered, apart from those of added work. */
   position = 0;

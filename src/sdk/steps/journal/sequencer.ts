@@ -119,7 +119,10 @@ export class ScopeSequencer {
   /** The error for the oldest open doubt, or null. */
   refusal(): Error | null {
     const [held] = this.#held;
-    return this.replay?.divergence.refusal(held === undefined ? null : { kind: held.kind, name: held.name }) ?? null;
+    return (
+      this.replay?.divergence.refusal(held === undefined ? null : { kind: held.kind, name: held.name }) ??
+      null
+    );
   }
 
   openWaits(): OpenWaits {

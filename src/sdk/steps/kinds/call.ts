@@ -79,7 +79,8 @@ async function replayed(call: Call, saved: SavedValue, operation: Operation): Pr
   const change = changeOf(call, record);
   if (change !== null) throw change;
   if (value.failure !== undefined) {
-    if (call.settled === true) throw changed(`call ${name} threw, and is now made with settled`, { kind: 'call', name });
+    if (call.settled === true)
+      throw changed(`call ${name} threw, and is now made with settled`, { kind: 'call', name });
     return { error: childFailed(name, value.failure) };
   }
   const unread = endsOf(call, record);
@@ -146,7 +147,10 @@ function excessOf({ name, tasks }: Call): Error | null {
 
 function changeOf({ name, tasks }: Call, { count, digests }: CallRecord): Error | null {
   if (count !== tasks.length)
-    return changed(`call ${name} was made with ${count} tasks, and is now made with ${tasks.length}`, { kind: 'call', name });
+    return changed(`call ${name} was made with ${count} tasks, and is now made with ${tasks.length}`, {
+      kind: 'call',
+      name,
+    });
   const change = digests === undefined ? null : changeIn(digests, tasks);
   return change === null ? null : changed(`call ${name} now has ${change}`, { kind: 'call', name });
 }

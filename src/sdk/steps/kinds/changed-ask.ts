@@ -57,7 +57,8 @@ export function refusalOfMovedVote(
     ? null
     : changed(
         `ask ${name} would repeat the vote of ${earlier}, whose decision now counts for another proposal`,
-{ kind: 'ask', name: earlier }, { kind: 'ask', name },
+        { kind: 'ask', name: earlier },
+        { kind: 'ask', name },
       );
 }
 
@@ -76,7 +77,8 @@ export function refusalOfReversedVote(
     if (status === (isApproved ? 'rejected' : 'approved'))
       return changed(
         `the new ask ${name} reverses the decision of ${earlier}, which has ${status} the same proposal`,
-{ kind: 'ask', name: earlier }, { kind: 'ask', name },
+        { kind: 'ask', name: earlier },
+        { kind: 'ask', name },
       );
   }
   return null;

@@ -53,7 +53,8 @@ export function step(
     const described = Object.assign({ journal, taskId, fn }, options);
     // An actor has no `cleanupMs` to give.
     const { cleanupMs, keyPrefix } = journal.definition;
-    if (options.cancellable === false && (cleanupMs ?? keyPrefix) === undefined) journal.warnings.cleanupWithoutTime();
+    if (options.cancellable === false && (cleanupMs ?? keyPrefix) === undefined)
+      journal.warnings.cleanupWithoutTime();
     return {
       errors: options.errors,
       cancellable: options.cancellable,
