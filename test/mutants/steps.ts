@@ -80,7 +80,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a changed number of tries reverses what followed a failure',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'if (!this.#isInner) this.paths.beganAdded(operation, this.#lastEntry);',
     replace: '',
     tests: of('workflows/late-decisions'),
@@ -99,7 +99,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a replay delivers ends in another order',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'if (first === undefined || this.#isFree(first)) return first ?? null;',
     replace:
       'if (first === undefined || first.entry.order > 0) return [...this.#claims.values()].at(-1) ?? null;',
@@ -143,7 +143,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'the loser of a decided race has its effect',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'if (!isPoolWork && !isEarlier) this.divergence.beganNew();',
     replace: '',
     tests: of('workflows/decisions', 'is refused with %s, and goes on with the earlier code'),
@@ -151,7 +151,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a replay does not wait for added work',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'return until > now',
     replace: 'return until < 0',
     tests: of('workflows/decisions', 'still wins with %s'),
@@ -159,7 +159,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a shortened loser wins',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'this.divergence.expectReaction(entry, missing);',
     replace: 'return;',
     tests: of('workflows/decisions', 'a loser that a deployment has shortened does not win'),

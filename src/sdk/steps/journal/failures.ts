@@ -13,7 +13,7 @@ import { IDENTITY } from '../errors/losses.ts';
 import { unmatchedClassOf } from '../errors/stored-error.ts';
 import type { StepNames } from './names.ts';
 import type { Operation, StepTry } from './operation.ts';
-import type { Replay } from './replay.ts';
+import type { Replay } from '../lenient/replay.ts';
 import { ownRejections } from './unhandled.ts';
 
 /** The value of a failed step's record. */

@@ -15,7 +15,7 @@ import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
 import { warnOfLostVersion, warnOfRollback } from '../warnings/changed-version.ts';
 import { HandlerWarnings } from '../warnings/handler-warnings.ts';
-import { ChangedOrder } from '../warnings/changed-order.ts';
+import { ChangedOrder } from '../lenient/changed-order.ts';
 import { GracefulCancellation } from './cancellation.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';

@@ -9,7 +9,7 @@ import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../errors/cancelled.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
 import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
-import { refusalOfLostRounds } from './lost-rounds.ts';
+import { refusalOfLostRounds } from '../lenient/lost-rounds.ts';
 import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
 import { lost, PostponedEnd } from './postponed-end.ts';

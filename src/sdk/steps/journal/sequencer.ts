@@ -5,7 +5,7 @@
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { warnOfOmittedWork } from '../warnings/omitted-work.ts';
+import { warnOfOmittedWork } from '../lenient/omitted-work.ts';
 import { notBegun, type GracefulCancellation } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
@@ -28,7 +28,7 @@ import {
 import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
 import type { StepRecords } from './records.ts';
-import { GRACE_MS, Replay, UNPROMPTED_GRACE_MS } from './replay.ts';
+import { GRACE_MS, Replay, UNPROMPTED_GRACE_MS } from '../lenient/replay.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 /** What all scopes of an attempt share. None of these knows the sequencer. */

@@ -4,9 +4,9 @@ import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { noteOf } from '../../../domain/workflows/wait-notes.ts';
 import type { Wake } from '../../../wire/messages/workflows.ts';
-import { warnOfRestartedTime } from '../warnings/changed-order.ts';
+import { warnOfRestartedTime } from '../lenient/changed-order.ts';
 import type { OpenWait, Value } from './operation.ts';
-import { MISSED_NAME } from './replay.ts';
+import { MISSED_NAME } from '../lenient/replay.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { watchTimeouts } from './wait-signals.ts';
 

@@ -7,14 +7,14 @@
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { AddedWork, holdUntil, type Addition } from './added-work.ts';
-import { notBegun } from './cancellation.ts';
+import { notBegun } from '../journal/cancellation.ts';
 import { ChangedPaths } from './changed-paths.ts';
 import { ChangedWinners } from './changed-winners.ts';
 import { Doubts, isClaimed, stepOf } from './divergence.ts';
-import { History, markSkipped, type RecordedWork } from './history.ts';
-import { isSameItem } from './names.ts';
-import type { Operation, StepOutcome } from './operation.ts';
-import type { StepRecords } from './records.ts';
+import { History, markSkipped, type RecordedWork } from '../journal/history.ts';
+import { isSameItem } from '../journal/names.ts';
+import type { Operation, StepOutcome } from '../journal/operation.ts';
+import type { StepRecords } from '../journal/records.ts';
 
 /** A recorded end that the handler waits for. */
 export interface ClaimedEnd {

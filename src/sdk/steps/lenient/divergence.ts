@@ -6,7 +6,7 @@
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
-import type { RecordedWork } from './history.ts';
+import type { RecordedWork } from '../journal/history.ts';
 
 export interface Doubt {
   readonly isResolved: () => boolean;

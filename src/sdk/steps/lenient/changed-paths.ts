@@ -7,8 +7,8 @@ import { usesCheckpoints } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { AddedWork } from './added-work.ts';
 import { isClaimed, type Doubts } from './divergence.ts';
-import type { History, RecordedWork } from './history.ts';
-import type { Operation } from './operation.ts';
+import type { History, RecordedWork } from '../journal/history.ts';
+import type { Operation } from '../journal/operation.ts';
 
 export class ChangedPaths {
   /** The first added effect or vote that has ended, in this attempt or in an earlier one. */

@@ -3,8 +3,8 @@
  * step that a crash has cut off has no record either, and a replay of unchanged code must not treat it differently from the first run.
  */
 import { isWait } from '../../../domain/workflows/step-kinds.ts';
-import type { History, RecordedWork } from './history.ts';
-import type { Operation } from './operation.ts';
+import type { History, RecordedWork } from '../journal/history.ts';
+import type { Operation } from '../journal/operation.ts';
 
 export interface Addition {
   readonly operation: Operation;
