@@ -118,7 +118,7 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
     // The call of an ended turn begins no step that the doubt could hold, and would be saved as failed.
     if (generation.hasEnded) void journal.fail(error);
     else
-      replay.divergence.raise({
+      replay.doubt?.({
         isResolved: () => hasBegun(journal, next),
         error: () => error,
         expected: { name: next },

@@ -224,11 +224,7 @@ class ActorAttempt {
 
   /** A replay may end before work that the call has done. Its own error would then tell the caller that nothing has happened. */
   #checkedReplay({ type }: Call, outcome: StepOutcome): StepOutcome {
-    const replay = this.#journal?.scopes.handler.replay;
-    if (replay?.hasUnclaimedAhead !== true) return outcome;
-    const omitted = replay.history.entries.find(
-      ({ state, isSkipped, saved }) => state === 'unclaimed' && !isSkipped && saved.kind !== 'sleep',
-    );
+    const omitted = this.#journal?.scopes.handler.replay?.omitted?.();
     if (omitted === undefined) return outcome;
     const text = `a replay of ${type} has ended without ${omitted.saved.kind} ${omitted.name}, which has run before and whose effects stay; guard changed code with startVersion, and read the time inside a step`;
     this.#parts.attempt.warn(text, { isAboutReplay: true });

@@ -72,6 +72,16 @@ function inOrder(
   );
 }
 
+/** The core of the journal, and the kinds of step. They know the rules of a replay only by the interface in `replay-rule.ts`. */
+const stepsCore = [
+  ...belowSdk,
+  'node:',
+  ...['tasks/', 'options/', 'fleet/proposal.ts'].map((name) => `src/sdk/${name}`),
+  ...['journal/', 'kinds/', 'warnings/', 'errors/', 'steps.ts', 'definition.ts', 'continuation.ts'].map(
+    (name) => `src/sdk/steps/${name}`,
+  ),
+];
+
 const domainOrder = [
   'checks',
   'fleet',
@@ -164,6 +174,13 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:worker_threads',
   ],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
+  // The two rules may not import each other either.
+  ...Object.fromEntries(
+    ['journal', 'kinds', 'warnings', 'errors', 'lenient'].map((folder) => [
+      `src/sdk/steps/${folder}/`,
+      stepsCore,
+    ]),
+  ),
   'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
   // These files of machines load no XState.
   'src/plain-actors/': [

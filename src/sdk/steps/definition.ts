@@ -35,10 +35,11 @@ export function warningsIn(context: object): TypeWarnings | undefined {
 
 export interface TakesDefinition {
   readonly [warningsKey]: TypeWarnings;
-  readonly [definitionKey]: (definition: Definition) => void;
+  /** `context` is the one that the handler gets, which a wrapper may have copied. */
+  readonly [definitionKey]: (definition: Definition, context?: object) => void;
 }
 
 /** Does nothing for a context that was built by hand. */
 export function define(context: object, definition: Definition): void {
-  (context as Partial<TakesDefinition>)[definitionKey]?.(definition);
+  (context as Partial<TakesDefinition>)[definitionKey]?.(definition, context);
 }

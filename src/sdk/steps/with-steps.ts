@@ -22,6 +22,8 @@ import { receive, sleep } from './kinds/waits.ts';
 import { ask } from './kinds/ask.ts';
 import { accept } from './kinds/accept.ts';
 import { awaitOutcome, request } from './kinds/request.ts';
+import type { ReplayMode } from './journal/replay-rule.ts';
+import { modeOfType, type ModeFor } from './replay-modes.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
@@ -31,19 +33,34 @@ type Untyped = {
   ) => unknown;
 };
 
-export function withSteps(handlers: Readonly<Record<string, AnyHandler>>): Record<string, AttemptHandler> {
+export function withSteps(
+  handlers: Readonly<Record<string, AnyHandler>>,
+  modeFor = modeOfType,
+): Record<string, AttemptHandler> {
   const extended =
     (handler: AnyHandler): AttemptHandler =>
     (task, context) =>
-      handler(task, addSteps(task.id, context, handler));
+      handler(task, addSteps(task.id, context, handler, modeFor));
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, extended(handler)]));
 }
 
 /** Changes the context in place: a copy would read, and so create, its signal. */
-function addSteps(taskId: string, context: AttemptContext & Tagging, handler: AnyHandler): TaskContext {
+function addSteps(
+  taskId: string,
+  context: AttemptContext & Tagging,
+  handler: AnyHandler,
+  modeFor: ModeFor,
+): TaskContext {
   let made: Journal | undefined;
   let definition: Definition = {};
-  const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition, handler));
+  let mode: ReplayMode | undefined;
+  const journal = (): Journal =>
+    (made ??= new Journal(
+      workflowOf(context),
+      () => definition,
+      handler,
+      (mode ??= modeFor(definition, context)),
+    ));
   const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),
@@ -59,7 +76,11 @@ function addSteps(taskId: string, context: AttemptContext & Tagging, handler: An
     cancel: (name, task, options) => cancel(journal(), name, task, options),
     cancelReminder: (name, to, reminder, options) => cancelReminder(journal(), name, to, reminder, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),
-    [definitionKey]: (given) => void (definition = given),
+    [definitionKey]: (given, handed = context) => {
+      definition = given;
+      mode = modeFor(given, handed);
+      made?.changeMode(mode);
+    },
     [journalKey]: journal,
     [warningsKey]: typeWarnings,
   };

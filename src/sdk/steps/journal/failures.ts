@@ -10,10 +10,8 @@ import { errorMessage } from '../../../lib/error-message.ts';
 import { guardMethods, watchConstructor } from '../errors/classes.ts';
 import { chainOf } from '../errors/error-chain.ts';
 import { IDENTITY } from '../errors/losses.ts';
-import { unmatchedClassOf } from '../errors/stored-error.ts';
 import type { StepNames } from './names.ts';
 import type { Operation, StepTry } from './operation.ts';
-import type { Replay } from '../lenient/replay.ts';
 import { ownRejections } from './unhandled.ts';
 
 /** The value of a failed step's record. */
@@ -27,6 +25,13 @@ export interface FailureRecord {
   readonly next?: string;
   /** The step inside which it failed. */
   readonly outer?: string;
+}
+
+interface Reaction {
+  readonly next: string | undefined;
+  readonly hasBegunNext: () => boolean;
+  /** Other code may rightly leave out later steps. */
+  readonly isSameCode: boolean;
 }
 
 interface Unstored {
@@ -70,14 +75,13 @@ export class Failures {
     this.#unstored.add(failure);
   }
 
-  /** If the restored error may answer otherwise than the thrown one, the replay must go on from it as the first run did. */
-  replayed({ name, scope }: Operation, saved: SavedValue, error: unknown, replay: Replay | null): void {
-    const { version, startVersion, isLowered } = this.#attempt;
+  /** Call before the code gets a recorded error. `isReplaying`: its scope has records of its own. */
+  replayed(operation: Operation, saved: SavedValue, error: unknown, isReplaying: boolean): void {
+    const { name } = operation;
     this.hasReplayed = true;
     this.#stored.set(error, name);
-    if (saved.kind !== recordKinds.failure || replay === null) return;
-    const { next: id = '', lacks, methods = [] } = saved.value as FailureRecord;
-    guardMethods(error, methods, (method, remedy) => {
+    if (saved.kind !== recordKinds.failure || !isReplaying) return;
+    guardMethods(error, (saved.value as FailureRecord).methods ?? [], (method, remedy) => {
       const refusal = new ConclaveError(
         'CONFLICT',
         `the stored error of step ${name} cannot answer ${method}() as the thrown one did; ${remedy}`,
@@ -85,20 +89,19 @@ export class Failures {
       void this.#attempt.fail(refusal);
       return refusal;
     });
-    const [, use, next] = /^(\d+):(.*)$/s.exec(id) ?? [];
-    // Other code may rightly leave out later steps.
-    const isSameCode = version === startVersion && !isLowered && scope === null;
-    const hasBegunNext = (): boolean => next === undefined || this.#names.usesOf(next) >= Number(use);
+    const { next, hasBegunNext, isSameCode } = this.reactionTo(operation, saved);
     this.#watchReaction(name, error, () => (isSameCode && !hasBegunNext() ? next : undefined));
-    const isResolved = (): boolean => {
-      if (unmatchedClassOf(error) === null) return lacks === undefined || hasBegunNext();
-      return hasBegunNext() && !(isSameCode && replay.hasUnclaimedAhead);
+  }
+
+  /** What the first run began after this stored failure, and whether the replay has begun it too. */
+  reactionTo({ scope }: Operation, saved: SavedValue): Reaction {
+    const { version, startVersion, isLowered } = this.#attempt;
+    const [, use, next] = /^(\d+):(.*)$/s.exec((saved.value as FailureRecord).next ?? '') ?? [];
+    return {
+      next,
+      hasBegunNext: () => next === undefined || this.#names.usesOf(next) >= Number(use),
+      isSameCode: version === startVersion && !isLowered && scope === null,
     };
-    replay.divergence.raise({
-      isResolved,
-      expected: null,
-      error: () => otherPath(name, next, lacks, unmatchedClassOf(error)),
-    });
   }
 
   /** Call when the record of a failure is written. */
@@ -193,22 +196,4 @@ export class Failures {
   #awaitedIn(scope: StepTry | null): Unstored[] {
     return [...this.#unstored].filter(({ operation }) => operation.scope === scope && operation.isObserved);
   }
-}
-
-function otherPath(
-  step: string,
-  next: string | undefined,
-  lacks: string | undefined,
-  lostClass: string | null,
-): ConclaveError {
-  const first = next === undefined ? '' : `, which went on with ${next}`;
-  const remedies = [
-    lostClass === null ? [] : `list the error's class in the step's errors, as in { errors: [${lostClass}] }`,
-    lacks === undefined ? [] : `decide by its name or code, because the stored error lacks ${lacks}`,
-    'guard a changed catch block with startVersion',
-  ];
-  return new ConclaveError(
-    'CONFLICT',
-    `after the stored failure of step ${step}, the replay takes another way than the first run${first}; ${remedies.flat().join('; or ')}`,
-  );
 }

@@ -5,6 +5,8 @@
 import { hasEffect, isRunningTry, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
+import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
+import type { Value } from './operation.ts';
 import type { StepRecords } from './records.ts';
 import { stepDigestOf, stepDigestsIn } from './step-digests.ts';
 
@@ -24,10 +26,6 @@ export interface RecordedWork extends Interval {
   cause: RecordedWork | undefined;
   /** The entries that it has led to. */
   readonly followers: RecordedWork[];
-  /** The handler has begun a follower without it, which shows that the code no longer has it in this place. */
-  isSkipped: boolean;
-  /** Like `isSkipped`, but plain I/O had led to that work, which may belong to another branch. */
-  mayBeSkipped: boolean;
 }
 
 /** Later than every other value of 0.3.0, in which a sleep never ended beside a running step. */
@@ -97,11 +95,9 @@ export class History {
     return listed === undefined ? named : Math.min(listed, named ?? listed);
   }
 
-  /** Whether it follows from a step that `retry --only` runs again. Unchanged code may then take another path. */
-  followsRepairedStep(entry: RecordedWork): boolean {
-    let first = entry;
-    while (first.cause !== undefined) first = first.cause;
-    return this.#orphans.has(first);
+  /** Whether the end that has led to it has no record, as after `retry --only`. */
+  isOrphan(entry: RecordedWork): boolean {
+    return this.#orphans.has(entry);
   }
 
   /** Whether a step that was cut off, and so has no entry, is not among these. */
@@ -226,14 +222,26 @@ export function wasCutOff({ saved }: RecordedWork): boolean {
   return saved.kind === recordKinds.try && isRunningTry(saved.value);
 }
 
-/** The handler has begun this entry, so the missing work that had led to it is no longer in the code. */
-export function markSkipped(begun: RecordedWork): void {
-  let isCertain = true;
-  for (let each = begun; each.cause?.state === 'unclaimed' && !each.cause.isSkipped; each = each.cause) {
-    isCertain &&= !each.isUnprompted;
-    each.cause.isSkipped = isCertain;
-    each.cause.mayBeSkipped = true;
-  }
+export function isClaimed({ state }: RecordedWork): boolean {
+  return state !== 'unclaimed';
+}
+
+export function stepOf({ name, saved }: RecordedWork): string {
+  return saved.kind === recordKinds.failure ? (saved.journal?.of ?? name) : name;
+}
+
+/** The record of a step's tries or failure stands for that step. */
+export function operationOf(entry: RecordedWork): NamedOperation {
+  const { kind = 'step' } = entry.saved;
+  return {
+    kind: kind === recordKinds.try || kind === recordKinds.failure ? 'step' : kind,
+    name: stepOf(entry),
+  };
+}
+
+/** The record of an open wait that the code no longer begins. */
+export function dormantRecordOf({ name, saved: { kind = '', value, journal } }: RecordedWork): Value {
+  return { name, kind, value, journal: { after: 0, ...journal, mark: 'dormant' } };
 }
 
 /** `position` is negative, and grows in the order of the saves. It is the order of a record without a journal entry. */
@@ -258,7 +266,5 @@ function entryOf(records: StepRecords, name: string, position: number): Recorded
     state,
     cause: undefined,
     followers: [],
-    isSkipped: false,
-    mayBeSkipped: false,
   };
 }

@@ -15,7 +15,6 @@ import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
 import { warnOfLostVersion, warnOfRollback } from '../warnings/changed-version.ts';
 import { HandlerWarnings } from '../warnings/handler-warnings.ts';
-import { ChangedOrder } from '../lenient/changed-order.ts';
 import { GracefulCancellation } from './cancellation.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
@@ -27,6 +26,7 @@ import { forever, Operation, type Behaviour, type OpenWait, type StepTry } from 
 import { PendingChanges } from './pending-changes.ts';
 import { Recorder } from './recorder.ts';
 import { StepRecords } from './records.ts';
+import type { ReplayMode } from './replay-rule.ts';
 import type { Scopes } from './scopes.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { WaitSignals } from './wait-signals.ts';
@@ -46,15 +46,15 @@ export class Journal implements JournalParts {
   readonly late: LateBranches;
   readonly lifecycle: Lifecycle;
   readonly scopes: Scopes;
+  mode: ReplayMode;
   /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
   intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
   readonly #definition: () => Definition;
-  /** Null if there is nothing to replay. */
-  readonly #order: ChangedOrder | null;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
-  constructor(attempt: WorkflowAttempt, definition: () => Definition, handler: object) {
+  constructor(attempt: WorkflowAttempt, definition: () => Definition, handler: object, mode: ReplayMode) {
+    this.mode = mode;
     this.#definition = definition;
     this.attempt = attempt;
     this.warnings = new HandlerWarnings(attempt, handler);
@@ -69,7 +69,9 @@ export class Journal implements JournalParts {
       onStored: () => this.work.onProgress?.(),
       onRefused: (error, step) => this.lifecycle.refused(error, step),
     });
-    this.recorder = new Recorder(attempt, this.records, this.names, this.outbox);
+    this.recorder = new Recorder(attempt, this.records, this.names, this.outbox, (record, operation) =>
+      this.mode.notesOn?.(record, operation, this),
+    );
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
     this.cancellation = new GracefulCancellation(attempt, this.work.operations);
     this.late = new LateBranches(attempt);
@@ -79,8 +81,6 @@ export class Journal implements JournalParts {
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
-    const { replay } = this.scopes.handler;
-    this.#order = replay && new ChangedOrder(attempt, replay.history);
   }
 
   get mailbox(): Mailbox {
@@ -93,6 +93,17 @@ export class Journal implements JournalParts {
 
   get isOrdered(): boolean {
     return this.recorder.isOrdered;
+  }
+
+  /** A wrapper around a typed handler may use steps before the type has told its mode. */
+  changeMode(mode: ReplayMode): void {
+    if (mode === this.mode) return;
+    this.mode = mode;
+    if (!this.scopes.handler.changeRule())
+      this.attempt.warn(
+        "a wrapper has left a step or wait open around the handler, so this replay does not follow the type's option replay; await it first, or wrap the function that you give to handle",
+        { isAboutReplay: true },
+      );
   }
 
   /** Begins a step or wait, or replays it. `describe` throws for bad input. */
@@ -214,10 +225,10 @@ export class Journal implements JournalParts {
     this.failures.begun(operation, saved === undefined);
     sequencer.open(operation);
     if (saved !== undefined) this.#restore(operation, recordName, saved);
-    if (scope === null) {
-      this.#order?.begun(operation, sequencer.causingEnd);
-      this.lifecycle.begun(operation, saved);
-    } else this.#openInner(operation, scope, recordName);
+    const refusal = sequencer.replay?.began(operation, recordName, sequencer.cause) ?? null;
+    if (refusal !== null) return refusal;
+    if (scope === null) this.lifecycle.begun(operation, saved);
+    else this.#openInner(operation, scope, recordName);
     const { journal } = saved ?? {};
     const hasEnded =
       journal === undefined
@@ -225,11 +236,8 @@ export class Journal implements JournalParts {
           (saved !== undefined && behaviour.hasEnded?.(saved.value) !== false)
         : journal.order !== undefined;
     if (journal?.mark === 'dropped') sequencer.drop(operation);
-    else if (saved !== undefined && hasEnded) {
-      sequencer.replayEnd(operation, recordName, saved);
-      if (scope === null && saved.kind === recordKinds.failure)
-        this.#order?.failedBefore(operation, recordName);
-    } else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
+    else if (saved !== undefined && hasEnded) sequencer.replayEnd(operation, recordName, saved);
+    else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
       operation.saved = saved;
       return this.#run(operation, sequencer);
     }
@@ -269,7 +277,6 @@ export class Journal implements JournalParts {
     }
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
-    if (scope === null && operation.isAdded) this.#order?.added(operation);
     if (operation.state === 'held') behaviour.readAhead?.();
     return null;
   }

@@ -9,9 +9,8 @@ import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../errors/cancelled.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
 import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
-import { refusalOfLostRounds } from '../lenient/lost-rounds.ts';
 import { misuse } from './names.ts';
-import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
+import { forever, type OpenWait, type Operation, type StepOutcome, type StepTry } from './operation.ts';
 import { lost, PostponedEnd } from './postponed-end.ts';
 import { Saves } from './saves.ts';
 import { Scopes } from './scopes.ts';
@@ -52,6 +51,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #saves: Saves | undefined;
   /** The sent message that the handler took last, until something has come of it. */
   #lastMessage: number | undefined;
+  /** The handler has returned or thrown, and the rule of its replay holds that back. */
+  #heldEnd: { readonly outcome: StepOutcome; readonly end: () => void } | null = null;
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
@@ -149,7 +150,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** The error of a step or wait has rejected a promise that nothing handles. After a cancellation, that only ends its branch. */
   unhandled(reason: unknown): void {
     if (isCancellation(reason)) this.#parts.cancellation.unhandled(reason);
-    else if (this.#isActive && !this.abandonFor(reason)) this.#afterOtherBranches(() => this.#fail(reason));
+    else if (this.#isActive && !this.abandonFor(reason))
+      this.#whenEndIsDue({ error: reason }, () => this.#fail(reason));
   }
 
   /**
@@ -179,7 +181,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     cancellation.handlerReturned();
     late.stop();
     this.#result = result;
-    this.#afterOtherBranches(() => {
+    this.#whenEndIsDue({ value: result }, () => {
       this.#phase = 'returned';
       this.#handler.schedule();
     });
@@ -190,26 +192,40 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (this.#parts.attempt.isEnding) this.#parts.late.arrived('throw');
     else {
       this.postponed.noteUnawaited();
-      this.#afterOtherBranches(() => this.#fail(thrown));
+      this.#whenEndIsDue({ error: thrown }, () => this.#fail(thrown));
     }
-    return this.postponed.isPending ? 'postponed' : undefined;
+    return this.postponed.isPending || this.#heldEnd !== null ? 'postponed' : undefined;
   }
 
-  #afterOtherBranches(end: () => void): void {
-    if (this.#phase === 'running') this.postponed.request(end);
+  /** The handler's end waits for its other branches, and then for the rule of its replay. */
+  #whenEndIsDue(outcome: StepOutcome, end: () => void): void {
+    const endOrHold = (): void => {
+      if (!this.#isEndHeld(outcome)) end();
+      else {
+        this.#heldEnd ??= { outcome, end };
+        this.#handler.schedule();
+      }
+    };
+    if (this.#phase === 'running') this.postponed.request(endOrHold);
     else end();
+  }
+
+  /** An interruption or a deferral ends only the attempt, and says nothing about the code's path. */
+  #isEndHeld(outcome: StepOutcome): boolean {
+    const isDeferred = 'error' in outcome && deferralOf(outcome.error) !== null;
+    return this.#isActive && !isDeferred && this.#handler.replay?.holdsEnd?.(outcome) === true;
   }
 
   #fail(thrown: unknown): void {
     const { attempt, work, failures, outbox } = this.#parts;
-    const refusal = this.#refusalToEnd();
+    const refusal = this.#handler.refusalToEnd();
     attempt.settleWithheld(refusal === null);
     if (refusal !== null) {
       void attempt.fail(Object.assign(refusal, { cause: thrown }));
       return;
     }
     this.releaseSaves();
-    this.#handler.warnOfReplacement();
+    this.#handler.replay?.stopped?.(false);
     const isOrdinary =
       attempt.interruption === null && attempt.cancellation === null && deferralOf(thrown) === null;
     const warning = warningOfCutOff([...work.operations].filter(({ scope }) => scope === null));
@@ -261,6 +277,11 @@ export class Lifecycle implements Supervisor, ScopeListener {
     }
     this.#parts.cancellation.releaseSteps();
     this.postponed.beforeTurn();
+    if (this.#heldEnd !== null && !attempt.isEnding && !this.#isEndHeld(this.#heldEnd.outcome)) {
+      const { end } = this.#heldEnd;
+      this.#heldEnd = null;
+      end();
+    }
     if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
     if (attempt.isEnding) return false;
     this.releaseSaves();
@@ -343,19 +364,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
     return false;
   }
 
-  /** The handler's end is a decision like a new step, and so is refused if the replay has diverged. */
-  #refusalToEnd(): Error | null {
-    const { replay } = this.#handler;
-    replay?.divergence.beganNew();
-    return this.#handler.refusal();
-  }
-
-  #refusalToContinue(): Error | null {
-    const { replay } = this.#handler;
-    if (replay === null || !(this.#result instanceof Continuation)) return null;
-    return refusalOfLostRounds(replay.history, this.#parts.names.used, this.#result.payload);
-  }
-
   /** A handler may prepare a continuation and then return something else, but then it does not await it. */
   #hasForgottenReturn(result: unknown): boolean {
     if (this.#continued === undefined || result instanceof Continuation) return false;
@@ -380,15 +388,15 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #dropLosers(): void {
     const { attempt, work, failures, recorder, outbox } = this.#parts;
     this.#phase = 'finishing';
-    const refusal = this.#refusalToEnd() ?? this.#refusalToContinue();
+    const refusal = this.#handler.refusalToEnd(this.#result);
     attempt.settleWithheld(refusal === null);
     attempt.isReplaying = false;
     // An actor's driver checks its methods by itself, and a cancelled handler may end anywhere.
     const isChecked = this.onMistake === null && attempt.cancellation === null;
-    if (refusal === null) this.#handler.warnOfReplacement(isChecked);
+    if (refusal === null) this.#handler.replay?.stopped?.(isChecked);
     else void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
-    this.#handler.replay?.release();
+    this.#handler.replay?.release?.();
     for (const each of work.operations)
       if (each.behaviour.isBackground === true) this.scopes.drop(each, lost);
     const own = [...work.operations].filter(({ scope }) => scope === null);

@@ -26,6 +26,9 @@ export interface Place {
   readonly isAlone: boolean;
 }
 
+/** See `ReplayMode.notesOn`. */
+type NotesOn = (record: Value, operation: Operation) => Value[] | undefined;
+
 export class Recorder {
   /** Whether records get a journal entry. */
   isOrdered: boolean;
@@ -35,16 +38,24 @@ export class Recorder {
   readonly #records: StepRecords;
   readonly #names: StepNames;
   readonly #outbox: PendingChanges;
+  readonly #notesOn: NotesOn;
   #lastOrder: number;
   /** The order of the last step while the task has saved nothing but steps in a row, and otherwise null. */
   #rowOrder: number | null;
 
-  constructor(attempt: WorkflowAttempt, records: StepRecords, names: StepNames, outbox: PendingChanges) {
+  constructor(
+    attempt: WorkflowAttempt,
+    records: StepRecords,
+    names: StepNames,
+    outbox: PendingChanges,
+    notesOn: NotesOn,
+  ) {
     const { format, reachableFormat } = attempt;
     this.#attempt = attempt;
     this.#records = records;
     this.#names = names;
     this.#outbox = outbox;
+    this.#notesOn = notesOn;
     this.#lastOrder = records.lastOrder;
     // Only a journal entry raises the format, and keeps the task from agents that do not know its generation.
     this.#rowOrder =
@@ -138,6 +149,8 @@ export class Recorder {
   #noted(operation: Operation, record: Value): Value {
     if (this.#attempt.format < formatFor.stepOrigins) this.#supplement(operation, record);
     if (operation.scope !== null) this.#records.addInner(record);
+    const notes = record.journal === undefined ? undefined : this.#notesOn(record, operation);
+    if (notes !== undefined && notes.length > 0) this.#outbox.add({ values: notes }, 'lazily');
     return record;
   }
 

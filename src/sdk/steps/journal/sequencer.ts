@@ -1,11 +1,10 @@
 /**
  * Runs the operations of one scope, which is the handler or one try of a step. It works in turns: a turn delivers at most one end, and the
- * next turn comes when the scope's code has reacted as far as it can without waiting. Recorded ends come first, as `replay.ts` allows. New
+ * next turn comes when the scope's code has reacted as far as it can without waiting. Recorded ends come first, as its `ReplayRule` allows. New
  * ones follow in the order of their ledger times, and get their place in the history before the code sees them.
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { warnOfOmittedWork } from '../lenient/omitted-work.ts';
 import { notBegun, type GracefulCancellation } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
@@ -28,7 +27,9 @@ import {
 import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
 import type { StepRecords } from './records.ts';
-import { GRACE_MS, Replay, UNPROMPTED_GRACE_MS } from '../lenient/replay.ts';
+import { GRACE_MS, UNPROMPTED_GRACE_MS, type ReplayMode, type ReplayRule } from './replay-rule.ts';
+import { History } from './history.ts';
+import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 /** What all scopes of an attempt share. None of these knows the sequencer. */
@@ -42,6 +43,7 @@ export interface JournalParts {
   readonly failures: Failures;
   readonly cancellation: GracefulCancellation;
   readonly late: LateBranches;
+  readonly mode: ReplayMode;
 }
 
 /** An end as it is delivered, recorded or new. */
@@ -65,7 +67,7 @@ export interface ScopeListener {
 
 export class ScopeSequencer {
   /** Null if the scope has no records. */
-  readonly replay: Replay | null;
+  replay: ReplayRule | null;
   /** Null until the scope needs them. Only the handler's scope can wait. */
   waits: OpenWaits | null = null;
   /** The highest order that has been delivered. */
@@ -102,7 +104,7 @@ export class ScopeSequencer {
     this.#scope = scope;
     this.#listener = listener;
     this.delivered = delivered;
-    this.replay = names === undefined ? null : new Replay(parts.records, names, scope !== null);
+    this.replay = names === undefined ? null : this.#ruleFor(new History(parts.records, names));
     this.#lateWork = new LateWork(parts);
     this.#ends = new NewEnds(parts, () => this.schedule());
   }
@@ -113,16 +115,19 @@ export class ScopeSequencer {
   }
 
   get isInDoubt(): boolean {
-    return this.replay?.divergence.isInDoubt === true;
+    return this.replay?.isInDoubt === true;
   }
 
-  /** The error for the oldest open doubt, or null. */
-  refusal(): Error | null {
-    const [held] = this.#held;
-    return (
-      this.replay?.divergence.refusal(held === undefined ? null : { kind: held.kind, name: held.name }) ??
-      null
-    );
+  /** Call when the scope's code has ended. `result` is what the handler has returned, if it has. */
+  refusalToEnd(result?: unknown): Error | null {
+    return this.replay?.refusalToEnd?.(this.#firstHeld, result) ?? null;
+  }
+
+  /** Call when the attempt has another mode. A rule cannot take over open work, so returns false if there is any. */
+  changeRule(): boolean {
+    if (this.replay === null) return true;
+    if (this.#openCount === 0) this.replay = this.#ruleFor(this.replay.history);
+    return this.#openCount === 0;
   }
 
   openWaits(): OpenWaits {
@@ -179,7 +184,7 @@ export class ScopeSequencer {
       (saved === undefined || kind === 'step') &&
       (operation.isAdded ||
         this.#held.length > 0 ||
-        this.isInDoubt ||
+        this.#isHeld(operation) ||
         this.#parts.failures.isUndecided(this.#scope));
     if (mustWait) this.#held.push(operation);
     else this.start(operation);
@@ -189,7 +194,7 @@ export class ScopeSequencer {
     const { attempt, cancellation } = this.#parts;
     const { behaviour, saved } = operation;
     operation.state = 'running';
-    this.replay?.starting(operation);
+    this.replay?.starting?.(operation);
     if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasResultAhead === true)
       cancellation.addedBefore(operation);
     if (saved === undefined && cancellation.timeFor(operation) !== null) void this.park(operation, notBegun);
@@ -218,8 +223,8 @@ export class ScopeSequencer {
   /** A withdrawal cancels children, and so is an effect. */
   withdrawIfAborted(operation: Operation): void {
     if (operation.state !== 'waiting' || operation.behaviour.signal?.aborted !== true) return;
-    if (operation.behaviour.isBackground !== true) this.replay?.divergence.beganNew();
-    if (this.isInDoubt) this.#held.push(operation);
+    if (operation.behaviour.isBackground !== true) this.replay?.withdrawing?.();
+    if (this.#isHeld(operation)) this.#held.push(operation);
     else this.#withdraw(operation);
     this.schedule();
   }
@@ -267,16 +272,6 @@ export class ScopeSequencer {
     });
   }
 
-  /** Call when the scope's code has got as far as it will in this attempt. `hasReturned`: the handler has, so it will get no further in any. */
-  warnOfReplacement(hasReturned = false): void {
-    const { replay } = this;
-    if (replay === null) return;
-    const { attempt } = this.#parts;
-    const warning = replay.paths.replacement(attempt, this.#scope?.operation.name);
-    if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
-    else if (hasReturned) warnOfOmittedWork(this.#parts, replay);
-  }
-
   stop(): void {
     this.#isStopped = true;
     this.#grace?.reset();
@@ -295,12 +290,29 @@ export class ScopeSequencer {
       if (claim.outcome === null) return;
       replay?.take(claim);
       this.#deliverRecorded(claim.operation, claim.entry.saved, claim.outcome, claim.entry.order);
-    } else if (this.#held.length > 0 && !this.isInDoubt) this.#startHeld();
+    } else if (this.#held.some((each) => !this.#isHeld(each))) this.#startHeld();
     else if (this.#resuming === null && this.waits?.catchUp() !== true) this.#advance();
   }
 
+  #ruleFor(history: History): ReplayRule {
+    const parts = this.#parts;
+    const reject = (operation: Operation, error: unknown): void => this.reject(operation, error);
+    return parts.mode.ruleFor({ parts, step: this.#scope, history, reject });
+  }
+
+  #isHeld(operation: Operation): boolean {
+    return this.replay?.holds(operation) === true;
+  }
+
+  get #firstHeld(): NamedOperation | null {
+    const [held] = this.#held;
+    return held === undefined ? null : { kind: held.kind, name: held.name };
+  }
+
   #startHeld(): void {
-    for (const operation of this.#held.splice(0)) {
+    const free = this.#held.filter((each) => !this.#isHeld(each));
+    this.#held = this.#held.filter((each) => this.#isHeld(each));
+    for (const operation of free) {
       if (operation.state === 'held') this.start(operation);
       else this.withdrawIfAborted(operation);
     }
@@ -312,14 +324,13 @@ export class ScopeSequencer {
     const { replay, waits } = this;
     const due = this.#lateWork.notHeld(waits?.due(this.#isBusy) ?? [], waits?.mailbox);
     if (this.#lateWork.heldUntil !== null) this.#turnAt(this.#lateWork.heldUntil);
-    const blocked =
-      replay === null || (!replay.hasClaims && replay.history.unclaimed === 0)
-        ? []
-        : [...due.filter(isEnd), ...this.#ends.finished]
-            .sort((a, b) => a.at - b.at)
-            .flatMap(({ operation }) => (replay.blocks(operation) ? operation : []));
-    const isStalled = replay !== null && (replay.hasClaims || blocked.length > 0);
-    const mayPass = (operation: Operation): boolean => !isStalled || replay.mayPass(operation);
+    const ends = (): Operation[] =>
+      [...due.filter(isEnd), ...this.#ends.finished]
+        .sort((a, b) => a.at - b.at)
+        .map(({ operation }) => operation);
+    const blocked = replay?.blockedAmong(ends) ?? null;
+    const mayPass = (operation: Operation): boolean =>
+      blocked === null || replay?.mayPass(operation) === true;
     const first = due.find((each) => !isEnd(each) || mayPass(each.operation));
     this.#ends.orderBefore(first?.at ?? Infinity, mayPass, waits);
     const { next } = this.#ends;
@@ -327,7 +338,7 @@ export class ScopeSequencer {
     else if (next !== undefined) this.#watch();
     else if (first !== undefined) this.#resume(first);
     else if (this.#ends.finished.some(({ operation }) => mayPass(operation))) this.#watch();
-    else if (isStalled) this.#stalled(replay, blocked);
+    else if (replay !== null && blocked !== null) this.#stalled(replay, blocked);
     else if (this.#held.length > 0) this.#awaitResolution();
     else if (waits !== null && waits.size > 0) this.#rest(waits);
   }
@@ -344,15 +355,15 @@ export class ScopeSequencer {
     return commits > 0 || this.waits?.holdsSlot === true || isExpected?.() === true;
   }
 
-  #stalled(replay: Replay, blocked: readonly Operation[]): void {
+  #stalled(replay: ReplayRule, blocked: readonly Operation[]): void {
     const { attempt } = this.#parts;
     // A step that waits only behind the blocked ends may be added work, and lead to what they miss.
     const waiting = [...new Set([...blocked, ...this.#ends.finished.map(({ operation }) => operation)])];
     const stall = replay.stall(waiting, attempt.now());
-    if (stall.awaits === 'handler' && this.#hasWaited(stall.ms)) {
-      const warning = replay.overtake(waiting);
-      if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
-      this.schedule();
+    if (stall.awaits === 'handler' && stall.ms < Infinity && this.#hasWaited(stall.ms)) {
+      const refusal = replay.endStall(waiting);
+      if (refusal === null) this.schedule();
+      else void this.#parts.work.fail(refusal);
     } else if (stall.awaits === 'handler') this.#watch();
     else if (this.#isBusy) {
       this.#turnAt(stall.until);
@@ -366,16 +377,13 @@ export class ScopeSequencer {
   /** New work is held by a doubt, which only plain I/O or a running step can still resolve. */
   #awaitResolution(): void {
     if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch();
-    else void this.#parts.work.fail(this.refusal(), this.#scope?.operation);
+    else void this.#parts.work.fail(this.replay?.refusal?.(this.#firstHeld), this.#scope?.operation);
   }
 
   #rest(waits: OpenWaits): void {
-    const { replay } = this;
-    const { operations } = waits;
-    const isComplete = replay === null || replay.addedWorkUntil > 0;
     // With background waits alone, the handler is busy with plain I/O.
     const isBusy = this.#isBusy || this.#openCount === this.#backgroundCount;
-    if (isBusy || !this.#hasWaited(isComplete ? 0 : replay.graceBeside(operations))) this.#watch();
+    if (isBusy || !this.#hasWaited(this.replay?.graceBeside?.(waits.operations) ?? 0)) this.#watch();
     else this.#listener.idle?.(waits.conditions());
   }
 
@@ -451,7 +459,9 @@ export class ScopeSequencer {
       'error' in outcome &&
       (kind === recordKinds.failure || (record !== undefined && record.mark !== 'withdrawn'))
     )
-      this.#parts.failures.replayed(operation, saved, outcome.error, this.replay);
+      this.#parts.failures.replayed(operation, saved, outcome.error, this.replay !== null);
+    if ('error' in outcome && kind === recordKinds.failure)
+      this.replay?.restoredFailure?.(operation, saved, outcome.error);
     this.#lateWork.replayed(operation, saved);
     this.#deliver({ operation, outcome, order, record, isReplayed: true });
   }

@@ -1,12 +1,9 @@
 /** Suspends a task whose branches all wait, and says what wakes it. */
 import { given } from '../../../domain/base/fields.ts';
-import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { WAKE_TYPES_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { noteOf } from '../../../domain/workflows/wait-notes.ts';
 import type { Wake } from '../../../wire/messages/workflows.ts';
-import { warnOfRestartedTime } from '../lenient/changed-order.ts';
-import type { OpenWait, Value } from './operation.ts';
-import { MISSED_NAME } from '../lenient/replay.ts';
+import type { OpenWait } from './operation.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { watchTimeouts } from './wait-signals.ts';
 
@@ -14,7 +11,7 @@ export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: rea
   const { attempt, outbox, late } = parts;
   const { mailbox, operations } = handler.openWaits();
   const taken = outbox.take();
-  const findings = findingsOf(parts, handler);
+  const findings = handler.replay?.suspending(operations) ?? [];
   const changes = {
     ...taken,
     ...(findings.length > 0 && { values: [...(taken.values ?? []), ...findings] }),
@@ -26,27 +23,9 @@ export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: rea
   };
   for (const { name, behaviour } of operations)
     if (behaviour.signal !== undefined) watchTimeouts(behaviour.signal, () => late.timedOut(name));
-  handler.warnOfReplacement();
+  handler.replay?.stopped?.(false);
   late.suspending();
   void attempt.suspend(changes, wakeOf(waits, mailbox.open));
-}
-
-/** Records which work the code no longer has, so that later replays do not wait for it. Added work may still lead to it. */
-function findingsOf({ attempt, names, records }: JournalParts, handler: ScopeSequencer): Value[] {
-  const { replay } = handler;
-  if (replay === null || replay.addedWorkUntil > attempt.now() || handler.isInDoubt) return [];
-  const { operations } = handler.openWaits();
-  const givenUp = replay.giveUpBeside(operations);
-  warnOfRestartedTime(attempt, operations, givenUp);
-  const dormant = givenUp.map(({ name, saved: { kind = '', value, journal } }): Value => {
-    return { name, kind, value, journal: { after: 0, ...journal, mark: 'dormant' } };
-  });
-  const { missed } = replay;
-  if (missed === null || !names.reserveSpare(MISSED_NAME)) return dormant;
-  return [
-    ...dormant,
-    { name: MISSED_NAME, kind: recordKinds.part, value: missed, journal: { after: records.lastOrder } },
-  ];
 }
 
 /** `open` has the keys of the task's open children and votes. */

@@ -6,9 +6,10 @@ import { failureName, hasEffect, recordKinds } from '../../../domain/workflows/s
 import { usesCheckpoints } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { AddedWork } from './added-work.ts';
-import { isClaimed, type Doubts } from './divergence.ts';
-import type { History, RecordedWork } from '../journal/history.ts';
+import type { Doubts } from './divergence.ts';
+import { isClaimed, type History, type RecordedWork } from '../journal/history.ts';
 import type { Operation } from '../journal/operation.ts';
+import { isSkipped } from './skipped-work.ts';
 
 export class ChangedPaths {
   /** The first added effect or vote that has ended, in this attempt or in an earlier one. */
@@ -95,5 +96,5 @@ function repetitionOf({ kind }: Operation, replaced: string): string {
 
 /** Whether the handler has gone on from this end as the run did. */
 function hasGoneOn({ followers }: RecordedWork): boolean {
-  return followers.some((each) => isClaimed(each) || each.isSkipped);
+  return followers.some((each) => isClaimed(each) || isSkipped(each));
 }

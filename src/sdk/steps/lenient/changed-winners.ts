@@ -7,8 +7,8 @@
  */
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import type { AddedWork } from './added-work.ts';
-import { isClaimed, stepOf, type Doubts } from './divergence.ts';
-import type { History, RecordedWork } from '../journal/history.ts';
+import type { Doubts } from './divergence.ts';
+import { isClaimed, stepOf, type History, type RecordedWork } from '../journal/history.ts';
 
 export class ChangedWinners {
   readonly #history: History;

@@ -4,16 +4,9 @@
  * doubt, which the rest of the replay may resolve. While a doubt is open, nothing new runs and the task does not complete.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
-import type { RecordedWork } from '../journal/history.ts';
-
-export interface Doubt {
-  readonly isResolved: () => boolean;
-  readonly error: () => ConclaveError;
-  /** The record that the replay does not follow. Null if the error blames something other than changed code, which other code would not cure. */
-  readonly expected: NamedOperation | null;
-}
+import { isClaimed, operationOf, stepOf, type RecordedWork } from '../journal/history.ts';
+import type { Doubt } from '../journal/replay-rule.ts';
 
 /** An end that was delivered although work which had run beside it was missing. */
 export interface Overtaking {
@@ -133,23 +126,6 @@ export class Doubts {
       : `${stepOf(rival)} ended before ${by}, and the replay does not reach it in that order`;
     this.doubt(what, rival, isResolved);
   }
-}
-
-export function isClaimed({ state }: RecordedWork): boolean {
-  return state !== 'unclaimed';
-}
-
-export function stepOf({ name, saved }: RecordedWork): string {
-  return saved.kind === 'failure' ? (saved.journal?.of ?? name) : name;
-}
-
-/** The record of a step's tries or failure stands for that step. */
-export function operationOf(entry: RecordedWork): NamedOperation {
-  const { kind = 'step' } = entry.saved;
-  return {
-    kind: kind === recordKinds.try || kind === recordKinds.failure ? 'step' : kind,
-    name: stepOf(entry),
-  };
 }
 
 function refusal(what: string, missing: RecordedWork): ConclaveError {

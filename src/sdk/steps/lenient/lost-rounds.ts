@@ -9,8 +9,7 @@ import { ConclaveError } from '../../../domain/base/errors.ts';
 import { isStepKind } from '../../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../../domain/workflows/step-names.ts';
 import { markDivergence } from '../../../runtime/agent/attempts/divergence.ts';
-import { operationOf } from './divergence.ts';
-import type { History, RecordedWork } from '../journal/history.ts';
+import { operationOf, type History, type RecordedWork } from '../journal/history.ts';
 
 /** Call when the handler has returned a continuation with this payload. `begun` has the names of all its operations in this attempt. */
 export function refusalOfLostRounds(

@@ -5,8 +5,7 @@
 import { hasEffect, isAnswer, isWait } from '../../../domain/workflows/step-kinds.ts';
 import { usesCheckpoints, warnOfOmission } from '../../../runtime/agent/workflows/omission.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { isClaimed } from './divergence.ts';
-import type { RecordedWork } from '../journal/history.ts';
+import { isClaimed, type RecordedWork } from '../journal/history.ts';
 import type { StepNames } from '../journal/names.ts';
 import type { Operation } from '../journal/operation.ts';
 import type { StepRecords } from '../journal/records.ts';

@@ -1,5 +1,5 @@
 /**
- * Decides which end of a scope may be delivered while recorded work remains. It has no timers and no effects; `sequencer.ts` asks it.
+ * Decides which end of a scope may be delivered while recorded work remains. `lenient-rule.ts` adds the warnings and refusals.
  *
  * The rule: an end is delivered only when the handler has begun all recorded work that ran beside it, and has got the earlier ends of that
  * work. Unchanged code always gets there. If changed code does not, the replay stalls, and an end must overtake the missing work.
@@ -10,35 +10,16 @@ import { AddedWork, holdUntil, type Addition } from './added-work.ts';
 import { notBegun } from '../journal/cancellation.ts';
 import { ChangedPaths } from './changed-paths.ts';
 import { ChangedWinners } from './changed-winners.ts';
-import { Doubts, isClaimed, stepOf } from './divergence.ts';
-import { History, markSkipped, type RecordedWork } from '../journal/history.ts';
+import { Doubts } from './divergence.ts';
+import { isClaimed, stepOf, type History, type RecordedWork } from '../journal/history.ts';
 import { isSameItem } from '../journal/names.ts';
-import type { Operation, StepOutcome } from '../journal/operation.ts';
+import type { Operation } from '../journal/operation.ts';
 import type { StepRecords } from '../journal/records.ts';
-
-/** A recorded end that the handler waits for. */
-export interface ClaimedEnd {
-  readonly entry: RecordedWork;
-  readonly operation: Operation;
-  /** The replay's position when the handler began it. */
-  readonly position: number;
-  /** Null until it is known: a schema may be asynchronous. */
-  outcome: StepOutcome | null;
-}
-
-/** What a stalled replay waits for before it calls `overtake`. */
-export type Stall =
-  /** Work that a deployment has added may lead to what is missing. `until` is a ledger time. */
-  | { readonly awaits: 'addedWork'; readonly until: number }
-  /** The handler may be busy with plain I/O. */
-  | { readonly awaits: 'handler'; readonly ms: number };
+import { GRACE_MS, UNPROMPTED_GRACE_MS, type ClaimedEnd, type Stall } from '../journal/replay-rule.ts';
+import { isSkipped, markSkipped, mayBeSkipped } from './skipped-work.ts';
 
 /** The saved value that lists the records for which a replay has waited in vain, so that later ones do not wait again. */
 export const MISSED_NAME = '(missed by a replay)';
-/** How long a replay waits for missing work, in case that plain I/O comes before it. */
-export const GRACE_MS = 3_000;
-/** Like `GRACE_MS`, if the record says that plain I/O or a timer does. */
-export const UNPROMPTED_GRACE_MS = 30_000;
 
 export class Replay {
   readonly history: History;
@@ -70,8 +51,8 @@ export class Replay {
   #lastEntry: RecordedWork | undefined;
   #wasReplayed = false;
 
-  constructor(records: StepRecords, names: ReadonlySet<string>, isInner: boolean) {
-    this.history = new History(records, names);
+  constructor(records: StepRecords, history: History, isInner: boolean) {
+    this.history = history;
     this.#added = new AddedWork(this.history);
     this.#winners = new ChangedWinners(this.history, this.#added, this.divergence);
     this.paths = new ChangedPaths(this.history, this.#added, this.divergence);
@@ -262,7 +243,7 @@ export class Replay {
   stall(blocked: readonly Operation[], now: number): Stall {
     const { operation, order } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order);
-    const isExplained = missing.length > 0 && missing.every(({ isSkipped }) => isSkipped);
+    const isExplained = missing.length > 0 && missing.every(isSkipped);
     const until = isExplained || this.#added.has(operation) ? now : holdUntil(this.#awaitedFor(missing));
     return until > now ? { awaits: 'addedWork', until } : { awaits: 'handler', ms: this.#graceFor(missing) };
   }
@@ -270,7 +251,7 @@ export class Replay {
   /** Ends a stall: lets one end pass the work that is missing, and has the handler's reaction checked. Returns a warning for the first end that does so. */
   overtake(blocked: readonly Operation[]): string | null {
     const { operation, order, entry } = this.#nextOvertaker(blocked);
-    const missing = this.#missingFor(operation, order).filter(({ isSkipped }) => !isSkipped);
+    const missing = this.#missingFor(operation, order).filter((each) => !isSkipped(each));
     const earlier = missing.filter((each) => each.order < order);
     const hasAddedWait = this.#added.hasWait;
     // If nothing else remains of the run, it was waiting for this end, which therefore has lost no race.
@@ -287,7 +268,7 @@ export class Replay {
     ];
     this.divergence.overtook({
       by: operation.name,
-      rivals: rivals.filter(({ mayBeSkipped }) => !mayBeSkipped),
+      rivals: rivals.filter((each) => !mayBeSkipped(each)),
     });
     this.#overtakers.add(operation);
     operation.isAdded ||= this.#added.has(operation);
@@ -312,6 +293,7 @@ export class Replay {
 
   /** How long to wait, before a suspension, for the work that ran beside these waits. */
   graceBeside(waiting: readonly Operation[]): number {
+    if (this.addedWorkUntil > 0) return 0;
     return this.#graceFor(waiting.flatMap((each) => this.#missingFor(each, Infinity)));
   }
 
@@ -357,13 +339,13 @@ export class Replay {
       this.divergence.doubt(
         `the replay goes on with ${name} before it has reached the end of ${stepOf(entry)}`,
         entry,
-        () => entry.followers.some((each) => isClaimed(each) || each.isSkipped),
+        () => entry.followers.some((each) => isClaimed(each) || isSkipped(each)),
       );
   }
 
   #noteMissed(missing: readonly RecordedWork[]): void {
     for (const entry of missing) {
-      if (entry.isSkipped || this.#missed.has(keyOf(entry))) continue;
+      if (isSkipped(entry) || this.#missed.has(keyOf(entry))) continue;
       this.#missed.add(keyOf(entry));
       this.#hasMissedMore = true;
     }
@@ -374,7 +356,7 @@ export class Replay {
     if (this.#overtakers.has(operation)) return true;
     const missing = this.#missingFor(operation, entry.order);
     // Work that the code no longer has must not hold back an end that may have won a race, or new work could pass it meanwhile.
-    const missesOnlyRemoved = missing.length > 0 && missing.every(({ isSkipped }) => isSkipped);
+    const missesOnlyRemoved = missing.length > 0 && missing.every(isSkipped);
     if (missesOnlyRemoved && entry.followers.length > 0 && this.#insertedBeside(claim, []) === undefined)
       return true;
     if (missing.some((each) => each.order < entry.order || this.#awaitsTimer(each))) return false;
@@ -426,12 +408,12 @@ export class Replay {
   }
 
   #awaitsTimer(entry: RecordedWork): boolean {
-    return entry.isUnprompted && !entry.isSkipped && !this.#firedAt.has(startOf(entry));
+    return entry.isUnprompted && !isSkipped(entry) && !this.#firedAt.has(startOf(entry));
   }
 
   /** Once the grace has passed in vain, the code is known to have changed, and only recorded timers are still waited for. */
   #graceFor(missing: readonly RecordedWork[]): number {
-    const expected = missing.filter((each) => !each.isSkipped && !this.#missed.has(keyOf(each)));
+    const expected = missing.filter((each) => !isSkipped(each) && !this.#missed.has(keyOf(each)));
     if (expected.some((each) => this.#awaitsTimer(each))) return UNPROMPTED_GRACE_MS;
     return expected.length === 0 || this.#hasMissedMore ? 0 : GRACE_MS;
   }
