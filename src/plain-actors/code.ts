@@ -5,6 +5,7 @@ import { deserialize, withoutActors } from '../machines/deserialize.ts';
 import { withMarks } from '../machines/sent-values.ts';
 import type { Serialized } from '../machines/stored.ts';
 import { serialize } from '../machines/values.ts';
+import type { ChangedCodeOptions } from '../sdk/steps/definition.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { received, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { ReadableState } from '../wire/messages/instances.ts';
@@ -12,7 +13,7 @@ import { unknownText } from '../wire/validation/unknown-name.ts';
 import type { MethodContext } from './types.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 
-export interface ActorCode {
+export interface ActorCode extends ChangedCodeOptions {
   readonly version: number;
   readonly state: (name: string) => unknown;
   readonly methods: ReadonlyMap<string, (context: MethodContext, argument: unknown) => unknown>;

@@ -9,6 +9,7 @@ import { marksOf } from '../machines/sent-values.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, positiveNumber } from '../sdk/options/option-values.ts';
+import { replayChecks } from '../sdk/steps/definition.ts';
 import { classesCheck, schemaCheck } from '../sdk/steps/kinds/options.ts';
 import { withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
@@ -61,6 +62,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     migrate: callback,
     defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
     errors: classesCheck,
+    ...replayChecks,
   });
   const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors = [] } = definition;
   if (typeof state !== 'function')
@@ -87,5 +89,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     schemas: new Map(Object.entries(schemas)),
     migrate,
     errors,
+    replay: definition.replay,
+    changed: [...(definition.changed ?? [])],
   } as ActorCode;
 }

@@ -9,6 +9,7 @@ import { ConclaveError } from '../domain/base/errors.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { errorMessage } from '../lib/error-message.ts';
+import { markDivergence } from '../runtime/agent/attempts/divergence.ts';
 import { finalIfLasting, isLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
 import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
@@ -210,8 +211,10 @@ class ActorAttempt {
       method = await boundMethod(code, call.data, call.marks);
     } catch (error) {
       // Other code has begun the call, and may have had effects.
-      if (this.#isResumed) throw error;
-      return { error };
+      if (!this.#isResumed) return { error };
+      throw code.replay === 'strict' && error instanceof Error
+        ? markDivergence(error, { expected: null, instead: null })
+        : error;
     }
     this.#begun = call;
     const outcome = await this.#runMethod(call, state, method);
@@ -271,7 +274,7 @@ class ActorAttempt {
   /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
   #beginSteps({ number }: Call, state: object): StepGuard {
     const { code, task, context, attempt, batch } = this.#parts;
-    define(context, { keyPrefix: `${task.id}-${number}` });
+    define(context, { keyPrefix: `${task.id}-${number}`, replay: code.replay, changed: code.changed });
     this.#journal = journalOf(context);
     const { lifecycle, outbox, scopes } = this.#journal;
     lifecycle.onMistake = (error) => {

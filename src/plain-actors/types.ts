@@ -1,5 +1,6 @@
 /** The public types of plain actors. */
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
+import type { ChangedCodeOptions } from '../sdk/steps/definition.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import type { Stored } from '../sdk/steps/stored.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
@@ -76,7 +77,7 @@ export type CallMessage<Methods> = {
     : { readonly argument: ArgumentOf<Methods[Name]> });
 }[keyof Methods];
 
-export interface ActorDefinition<State, Methods> {
+export interface ActorDefinition<State, Methods> extends ChangedCodeOptions {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
   /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */

@@ -1,7 +1,7 @@
 /** Steps, and the agent's side of tasks that wait. */
 import { of, type Mutant } from './mutant.ts';
 
-const differential = of('workflows/differential', 'seed %i gives what plain async code can give');
+const differential = of('workflows/differential', 'seed %i gives what plain async code can give (%s)');
 
 export const steps: readonly Mutant[] = [
   {

@@ -176,7 +176,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
   // The two rules may not import each other either.
   ...Object.fromEntries(
-    ['journal', 'kinds', 'warnings', 'errors', 'lenient'].map((folder) => [
+    ['journal', 'kinds', 'warnings', 'errors', 'lenient', 'strict'].map((folder) => [
       `src/sdk/steps/${folder}/`,
       stepsCore,
     ]),

@@ -2,13 +2,14 @@
  * The definition of a workflow's meaning: random programs give on Conclave an outcome and effects that they can give as plain async
  * code, or are refused before a wrong effect. `make differential SEEDS=2000` runs further seeds and counts the refusals, and `SEED=n`
  * runs one. `FEATURES=inner,cancel` limits the programs to some of the features in support/features.ts, and `FIRST_SEED=n`
- * lets several processes share the further seeds.
+ * lets several processes share the further seeds. Each seed runs in the lenient mode and under `replay: 'strict'`, where every third one
+ * lists the names of its deployments in `changed`. `REPLAY=lenient`, `strict` or `listed` chooses one of these.
  */
 import { afterAll, expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
 import { seedsOf } from '../support/sample.ts';
 import { compare } from './support/compare.ts';
-import { parseFeatures } from './support/features.ts';
+import { parseFeatures, type Mode } from './support/features.ts';
 import { play } from './support/on-conclave.ts';
 import { reportOf, Tally } from './support/report.ts';
 
@@ -25,7 +26,7 @@ const CLEANUP_SEEDS = [10747, 14003];
 /** A step that takes no time ties with a withdrawal, or with a stored message. */
 const TIE_SEEDS = [16880, 18844];
 
-const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES } = process.env;
+const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES, REPLAY } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);
 const seeds = SEED
   ? [Number(SEED)]
@@ -45,11 +46,15 @@ afterAll(() => {
   if (FURTHER_SEEDS) process.stdout.write(`\n${tally.toString()}`);
 });
 
-test.each(seeds)('seed %i gives what plain async code can give', async (seed) => {
+const modesOf = (seed: number): Mode[] =>
+  REPLAY ? [REPLAY as Mode] : ['lenient', seed % 3 === 0 ? 'listed' : 'strict'];
+const cases = seeds.flatMap((seed) => modesOf(seed).map((mode) => [seed, mode] as const));
+
+test.each(cases)('seed %i gives what plain async code can give (%s)', async (seed, mode) => {
   const hasFaults = seed % 4 !== 0;
   const caches = cachesFor(seed % 5);
   const features = RARE_SEEDS.includes(seed) ? [] : allowed;
-  const runs = await play(seed, { hasFaults, features, isPadded: caches !== 'unused' });
+  const runs = await play(seed, { hasFaults, features, mode, isPadded: caches !== 'unused' });
   for (const run of runs) {
     await compare(run, hasFaults);
     tally.add(seed, run);

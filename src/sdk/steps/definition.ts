@@ -2,7 +2,21 @@
 import type { StandardSchema } from '../tasks/standard-schema.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 
-export interface Definition {
+/** How the open tasks of a type meet changed code. */
+export interface ChangedCodeOptions {
+  /**
+   * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
+   * other code. Default: steps match by name, and new ones run.
+   */
+  readonly replay?: 'strict' | undefined;
+  /**
+   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
+   * holds nor requires them. `*` stands for any text. Default none.
+   */
+  readonly changed?: readonly string[] | undefined;
+}
+
+export interface Definition extends ChangedCodeOptions {
   readonly cleanupMs?: number | undefined;
   readonly hasPayloadSchema?: boolean;
   /** The default schema of `receive`. */
@@ -43,3 +57,17 @@ export interface TakesDefinition {
 export function define(context: object, definition: Definition): void {
   (context as Partial<TakesDefinition>)[definitionKey]?.(definition, context);
 }
+
+/** Call when a strict handler has ended. One that has begun nothing has no journal yet, and only that knows what it has left out. */
+export function requireJournal(context: object): void {
+  (context as { readonly [journalKey]?: () => unknown })[journalKey]?.();
+}
+
+/** The checks of `ChangedCodeOptions`, for `checkNames`. */
+export const replayChecks: Record<keyof ChangedCodeOptions, (value: unknown) => string | null> = {
+  replay: (value) => (value === 'strict' ? null : "must be 'strict', or left out"),
+  changed: (names) =>
+    Array.isArray(names) && names.every((name) => typeof name === 'string' && /[^*]/.test(name))
+      ? null
+      : "must be a list of names, such as ['audit', 'metric-*'], and none of them may be only *",
+};

@@ -1,11 +1,28 @@
 /** Chooses the rules by which an attempt follows its records. Only this file knows both. */
 import type { Definition } from './definition.ts';
-import type { ReplayMode } from './journal/replay-rule.ts';
+import type { ReplayedScope, ReplayMode, ReplayRule } from './journal/replay-rule.ts';
 import { LenientRule } from './lenient/lenient-rule.ts';
+import { exemptionsOf } from './strict/exemptions.ts';
+import { notesOn } from './strict/notes.ts';
+import { StrictRule, type Exemptions } from './strict/strict-rule.ts';
 
 /** `context` is the one that the handler gets. */
 export type ModeFor = (definition: Definition, context: object) => ReplayMode;
 
 const lenientMode: ReplayMode = { ruleFor: (scope) => new LenientRule(scope) };
 
-export const modeOfType: ModeFor = () => lenientMode;
+export const modeOfType: ModeFor = (definition, context) =>
+  definition.replay === 'strict' ? strictMode(definition, context) : lenientMode;
+
+/** Inner steps match by name in any mode. `ruleFor` makes the handler's own rule. */
+export function strictMode(
+  { changed = [] }: Definition,
+  context: object,
+  ruleFor = (scope: ReplayedScope, exemptions: Exemptions): ReplayRule => new StrictRule(scope, exemptions),
+): ReplayMode {
+  const exemptions = exemptionsOf(changed, context);
+  return {
+    ruleFor: (scope) => (scope.step === null ? ruleFor(scope, exemptions) : new LenientRule(scope)),
+    notesOn,
+  };
+}

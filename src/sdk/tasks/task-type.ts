@@ -14,7 +14,13 @@ import { FIRST_VERSION, type VersionFields } from '../../domain/versions/version
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
 import { withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
-import { define, warningsIn } from '../steps/definition.ts';
+import {
+  define,
+  replayChecks,
+  requireJournal,
+  warningsIn,
+  type ChangedCodeOptions,
+} from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, TaskContext } from './handler.ts';
@@ -37,7 +43,7 @@ export interface TaskTypeOptions<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
-> {
+> extends ChangedCodeOptions {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
    * value, typed `unknown`.
@@ -141,9 +147,11 @@ export function defineTask<
 ): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const { messages, answers, cleanupMs } = options;
+  const { messages, answers, cleanupMs, replay, changed = [] } = options;
   const forSteps = {
     hasPayloadSchema: payload !== null,
+    replay,
+    changed: [...changed],
     messages,
     answers,
     cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
@@ -177,7 +185,12 @@ export function defineTask<
         define(context, forSteps);
         if (payload !== null)
           warnings?.ofPayload(context, payload, { input: task.payload, output: taken.payload });
-        const returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
+        let returned: ResultInput | Continuation;
+        try {
+          returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
+        } finally {
+          if (replay === 'strict') requireJournal(context);
+        }
         if (returned instanceof Continuation) {
           const next = await received(payload, structuredClone(returned.payload), 'payload');
           if (payload !== null)
@@ -213,6 +226,7 @@ function checkDefinition(type: string, options: object): void {
         ? null
         : 'must be an object with a Standard Schema for each type of request',
     cleanupMs: cleanupTime,
+    ...replayChecks,
   });
   const fields: FieldProblem[] = [];
   if (typeof type !== 'string' || !isTypeName(type))

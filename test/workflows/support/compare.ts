@@ -16,7 +16,8 @@ export async function compare(run: Run, hasFaults: boolean): Promise<void> {
   const isCancelledAtOnce = status === 'cancelled' && !run.hasStartedCleanup;
   const finish = hasOutcome && !isCancelledAtOnce ? run.finishes.get(run.lastAttempt) : undefined;
   checkDecisions(run, finish);
-  if (refusals.length > 0 && !mayBeRefused(program.features)) run.differ('needless refusal', refusals[0]!);
+  if (refusals.length > 0 && !mayBeRefused(program.features, run.mode))
+    run.differ('needless refusal', refusals[0]!);
   if (!hasFaults && refusals.length === 0) checkRepeats(run);
   if (status === 'open') run.differ('no end', 'the task is still open');
   if (status === 'cancelled' && program.cancelAt === null)

@@ -9,7 +9,7 @@ import {
 import type { Simulation } from '../../../src/simulation/index.ts';
 import { PADDING } from '../../support/caches.ts';
 import { Interpreter, type Beginning, type Host } from './interpret.ts';
-import { LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
+import { changedNamesIn, LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
 import type { Effect, Run } from './run.ts';
 import { Declined, errorOf, fails, nameOf, Outage } from './step-errors.ts';
 
@@ -38,18 +38,32 @@ export const THROWN = 'the program threw ';
 /** Longer than any test waits. */
 const CLEANUP_MS = 86_400_000;
 
+/** A list of changed names belongs to one program. */
+export function flowTypeOf({ program, mode }: Run, index: number): string {
+  if (mode === 'listed') return `flow-${index}`;
+  return program.cancelAt === null ? 'flow' : 'flow-with-cleanup';
+}
+
 export function handlersOf(setting: Setting, agent: string, version: number): TaskHandler[] {
-  const flow = (type: string, options: { cleanupMs?: number }) =>
-    defineTask(type, { ...options, version }).handle(({ payload, attempt }, context) =>
+  const replay = setting.runs[0]!.mode === 'lenient' ? undefined : 'strict';
+  const flow = (type: string, options: { cleanupMs?: number; changed?: string[] }) =>
+    defineTask(type, { ...options, replay, version }).handle(({ payload, attempt }, context) =>
       new Attempt(setting, agent, (payload as Payload).run, attempt, context).flow(),
     );
   const child = (type: string, options: { cleanupMs?: number }) =>
-    defineTask(type, options).handle(({ payload, attempt }, context) =>
+    defineTask(type, { ...options, replay }).handle(({ payload, attempt }, context) =>
       new Attempt(setting, agent, (payload as Payload).run, attempt, context).child(payload as Child),
     );
   return [
     flow('flow', {}),
     flow('flow-with-cleanup', { cleanupMs: CLEANUP_MS }),
+    ...setting.runs.flatMap((run, index) => {
+      const { mode, program } = run;
+      const cleanup = program.cancelAt === null ? {} : { cleanupMs: CLEANUP_MS };
+      return mode === 'listed'
+        ? flow(flowTypeOf(run, index), { ...cleanup, changed: changedNamesIn(program) })
+        : [];
+    }),
     child('child', {}),
     child('child-with-cleanup', { cleanupMs: CLEANUP_MS }),
     defineTask('started').handle(() => null),

@@ -1,9 +1,9 @@
 /** Runs random workflows on a simulated fleet, with or without crashes, elections and deployments. */
 import type { Fleet } from '../../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
-import { chooseFeatures, type Feature } from './features.ts';
+import { chooseFeatures, type Feature, type Mode } from './features.ts';
 import { ProgramGenerator } from './generate.ts';
-import { handlersOf, type Setting } from './handlers.ts';
+import { flowTypeOf, handlersOf, type Setting } from './handlers.ts';
 import { watchLedger } from './ledger-watch.ts';
 import type { Program } from './programs.ts';
 import { Run } from './run.ts';
@@ -26,9 +26,10 @@ const SKIP_MS_MAX = 20_000;
 
 interface Options extends Pick<Setting, 'hasFaults' | 'isPadded'> {
   readonly features: readonly Feature[];
+  readonly mode: Mode;
 }
 
-export async function play(seed: number, { hasFaults, isPadded, features }: Options): Promise<Run[]> {
+export async function play(seed: number, { hasFaults, isPadded, features, mode }: Options): Promise<Run[]> {
   const simulation = simulateFleet({ seed, crashes: hasFaults ? 0.15 : 0 });
   const { world } = simulation;
   const [random, forFeatures] = [world.random('programs'), world.random('features')];
@@ -41,7 +42,7 @@ export async function play(seed: number, { hasFaults, isPadded, features }: Opti
       features: chooseFeatures(forFeatures, features),
     }).program(),
   );
-  const runs = programs.flatMap(withSuccessor).map((program) => new Run(program, () => world.now));
+  const runs = programs.flatMap(withSuccessor).map((program) => new Run(program, mode, () => world.now));
   const setting = { simulation, runs, hasFaults, isPadded };
   const ended = watchLedger(setting, PROGRAMS);
   const join = (id: string, version: number) =>
@@ -74,9 +75,10 @@ async function drive(
 ): Promise<void> {
   const { world, sleep } = simulation;
   const { cancelAt } = program;
+  const index = runs.findIndex((run) => run.program === program);
   const task = await fleet.submit({
-    type: cancelAt === null ? 'flow' : 'flow-with-cleanup',
-    payload: { run: runs.findIndex((run) => run.program === program) },
+    type: flowTypeOf(runs[index]!, index),
+    payload: { run: index },
     // Enough for the crashes, and few enough for a lasting refusal to end the task soon.
     maxRetries: hasFaults ? 12 : 3,
     backoff: { firstMs: 500, maxMs: 1_000 },

@@ -80,3 +80,11 @@ export interface Program {
 
 /** The name of a sleep near the end of a program, which makes it replay everything once more. */
 export const LAST_SLEEP = 'last-sleep';
+
+/** The names in the code that a deployment replaces. */
+export function changedNamesIn(part: unknown, isChanged = false): string[] {
+  if (typeof part !== 'object' || part === null) return [];
+  const { kind, name } = part as { kind?: string; name?: string };
+  const inner = Object.values(part).flatMap((each) => changedNamesIn(each, isChanged || kind === 'change'));
+  return isChanged && name !== undefined ? [name, ...inner] : inner;
+}

@@ -24,17 +24,18 @@ export class Tally {
   /** For each label, the seed of each task that it applies to. */
   readonly #seeds = new Map<string, number[]>();
 
-  add(seed: number, { program, status, differences, refusals }: Run): void {
+  add(seed: number, { program, mode, status, differences, refusals }: Run): void {
     const labels = new Set([
       'all tasks',
       `status: ${status}`,
       ...differences.map(({ kind }) => `difference: ${kind}`),
     ]);
-    if (mayBeRefused(program.features))
+    if (mayBeRefused(program.features, mode))
       labels.add(
         `may be refused: ${program.features[0]}, ${refusals.length > 0 ? 'refused' : 'not refused'}`,
       );
-    for (const label of labels) this.#seeds.set(label, [...(this.#seeds.get(label) ?? []), seed]);
+    for (const label of [...labels].map((each) => `${mode}, ${each}`))
+      this.#seeds.set(label, [...(this.#seeds.get(label) ?? []), seed]);
   }
 
   toString(): string {

@@ -1,4 +1,5 @@
 /** Everything that is observed of one task while it runs a generated program on Conclave. */
+import type { Mode } from './features.ts';
 import type { Facts } from './interpret.ts';
 import type { Program } from './programs.ts';
 
@@ -36,6 +37,7 @@ export interface Finish {
 
 export class Run {
   readonly program: Program;
+  readonly mode: Mode;
   readonly timeline: Line[] = [];
   readonly effects: Effect[] = [];
   readonly differences: Difference[] = [];
@@ -62,7 +64,8 @@ export class Run {
   outcome: unknown;
   readonly #now: () => number;
 
-  constructor(program: Program, now: () => number) {
+  constructor(program: Program, mode: Mode, now: () => number) {
+    this.mode = mode;
     this.program = program;
     this.#now = now;
   }

@@ -78,6 +78,10 @@ export interface Behaviour {
   readonly run: (operation: Operation) => Promise<End>;
   /** Copies its arguments, if it is held and so runs only after the handler has gone on. Never throws. */
   readonly readAhead?: (() => void) | undefined;
+  /** Throws or rejects as `run` would for bad input, and has no effect. */
+  readonly checkInput?: (() => unknown) | undefined;
+  /** The address of a `send` or `request` as a text, or undefined if it is bad input. */
+  readonly recipient?: string | undefined;
   /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */
   readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;

@@ -9,7 +9,7 @@ import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { History, RecordedWork } from './history.ts';
 import type { Operation, StepOutcome, StepTry, Value } from './operation.ts';
-import type { JournalParts } from './sequencer.ts';
+import type { AttemptParts } from './attempt-parts.ts';
 
 /** How long a replay waits for missing work, in case that plain I/O comes before it. */
 export const GRACE_MS = 3_000;
@@ -21,11 +21,11 @@ export interface ReplayMode {
   /** Called for each scope that has records. */
   ruleFor(scope: ReplayedScope): ReplayRule;
   /** The parts to store with a record that has a journal entry, for the rules of later attempts. */
-  notesOn?(record: Value, operation: Operation, parts: JournalParts): Value[];
+  notesOn?(record: Value, operation: Operation, parts: AttemptParts): Value[];
 }
 
 export interface ReplayedScope {
-  readonly parts: JournalParts;
+  readonly parts: AttemptParts;
   /** Null for the handler. */
   readonly step: StepTry | null;
   readonly history: History;

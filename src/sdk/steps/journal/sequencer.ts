@@ -4,17 +4,14 @@
  * ones follow in the order of their ledger times, and get their place in the history before the code sees them.
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { notBegun, type GracefulCancellation } from './cancellation.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { AttemptParts } from './attempt-parts.ts';
+import { notBegun } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
 import { interruptedEnd, replayedOutcome } from './ends.ts';
-import type { Failures } from './failures.ts';
-import type { LateBranches } from './late-branches.ts';
-import type { StepNames } from './names.ts';
 import { NewEnds, type OrderedEnd } from './new-ends.ts';
 import { OpenWaits, type DueWait } from './open-waits.ts';
-import type { OpenWork } from './open-work.ts';
 import {
   forever,
   type End,
@@ -24,25 +21,12 @@ import {
   type StepOutcome,
   type StepTry,
 } from './operation.ts';
-import type { PendingChanges } from './pending-changes.ts';
-import type { Recorder } from './recorder.ts';
-import type { StepRecords } from './records.ts';
 import { GRACE_MS, UNPROMPTED_GRACE_MS, type ReplayMode, type ReplayRule } from './replay-rule.ts';
 import { History } from './history.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
-/** What all scopes of an attempt share. None of these knows the sequencer. */
-export interface JournalParts {
-  readonly attempt: WorkflowAttempt;
-  readonly work: OpenWork;
-  readonly records: StepRecords;
-  readonly names: StepNames;
-  readonly recorder: Recorder;
-  readonly outbox: PendingChanges;
-  readonly failures: Failures;
-  readonly cancellation: GracefulCancellation;
-  readonly late: LateBranches;
+export interface JournalParts extends AttemptParts {
   readonly mode: ReplayMode;
 }
 

@@ -5,6 +5,7 @@ import { OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
 import { ProposeSchema } from '../../../wire/messages/votes.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { ProposalInput } from '../../fleet/proposal.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -47,6 +48,7 @@ export function ask(
     checkRecordedQuestion(journal, name, question);
     return {
       ...fields,
+      checkInput: () => proposalOf(input),
       hasEnded: (value) => isRecord(value) && 'status' in value,
       resembles: (saved) => saved.kind === 'ask' && (questionIn(saved) ?? question) === question,
       replay: ({ value }) => {
@@ -95,11 +97,17 @@ async function run(described: Ask, operation: Operation): Promise<End> {
   };
 }
 
-function open({ journal, input, question, cancellable }: Ask, operation: Operation): void {
-  const { name, startedAt } = operation;
+/** Throws `INVALID`. */
+function proposalOf(input: Ask['input']): NonNullable<Changes['votes']>[number]['proposal'] {
   const proposal = input();
   roundVoteTimeout(proposal);
-  const vote = { key: name, proposal: checkedInput(proposalValidator, proposal, 'proposal') };
+  return checkedInput(proposalValidator, proposal, 'proposal');
+}
+
+function open({ journal, input, question, cancellable }: Ask, operation: Operation): void {
+  const { name, startedAt } = operation;
+  const proposal = proposalOf(input);
+  const vote = { key: name, proposal };
   const votes = [
     cancellable === false && journal.isOrdered ? { ...vote, cancellable: false as const } : vote,
   ];

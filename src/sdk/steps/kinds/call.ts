@@ -63,6 +63,7 @@ export function call(
     return {
       ...waitFields(options, 'call'),
       readAhead,
+      checkInput: input,
       hasEnded: (value) =>
         new CallRecord(journal, name, value as SavedCall).outcomes.length === (value as SavedCall).count,
       resembles: ({ kind, value }) => kind === 'call' && (value as SavedCall).digests === digestsOf(tasks),

@@ -65,6 +65,7 @@ export function start(
     ...cancelFields(options),
     needsOrder: 'start',
     readAhead,
+    checkInput: () => checkPayload(given, input(), 'task'),
     replay: ({ value }) => ({ value }),
     run,
   }));
@@ -85,7 +86,14 @@ export function send(
     );
     const reminder = reminderFieldsOf(options);
     const { input, readAhead } = readOnce(() => outgoingOf(to, message));
-    return effect(journal, { cancellable, needsOrder: 'send', readAhead }, async () => {
+    const fields = {
+      cancellable,
+      needsOrder: 'send',
+      readAhead,
+      checkInput: input,
+      recipient: recipientOf(to),
+    };
+    return effect(journal, fields, async () => {
       const outgoing = await input();
       if (reminder !== null) await journal.requireFormat(formatFor.reminders, `reminder ${name}`);
       return { sends: [{ ...outgoing, ...reminder }] };
@@ -100,10 +108,14 @@ export function cancel(
   options: CancellableOptions = {},
 ): Promise<unknown> {
   return journal.begin(name, 'cancel', () =>
-    effect(journal, { ...cancelFields(options), needsOrder: 'cancel' }, async () => {
-      await journal.requireFormat(formatFor.otherTasks, `cancel ${name}`);
-      return { cancelTask: addressOf(task) };
-    }),
+    effect(
+      journal,
+      { ...cancelFields(options), needsOrder: 'cancel', checkInput: () => addressOf(task) },
+      async () => {
+        await journal.requireFormat(formatFor.otherTasks, `cancel ${name}`);
+        return { cancelTask: addressOf(task) };
+      },
+    ),
   );
 }
 
@@ -114,18 +126,26 @@ export function cancelReminder(
   reminder: string,
   options: CancellableOptions = {},
 ): Promise<unknown> {
+  const input = (): NonNullable<Changes['cancelReminders']>[number] => ({
+    to: addressOf(to),
+    reminder: reminderName(reminder),
+  });
   return journal.begin(name, 'cancelReminder', () =>
-    effect(journal, { ...cancelFields(options), needsOrder: 'cancelReminder' }, async () => {
-      await journal.requireFormat(formatFor.reminders, `cancelReminder ${name}`);
-      return { cancelReminders: [{ to: addressOf(to), reminder: reminderName(reminder) }] };
-    }),
+    effect(
+      journal,
+      { ...cancelFields(options), needsOrder: 'cancelReminder', checkInput: input },
+      async () => {
+        await journal.requireFormat(formatFor.reminders, `cancelReminder ${name}`);
+        return { cancelReminders: [input()] };
+      },
+    ),
   );
 }
 
 /** The behaviour of a step that stores these changes with its record, and has no result. */
 function effect(
   journal: Journal,
-  fields: Pick<Behaviour, 'cancellable' | 'needsOrder' | 'readAhead'>,
+  fields: Pick<Behaviour, 'cancellable' | 'needsOrder' | 'readAhead' | 'checkInput' | 'recipient'>,
   changesOf: () => Promise<Changes>,
 ): Omit<Behaviour, 'kind'> {
   const run = async (operation: Operation): Promise<End> => {
@@ -179,6 +199,14 @@ export function addressOf(to: Recipient | TaskReference): { id: string } | { typ
   if (!isRecord(given)) throw invalidField('to', "must be a task's id, or like { type, name }");
   if ('id' in to) return { id: to.id };
   return { type: isTaskType(to.type) ? to.type.type : (to.type as string), name: to.name };
+}
+
+/** See `Behaviour.recipient`. */
+export function recipientOf(to: Recipient): string | undefined {
+  if (typeof to !== 'string' && !isRecord(to)) return undefined;
+  const address = addressOf(to);
+  const parts: unknown[] = 'id' in address ? [address.id] : [address.type, address.name];
+  return parts.every((each) => typeof each === 'string') ? parts.join(' ') : undefined;
 }
 
 /** Throws `INVALID`. */

@@ -16,7 +16,7 @@ import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import type { Behaviour, End, Operation } from '../journal/operation.ts';
 import type { AnswerWaitOptions, Recipient, TaskReference } from '../steps.ts';
-import { outgoingOf, stored, addressOf } from './effects.ts';
+import { outgoingOf, recipientOf, stored, addressOf } from './effects.ts';
 import { checkedOptions, waitChecks, waitMs } from './options.ts';
 import { readOnce } from './read-once.ts';
 import { bytesOf } from './parts.ts';
@@ -29,7 +29,7 @@ interface Waiting {
 }
 
 /** What differs between the two kinds. */
-interface Question extends Pick<Behaviour, 'readAhead'> {
+interface Question extends Pick<Behaviour, 'readAhead' | 'checkInput' | 'recipient'> {
   readonly kind: 'request' | 'outcome';
   readonly format: NamedFormat;
   readonly note: (name: string) => string;
@@ -57,6 +57,8 @@ export function request(
   return awaitAnswer(journal, name, options, {
     kind: 'request',
     readAhead,
+    checkInput: input,
+    recipient: recipientOf(to),
     format: formatFor.answers,
     note: waitNotes.answer,
     timeoutText: 'was not answered in time; it is not withdrawn, and may be taken later',
@@ -76,6 +78,7 @@ export function awaitOutcome(
   const schema = isTaskType(type) ? type.result : null;
   return awaitAnswer(journal, name, options, {
     kind: 'outcome',
+    checkInput: () => addressOf(task),
     format: formatFor.otherTasks,
     note: waitNotes.outcome,
     timeoutText: 'did not come in time; its task goes on',
@@ -109,6 +112,8 @@ function awaitAnswer(
       cancellable,
       needsOrder: kind,
       readAhead: question.readAhead,
+      checkInput: question.checkInput,
+      recipient: question.recipient,
       replay: (saved, operation) => {
         if (saved.journal?.mark === 'timedOut') return { error: timeoutOf(name, question) };
         const answer = saved.value as AnswerView;

@@ -12,7 +12,7 @@ import type { FailureRecord } from '../journal/failures.ts';
 import { dormantRecordOf, isClaimed, type RecordedWork } from '../journal/history.ts';
 import type { Operation, Value } from '../journal/operation.ts';
 import type { ClaimedEnd, Doubt, ReplayedScope, ReplayRule } from '../journal/replay-rule.ts';
-import type { JournalParts } from '../journal/sequencer.ts';
+import type { AttemptParts } from '../journal/attempt-parts.ts';
 import { ChangedOrder, warnOfRestartedTime } from './changed-order.ts';
 import { refusalOfLostRounds } from './lost-rounds.ts';
 import { warnOfOmittedWork } from './omitted-work.ts';
@@ -20,7 +20,7 @@ import { MISSED_NAME, Replay } from './replay.ts';
 import { isSkipped } from './skipped-work.ts';
 
 export class LenientRule extends Replay implements ReplayRule {
-  readonly #parts: JournalParts;
+  readonly #parts: AttemptParts;
   /** The name of the step whose inner steps it replays. */
   readonly #outer: string | undefined;
   /** Null inside a step. */

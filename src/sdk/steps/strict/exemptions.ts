@@ -1,0 +1,51 @@
+/** The exemptions from the strict rule that a type or its handler states. */
+import type { Exemptions } from './strict-rule.ts';
+
+/** `context` is the one that the handler gets. Its `saved` is replaced. */
+export function exemptionsOf(changed: readonly string[], context: object): Exemptions {
+  const patterns = changed.map((each) => each.split('*'));
+  return {
+    isChanged: (name) => patterns.some((pieces) => matches(name, pieces)),
+    hasReadSaved: watchSaved(context),
+  };
+}
+
+/** Whether the name consists of these pieces, with any text between them. */
+function matches(name: string, [first = '', ...rest]: readonly string[]): boolean {
+  const last = rest.pop();
+  if (last === undefined || !name.startsWith(first)) return name === first && last === undefined;
+  let at = first.length;
+  for (const piece of rest) {
+    const found = name.indexOf(piece, at);
+    if (found === -1) return false;
+    at = found + piece.length;
+  }
+  return name.length - last.length >= at && name.endsWith(last);
+}
+
+/** A wrapper that copies the context gets `saved` too, and must not switch the rule off. So only a look that finds a value counts. */
+function watchSaved(context: object): () => boolean {
+  let hasRead = false;
+  const note = (saved: object, name: string | symbol): boolean => (hasRead ||= name in saved);
+  const traps: ProxyHandler<object> = {
+    get: (saved, name): unknown => (note(saved, name), Reflect.get(saved, name)),
+    has: (saved, name) => (note(saved, name), name in saved),
+    getOwnPropertyDescriptor: (saved, name) => (
+      note(saved, name),
+      Reflect.getOwnPropertyDescriptor(saved, name)
+    ),
+  };
+  // The runtime builds the object at its first use, so this keeps the getter.
+  const before = Object.create(
+    Reflect.getPrototypeOf(context),
+    Object.getOwnPropertyDescriptors(context),
+  ) as { readonly saved: object };
+  let watched: object | undefined;
+  Reflect.defineProperty(context, 'saved', {
+    get: () => (watched ??= new Proxy(before.saved, traps)),
+    set: (value: object) => void (watched = value),
+    enumerable: true,
+    configurable: true,
+  });
+  return () => hasRead;
+}

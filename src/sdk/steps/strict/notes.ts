@@ -1,0 +1,83 @@
+/**
+ * What the strict rule needs to know, and the records do not say. Each note is a part, which any release ignores. It is stored no later
+ * than its record, and a retry from an earlier step forgets it. A task that has run without the option has none.
+ */
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import type { RecordedWork } from '../journal/history.ts';
+import type { Operation, Value } from '../journal/operation.ts';
+import type { StepRecords } from '../journal/records.ts';
+import { UNPROMPTED_GRACE_MS, type ReplayedScope } from '../journal/replay-rule.ts';
+import type { AttemptParts } from '../journal/attempt-parts.ts';
+
+/** Before the order of a stored failure. `retry --only` forgets the failure and keeps the note, which is the only trace of that repair. */
+const FAILURE_PREFIX = '(failure at ';
+/** How long an attempt had run when plain I/O or a timer led to work beside other work. */
+const PLAIN_WAIT_NAME = '(longest plain I/O)';
+/** Changed code holds its slot for this long before it counts as diverged. */
+const PLAIN_WAIT_MS_MAX = 600_000;
+
+type FailureNote = Pick<Operation, 'name' | 'use'> & { readonly order: number };
+
+export function notesOn(
+  { kind, journal }: Value,
+  operation: Operation,
+  { attempt, names, records }: AttemptParts,
+): Value[] {
+  const { name, use, scope, saved, behaviour, isUnprompted, startedAt } = operation;
+  if (journal === undefined || scope !== null) return [];
+  const { after, order } = journal;
+  const notes: Omit<Value, 'kind'>[] = [];
+  if (kind === recordKinds.failure && order !== undefined) {
+    const value: FailureNote = { name, use, order };
+    notes.push({ name: `${FAILURE_PREFIX}${order})`, value, journal: { after: order } });
+  }
+  const recipient = order === undefined && saved === undefined ? behaviour.recipient : undefined;
+  if (recipient !== undefined)
+    notes.push({ name: recipientName(operation), value: recipient, journal: { after, of: name } });
+  const waitedMs = isUnprompted ? Math.min(PLAIN_WAIT_MS_MAX, startedAt - attempt.at) : 0;
+  if (waitedMs > plainWaitMsOf(records) - UNPROMPTED_GRACE_MS / 2)
+    notes.push({ name: PLAIN_WAIT_NAME, value: waitedMs, journal: { after: 0 } });
+  return notes
+    .filter((note) => names.reserveSpare(note.name))
+    .map((note) => ({ ...note, kind: recordKinds.part }));
+}
+
+/** How long a replay waits for plain I/O that comes before a record. */
+export function plainWaitMsOf(records: StepRecords): number {
+  return UNPROMPTED_GRACE_MS + ((records.get(PLAIN_WAIT_NAME)?.value as number | undefined) ?? 0);
+}
+
+/** The recipient that this `send` or `request` had, if it now has another. */
+export function formerRecipientOf(operation: Operation, records: StepRecords): string | undefined {
+  const recipient = operation.behaviour.recipient;
+  if (recipient === undefined) return undefined;
+  const noted = records.get(recipientName(operation))?.value as string | undefined;
+  return noted === recipient ? undefined : noted;
+}
+
+/** The work that began after a failure which a repair has forgotten, and before that step had its new end. The code may now go another way. */
+export function redirectedIn(
+  entries: readonly RecordedWork[],
+  { history, parts }: ReplayedScope,
+): Set<RecordedWork> {
+  const { attempt, records } = parts;
+  const repairs: { readonly from: number; readonly to: number }[] = [];
+  for (const [noteName, { kind, value }] of attempt.saved) {
+    if (kind !== recordKinds.part || !noteName.startsWith(FAILURE_PREFIX)) continue;
+    const note = value as FailureNote;
+    const to = records.get(records.nameOf(note))?.journal?.order ?? Infinity;
+    if (to !== note.order) repairs.push({ from: note.order, to });
+  }
+  const redirected = new Set<RecordedWork>();
+  for (const entry of entries) {
+    const { after, cause } = entry;
+    // Without a note, only the work that the failure has led to shows the repair.
+    const followsOrphan = history.isOrphan(entry) || (cause !== undefined && redirected.has(cause));
+    if (followsOrphan || repairs.some(({ from, to }) => from <= after && after < to)) redirected.add(entry);
+  }
+  return redirected;
+}
+
+function recipientName({ name, use }: Operation): string {
+  return `${name} (recipient${use === 1 ? '' : ` ${use}`})`;
+}
