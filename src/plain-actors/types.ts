@@ -1,6 +1,5 @@
 /** The public types of plain actors. */
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
-import type { ChangedCodeOptions } from '../sdk/steps/definition.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import type { Stored } from '../sdk/steps/stored.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
@@ -77,7 +76,7 @@ export type CallMessage<Methods> = {
     : { readonly argument: ArgumentOf<Methods[Name]> });
 }[keyof Methods];
 
-export interface ActorDefinition<State, Methods> extends ChangedCodeOptions {
+export interface ActorDefinition<State, Methods> {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
   /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */
@@ -96,6 +95,10 @@ export interface ActorDefinition<State, Methods> extends ChangedCodeOptions {
   readonly defaults?: NamedSendOptions['startOptions'];
   /** Classes of the errors whose name, code and message a page may see. Errors in a state or argument get these classes at once, and any other at the first `instanceof`. Default none. */
   readonly errors?: readonly ErrorClass[] | undefined;
+  /** With `'strict'`, a call that has begun steps must follow their records, as in `defineTask`. Default: steps match by name, and new ones run. */
+  readonly replay?: 'strict' | undefined;
+  /** Names of steps and waits that this code adds, removes or moves on purpose, as in `defineTask`. Default none. */
+  readonly changed?: readonly string[] | undefined;
 }
 
 type Replies<Methods> = {

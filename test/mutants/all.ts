@@ -25,6 +25,7 @@ import { reading } from './reading.ts';
 import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
+import { strictReplay } from './strict-replay.ts';
 import { topology } from './topology.ts';
 import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
@@ -66,6 +67,7 @@ export const mutants: readonly Mutant[] = [
   ...instanceMessages,
   ...versions,
   ...steps,
+  ...strictReplay,
   ...output,
   ...ai,
   ...caches,

@@ -88,9 +88,9 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a replay goes on from a stored failure in another way',
-    file: 'src/sdk/steps/journal/failures.ts',
-    find: 'if (saved.kind !== recordKinds.failure || replay === null) return;',
-    replace: 'if (replay === null || saved.kind !== undefined) return;',
+    file: 'src/sdk/steps/journal/sequencer.ts',
+    find: 'this.replay?.restoredFailure?.(operation, saved, outcome.error);',
+    replace: 'void saved;',
     tests: of(
       'workflows/failures',
       'of a class that was renamed fails a replay that takes a different path %s',
@@ -276,12 +276,9 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'the path of a repaired step is taken for changed code',
     file: 'src/sdk/steps/journal/history.ts',
-    find: 'return this.#orphans.has(first);',
+    find: 'return this.#orphans.has(entry);',
     replace: 'return false;',
-    tests: of(
-      'workflows/changed-conditions',
-      'a step that a repair runs again may lead to the other branch of %s',
-    ),
+    tests: of('workflows/strict', 'of a failure that was stored without the option does so too'),
   },
   {
     rule: 'workflows, failures',

@@ -1,4 +1,4 @@
-/** A step that was cut off may have had its effect. So a new version is warned of it. */
+/** A step that was cut off may have had its effect. So a strict replay does not lead around it, and a new version is warned of it. */
 import { describe, expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { RetryLater } from '../../src/runtime/agent/attempts/retry-later.ts';
@@ -29,7 +29,7 @@ const order =
   };
 
 /** The first version has the effect of the step `last`, and then hangs in it unless `throws` is given. `how` is what ends its agent. */
-async function deployedDuring(last, handler, { how, cleanupMs, answer = 'no', throws, next = 2 }) {
+async function deployedDuring(last, handler, { how, cleanupMs, answer = 'no', throws, next = 2, changed }) {
   const { fleet, deploy, pass, sleep, hostOf } = await deployedFleet();
   const effects = new Set();
   const code = (version, isNew) => {
@@ -38,7 +38,11 @@ async function deployedDuring(last, handler, { how, cleanupMs, answer = 'no', th
       effects.add(name);
       return name === last && !isNew ? sleep(HOUR) : null;
     };
-    return [defineTask('order', { version, cleanupMs }).handle(handler({ act, isNew, answer }))];
+    return [
+      defineTask('order', { version, cleanupMs, changed, replay: changed && 'strict' }).handle(
+        handler({ act, isNew, answer }),
+      ),
+    ];
   };
   const older = await deploy('older', code(1, false));
   const task = await fleet.submit({ type: 'order', maxRetries: 2 });
@@ -47,8 +51,10 @@ async function deployedDuring(last, handler, { how, cleanupMs, answer = 'no', th
   else await older.leave();
   await deploy('newer', code(next, true));
   if ((await task.status()) === 'failed') await fleet.retry(task.id);
-  const { status, error } = await task.outcome();
-  return { status, error: error?.message, effects: [...effects], log: await logOf(task) };
+  await pass(3 * HOUR);
+  const { status, error, diverged } = await fleet.task(task.id);
+  const log = status === 'completed' ? await logOf(task) : '';
+  return { status, error: (diverged ?? error)?.message, effects: [...effects], log };
 }
 
 describe.each([
@@ -56,6 +62,12 @@ describe.each([
   { how: 'leave', cleanupMs: HOUR },
   { how: 'leave', cleanupMs: undefined },
 ])('a payment that a $how has cut off (cleanupMs $cleanupMs)', (options) => {
+  test('is not rejected by a new approval', async () => {
+    const { error, effects } = await deployedDuring('pay', payout, { ...options, changed: ['approval'] });
+    expect(effects).toEqual(['file', 'pay']);
+    expect(error).toContain('begins step reject without reaching step pay');
+  });
+
   test('is completed if the new approval grants it', async () => {
     const { status, effects } = await deployedDuring('pay', payout, { ...options, answer: 'yes' });
     expect([status, effects]).toEqual(['completed', ['file', 'pay']]);
@@ -66,12 +78,25 @@ test.each([
   ['an error', new Error('no such account')],
   ['RetryLater', new RetryLater({ afterMs: 10 * MINUTE })],
 ])('a payment that has thrown %s may be rejected by a new approval', async (_name, throws) => {
-  const { status, effects } = await deployedDuring('pay', payout, { cleanupMs: HOUR, throws });
+  const { status, effects } = await deployedDuring('pay', payout, { cleanupMs: HOUR, throws, changed: [] });
   expect([status, effects]).toEqual(['completed', ['file', 'reject']]);
 });
 
+test.each([
+  ['crash', HOUR],
+  ['crash', undefined],
+  ['leave', undefined],
+])('a refund that a %s has cut off is not followed by a fallback (cleanupMs %s)', async (how, cleanupMs) => {
+  const { error, effects } = await deployedDuring('refund', order, { how, cleanupMs, next: 1, changed: [] });
+  expect(effects).toEqual(['refund']);
+  expect(error).toContain('begins step dhl without reaching step refund');
+});
+
 test('a refund that has failed may be replaced by a fallback', async () => {
-  const { status, effects } = await deployedDuring('refund', order, { throws: new Error('not refundable') });
+  const { status, effects } = await deployedDuring('refund', order, {
+    throws: new Error('not refundable'),
+    changed: [],
+  });
   expect([status, effects]).toEqual(['completed', ['dhl']]);
 });
 

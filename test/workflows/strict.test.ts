@@ -276,7 +276,7 @@ test('changed exempts nothing else', async () => {
   });
 });
 
-describe('without a list, a replay follows', () => {
+describe('a replay without a list', () => {
   test.each([
     [
       'a step that is added beside recorded work, once that is begun',
@@ -362,7 +362,7 @@ describe('without a list, a replay follows', () => {
         await act(`${winner} won`);
       },
     ],
-  ])('%s', async (_name, effects, work) => {
+  ])('goes on: %s', async (_name, effects, work) => {
     expect(await outcomeOf(work)).toMatchObject({ status: 'completed', effects });
   });
 

@@ -4,15 +4,7 @@ import type { AnswerSchemas } from '../tasks/answers.ts';
 
 /** How the open tasks of a type meet changed code. */
 export interface ChangedCodeOptions {
-  /**
-   * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
-   * other code. Default: steps match by name, and new ones run.
-   */
   readonly replay?: 'strict' | undefined;
-  /**
-   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
-   * holds nor requires them. `*` stands for any text. Default none.
-   */
   readonly changed?: readonly string[] | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { Definition } from './definition.ts';
 import type { ReplayedScope, ReplayMode, ReplayRule } from './journal/replay-rule.ts';
 import { LenientRule } from './lenient/lenient-rule.ts';
 import { exemptionsOf } from './strict/exemptions.ts';
-import { notesOn } from './strict/notes.ts';
+import { Notes } from './strict/notes.ts';
 import { StrictRule, type Exemptions } from './strict/strict-rule.ts';
 
 /** `context` is the one that the handler gets. */
@@ -21,8 +21,9 @@ export function strictMode(
   ruleFor = (scope: ReplayedScope, exemptions: Exemptions): ReplayRule => new StrictRule(scope, exemptions),
 ): ReplayMode {
   const exemptions = exemptionsOf(changed, context);
+  const notes = new Notes();
   return {
     ruleFor: (scope) => (scope.step === null ? ruleFor(scope, exemptions) : new LenientRule(scope)),
-    notesOn,
+    notesOn: (record, operation, parts) => notes.on(record, operation, parts),
   };
 }

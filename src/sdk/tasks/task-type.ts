@@ -14,13 +14,7 @@ import { FIRST_VERSION, type VersionFields } from '../../domain/versions/version
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
 import { withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
-import {
-  define,
-  replayChecks,
-  requireJournal,
-  warningsIn,
-  type ChangedCodeOptions,
-} from '../steps/definition.ts';
+import { define, replayChecks, requireJournal, warningsIn } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, TaskContext } from './handler.ts';
@@ -43,7 +37,7 @@ export interface TaskTypeOptions<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
-> extends ChangedCodeOptions {
+> {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
    * value, typed `unknown`.
@@ -70,6 +64,16 @@ export interface TaskTypeOptions<
    * then costs a second write. Default: the task is cancelled at once.
    */
   readonly cleanupMs?: number | undefined;
+  /**
+   * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
+   * other code. Default: steps match by name, and new ones run.
+   */
+  readonly replay?: 'strict' | undefined;
+  /**
+   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
+   * holds nor requires them. `*` stands for any text. Default none.
+   */
+  readonly changed?: readonly string[] | undefined;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */

@@ -18,28 +18,41 @@ const PLAIN_WAIT_MS_MAX = 600_000;
 
 type FailureNote = Pick<Operation, 'name' | 'use'> & { readonly order: number };
 
-export function notesOn(
-  { kind, journal }: Value,
-  operation: Operation,
-  { attempt, names, records }: AttemptParts,
-): Value[] {
-  const { name, use, scope, saved, behaviour, isUnprompted, startedAt } = operation;
-  if (journal === undefined || scope !== null) return [];
-  const { after, order } = journal;
-  const notes: Omit<Value, 'kind'>[] = [];
-  if (kind === recordKinds.failure && order !== undefined) {
-    const value: FailureNote = { name, use, order };
-    notes.push({ name: `${FAILURE_PREFIX}${order})`, value, journal: { after: order } });
+/** Writes the notes of one attempt. */
+export class Notes {
+  #longestMs = 0;
+
+  on({ kind, journal }: Value, operation: Operation, parts: AttemptParts): Value[] {
+    const { name, use, scope, saved, behaviour } = operation;
+    if (journal === undefined || scope !== null) return [];
+    const { after, order } = journal;
+    const notes: Omit<Value, 'kind'>[] = this.#ofPlainWait(operation, parts);
+    if (kind === recordKinds.failure && order !== undefined) {
+      const value: FailureNote = { name, use, order };
+      notes.push({ name: `${FAILURE_PREFIX}${order})`, value, journal: { after: order } });
+    }
+    if (order === undefined && saved === undefined && behaviour.recipient !== undefined)
+      notes.push({
+        name: recipientName(operation),
+        value: behaviour.recipient,
+        journal: { after, of: name },
+      });
+    return notes
+      .filter((note) => parts.names.reserveSpare(note.name))
+      .map((note) => ({ ...note, kind: recordKinds.part }));
   }
-  const recipient = order === undefined && saved === undefined ? behaviour.recipient : undefined;
-  if (recipient !== undefined)
-    notes.push({ name: recipientName(operation), value: recipient, journal: { after, of: name } });
-  const waitedMs = isUnprompted ? Math.min(PLAIN_WAIT_MS_MAX, startedAt - attempt.at) : 0;
-  if (waitedMs > plainWaitMsOf(records) - UNPROMPTED_GRACE_MS / 2)
-    notes.push({ name: PLAIN_WAIT_NAME, value: waitedMs, journal: { after: 0 } });
-  return notes
-    .filter((note) => names.reserveSpare(note.name))
-    .map((note) => ({ ...note, kind: recordKinds.part }));
+
+  /** Only if a replay would otherwise have less than half of its grace to spare. */
+  #ofPlainWait(
+    { isUnprompted, startedAt }: Operation,
+    { attempt, records }: AttemptParts,
+  ): Omit<Value, 'kind'>[] {
+    const ms = isUnprompted ? Math.min(PLAIN_WAIT_MS_MAX, startedAt - attempt.at) : 0;
+    const allowedMs = Math.max(plainWaitMsOf(records), UNPROMPTED_GRACE_MS + this.#longestMs);
+    if (ms <= allowedMs - UNPROMPTED_GRACE_MS / 2) return [];
+    this.#longestMs = ms;
+    return [{ name: PLAIN_WAIT_NAME, value: ms, journal: { after: 0 } }];
+  }
 }
 
 /** How long a replay waits for plain I/O that comes before a record. */
