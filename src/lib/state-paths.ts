@@ -1,4 +1,4 @@
-/** Types that name the states of a user's machine. */
+/** The names of the states of a user's machine. */
 import type { AnyStateMachine, SnapshotFrom, StateValue } from 'xstate';
 
 export type StateValueOf<Machine extends AnyStateMachine> =
@@ -16,3 +16,11 @@ export type StateOf<Machine extends AnyStateMachine> =
   string extends StateValueOf<Machine>
     ? StateValue
     : PathsIn<StateValueOf<Machine>> | PartsOf<StateValueOf<Machine>>;
+
+/** The leaf states of a state value, as dotted paths. */
+export function statePaths(value: StateValue, prefix = ''): string[] {
+  if (typeof value === 'string') return [prefix + value];
+  const entries = Object.entries(value);
+  if (entries.length === 0) return prefix === '' ? [] : [prefix.slice(0, -1)];
+  return entries.flatMap(([key, inner = {}]) => statePaths(inner, `${prefix}${key}.`));
+}

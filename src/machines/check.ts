@@ -1,13 +1,13 @@
 /** Tries whether a machine's code could continue an instance. It runs no action. */
+import { checkNotNewer, type InstanceLoader } from '../sdk/fleet/check-instances.ts';
 import type { CompiledChart } from './chart.ts';
-import { checkNotNewer, type InstanceLoader } from './check-instances.ts';
 import { checkKnown } from './known.ts';
 import { readingSite, restore } from './restore.ts';
 import { startOf } from './start.ts';
 import type { StoredMachine } from './stored.ts';
 import { convert } from './versions.ts';
 
-export function loaderFor(chart: CompiledChart): InstanceLoader {
+export function loaderFor(chart: CompiledChart): InstanceLoader<StoredMachine> {
   return (id, stored, task) =>
     stored === undefined ? startOf(chart, task?.payload, task ?? {}) : load(chart, id, stored);
 }

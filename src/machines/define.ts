@@ -25,7 +25,7 @@ import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorOptionNames, chartOf, type ActorOptions, type CompiledChart, type Migrate } from './chart.ts';
 import { loaderFor } from './check.ts';
-import { checkInstances } from './check-instances.ts';
+import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import { cleanupOf } from './cleanup.ts';
 import { tablesOf } from './sources.ts';
 import { runInstance } from './driver.ts';

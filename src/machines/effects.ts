@@ -5,14 +5,8 @@ import { NOTE_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
-import {
-  MACHINE,
-  needsTreeFormat,
-  reportable,
-  statePaths,
-  type Serialized,
-  type StoredMachine,
-} from './stored.ts';
+import { statePaths } from '../lib/state-paths.ts';
+import { MACHINE, needsTreeFormat, reportable, type Serialized, type StoredMachine } from './stored.ts';
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
 
 type ItemOf<Field extends keyof Changes> =

@@ -3,7 +3,8 @@ import { MOVE_DATA_LENGTH_MAX, NAME_LENGTH_MAX } from '../domain/base/workflow-b
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { firstCharacters, truncated, wellFormed } from '../lib/cut-text.ts';
 import type { MachineTransition } from './effects.ts';
-import { reportable, statePaths, type StoredMachine, type StoredMove } from './stored.ts';
+import { statePaths } from '../lib/state-paths.ts';
+import { reportable, type StoredMachine, type StoredMove } from './stored.ts';
 
 /** Few, because every store carries them. */
 const STORED_MOVES_MAX = 5;

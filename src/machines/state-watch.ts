@@ -15,7 +15,8 @@ import { persistently } from '../sdk/requests/instances.ts';
 import type { WorkflowView } from '../wire/messages/send.ts';
 import type { StateResult } from '../wire/messages/waits.ts';
 import { pollStates, type Reading, type WantedStates } from './state-polls.ts';
-import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { statePaths } from '../lib/state-paths.ts';
+import { MACHINE, type StoredMachine } from './stored.ts';
 import { withinLimit, type WaitForOptions } from '../sdk/requests/wait-limit.ts';
 
 export interface StateWait extends WaitForOptions {

@@ -3,6 +3,7 @@ import type { AnyEventObject, AnyStateNode, StateValue } from 'xstate';
 import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
+import { statePaths } from '../lib/state-paths.ts';
 
 export { MACHINE } from '../wire/messages/instances.ts';
 
@@ -193,12 +194,4 @@ export function reportable(paths: readonly string[]): string[] {
 
 export function isStateValue(value: unknown): value is StateValue {
   return typeof value === 'string' || (isRecord(value) && Object.values(value).every(isStateValue));
-}
-
-/** The leaf states of a state value, as dotted paths. */
-export function statePaths(value: StateValue, prefix = ''): string[] {
-  if (typeof value === 'string') return [prefix + value];
-  const entries = Object.entries(value);
-  if (entries.length === 0) return prefix === '' ? [] : [prefix.slice(0, -1)];
-  return entries.flatMap(([key, inner = {}]) => statePaths(inner, `${prefix}${key}.`));
 }

@@ -1,9 +1,9 @@
 /** What `fleet.check` requires of each actor: that the code can load its state, and has the methods of its calls and reminders. */
 import { invalidField } from '../domain/base/errors.ts';
-import { checkNotNewer, type InstanceLoader } from '../machines/check-instances.ts';
-import { MIGRATE_ADVICE, stateIn, upToDate, type ActorCode } from './code.ts';
+import { checkNotNewer, type InstanceLoader } from '../sdk/fleet/check-instances.ts';
+import { MIGRATE_ADVICE, stateIn, upToDate, type ActorCode, type StoredActorState } from './code.ts';
 
-export function actorLoader(code: ActorCode): InstanceLoader {
+export function actorLoader(code: ActorCode): InstanceLoader<StoredActorState> {
   return async (id, stored, _task, { name, messageTypes }) => {
     if (stored !== undefined) checkNotNewer(stored, code.version);
     const state = stateIn(code, await upToDate(code, name ?? id, stored));

@@ -4,7 +4,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { checkInstances } from '../machines/check-instances.ts';
+import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import { marksOf } from '../machines/sent-values.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';

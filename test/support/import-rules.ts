@@ -186,9 +186,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/plain-actors/': [
     ...belowSdk,
     'src/sdk/',
-    ...['values', 'deserialize', 'sent-values', 'stored', 'check-instances'].map(
-      (name) => `src/machines/${name}.ts`,
-    ),
+    ...['values', 'deserialize', 'sent-values', 'stored'].map((name) => `src/machines/${name}.ts`),
   ],
   'src/ai/': [
     ...belowSdk,

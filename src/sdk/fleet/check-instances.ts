@@ -1,13 +1,15 @@
 /** Finds the open instances of machines or plain actors that some code could not continue. It only reads. */
-import { ConclaveError } from '../domain/base/errors.ts';
-import { endStatuses } from '../domain/base/statuses.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
-import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
-import type { FleetSession } from '../sdk/fleet/session.ts';
-import type { CheckOptions, CheckReport, StuckInstance } from '../sdk/fleet/statecharts.ts';
-import { readTask } from '../sdk/fleet/tasks.ts';
-import { type TaskView, PAGE_ITEMS_MAX } from '../wire/views/views.ts';
-import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import type { StateValue } from 'xstate';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { endStatuses } from '../../domain/base/statuses.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { statePaths } from '../../lib/state-paths.ts';
+import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
+import type { FleetSession } from './session.ts';
+import type { CheckOptions, CheckReport, StuckInstance } from './statecharts.ts';
+import { readTask } from './tasks.ts';
+import { MACHINE, type ReadableState } from '../../wire/messages/instances.ts';
+import { type TaskView, PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
 
 const EXAMPLES_MAX = 5;
 /** Instances that are read at once. */
@@ -25,20 +27,20 @@ interface Group {
   readonly examples: StuckInstance[];
 }
 
-interface Instance {
+interface Instance<Stored> {
   readonly name: string | null;
-  readonly stored: StoredMachine | undefined;
+  readonly stored: Stored | undefined;
   readonly task: TaskView | undefined;
   /** Of its unread messages and its next reminders. Empty without `readsMessages`. */
   readonly messageTypes: readonly string[];
 }
 
 /** `task` is given if the instance has no state yet. */
-export type InstanceLoader = (
+export type InstanceLoader<Stored> = (
   id: string,
-  stored: StoredMachine | undefined,
+  stored: Stored | undefined,
   task: TaskView | undefined,
-  details: Pick<Instance, 'name' | 'messageTypes'>,
+  details: Pick<Instance<Stored>, 'name' | 'messageTypes'>,
 ) => Promise<unknown>;
 
 /** Throws if the state is of a later version than the checked code. */
@@ -50,9 +52,9 @@ export function checkNotNewer(stored: { readonly version: number }, version: num
 }
 
 /** `loaders` are by task type. Each throws what an agent would throw before the instance's next message. */
-export async function checkInstances(
+export async function checkInstances<Stored extends ReadableState>(
   session: FleetSession,
-  loaders: Iterable<readonly [string, InstanceLoader]>,
+  loaders: Iterable<readonly [string, InstanceLoader<Stored>]>,
   { signal }: CheckOptions,
   { readsMessages = false } = {},
 ): Promise<CheckReport> {
@@ -96,13 +98,13 @@ function add(group: Group, example: StuckInstance): void {
   else if (repeated >= 0 && !reasons.includes(example.reason)) examples[repeated] = example;
 }
 
-async function verdictOn(
+async function verdictOn<Stored extends ReadableState>(
   session: FleetSession,
-  load: InstanceLoader,
+  load: InstanceLoader<Stored>,
   id: string,
   readsMessages: boolean,
 ): Promise<Stuck | 'fits' | 'ended'> {
-  const instance = await readInstance(session, id, readsMessages);
+  const instance = await readInstance<Stored>(session, id, readsMessages);
   if (instance === null) return 'ended';
   const { name, stored, task } = instance;
   try {
@@ -110,22 +112,22 @@ async function verdictOn(
     return 'fits';
   } catch (error) {
     return {
-      states: stored === undefined ? [] : statePaths(stored.snapshot.value),
+      states: stored === undefined ? [] : statePaths(stored.snapshot.value as StateValue),
       example: { id, name, version: stored?.version ?? null, reason: taskErrorOf(error).message },
     };
   }
 }
 
 /** Null if the instance has ended since it was listed. `task` is read only if it has not started. */
-async function readInstance(
+async function readInstance<Stored>(
   session: FleetSession,
   id: string,
   readsMessages: boolean,
-): Promise<Instance | null> {
+): Promise<Instance<Stored> | null> {
   try {
     const view = await session.caller.call('workflow', { id, value: MACHINE });
     if ((endStatuses as readonly string[]).includes(view.status)) return null;
-    const stored = view.saved[0]?.value as StoredMachine | undefined;
+    const stored = view.saved[0]?.value as Stored | undefined;
     const task = stored === undefined ? await readTask(session, id) : undefined;
     const messageTypes = readsMessages ? await readMessageTypes(session, id) : [];
     return { name: view.name, stored, task, messageTypes };
