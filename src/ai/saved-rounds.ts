@@ -6,7 +6,7 @@ import { asSchema, jsonSchema, NoSuchToolError, type FlexibleSchema } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { Journal } from '../sdk/steps/journal/journal.ts';
-import { hasBegun, recordedNext } from '../sdk/steps/journal/recorded-next.ts';
+import { hasBegun, recordedNext } from '../sdk/steps/library/recorded-next.ts';
 import type { Generation } from './generation.ts';
 import { baseOf, nameConflict } from './history/call-names.ts';
 import { calledToolsOf, savedRounds, savedToolCalls, shortName } from './history/saved-answer.ts';

@@ -1,6 +1,6 @@
 /** What the earlier run did next, at the place that the handler's replay has reached. */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import type { Journal } from './journal.ts';
+import type { Journal } from '../journal/journal.ts';
 
 /** Whether this attempt has begun the step or wait of this record. */
 export function hasBegun({ records, names }: Journal, record: string): boolean {
