@@ -94,6 +94,16 @@ describe('each rule notices a planted violation', () => {
       { 'examples/a.ts': `import { x } from '../src/sdk/x.ts';` },
       'may import only src/index.ts',
     ],
+    ...['ai', 'plain-actors', 'machines', 'simulation'].map((folder): (typeof planted)[number] => [
+      'imports go one way',
+      { [`src/${folder}/a.ts`]: `import type { Journal } from '../sdk/steps/journal/journal.ts';` },
+      'imports src/sdk/steps/journal/journal.ts',
+    ]),
+    [
+      'imports go one way',
+      { 'src/ai/a.ts': `import { x } from '../sdk/steps/library/adapter.ts';` },
+      'imports src/sdk/steps/library/adapter.ts',
+    ],
     ['imports go one way', { 'src/elsewhere/a.ts': `import 'xstate';` }, 'no row of importTable'],
     ['a package has one home', { 'src/cli/a.ts': `import { connect } from 'nats';` }, 'only src/nats/ may'],
     [

@@ -3,7 +3,7 @@
  * question. The pages have shown that answer, and its tools have had their effects, so the model must still learn of it.
  */
 import type { ModelMessage } from 'ai';
-import type { Journal } from '../sdk/steps/journal/journal.ts';
+import type { LibraryJournal } from '../sdk/steps/library.ts';
 import { messagesIn, OpenRound, UNSHOWN, type Round } from './chat-round.ts';
 import { recordName, type EndedCall } from './history/call-record.ts';
 import { CallWork } from './history/call-work.ts';
@@ -20,21 +20,19 @@ export class FormerAnswer {
   readonly #name: string;
 
   /** Null unless the replay has left out the call that answered the current turn. `made` names the answers that it has begun instead. */
-  static find(journal: Journal, made: readonly string[]): FormerAnswer | null {
+  static find(journal: LibraryJournal, made: readonly string[]): FormerAnswer | null {
     const calls = turnCallsOf(journal);
-    const answered = calls.recorded.filter((name) => journal.records.get(`${name}/1`)?.kind === 'step');
+    const answered = calls.recorded.filter((name) => journal.recordOf(`${name}/1`)?.kind === 'step');
     const noted = answered.findLast((name) => calls.placeOf(name)?.isAnswer === true);
     if (noted !== undefined) return noted === made.at(-1) ? null : new FormerAnswer(journal, noted);
     if (answered.some((name) => made.includes(name))) return null;
     const candidates = answered
-      .filter(
-        (name) => calls.placeOf(name)?.isAnswer === undefined && journal.names.usesOf(`${name}/1`) === 0,
-      )
+      .filter((name) => calls.placeOf(name)?.isAnswer === undefined && !journal.hasBegun(`${name}/1`))
       .map((name) => new FormerAnswer(journal, name));
     return candidates.find((each) => each.#looksLikeAnswer) ?? null;
   }
 
-  private constructor(journal: Journal, name: string) {
+  private constructor(journal: LibraryJournal, name: string) {
     this.#work = new CallWork(journal);
     this.#name = name;
   }
@@ -45,9 +43,7 @@ export class FormerAnswer {
 
   /** Call when the turn has ended. `continueAsNew` would otherwise take the call's steps for the lost rounds of a shortened loop. */
   release(): void {
-    const history = this.#work.journal.scopes.handler.replay?.history;
-    for (const { name, order } of history?.entries ?? [])
-      if (order < Infinity && name.startsWith(`${this.#name}/`)) history?.claim(name, 'done');
+    this.#work.journal.replay()?.waive(`${this.#name}/`);
   }
 
   /** A call without a note may also be a classifier that was removed. That neither streams nor calls tools. */
@@ -94,7 +90,7 @@ export class FormerAnswer {
       return { error: 'The tool ended with an error.', tool: {} };
     if (work.resultOf(step) !== undefined || work.hasRecord(`${step} shown`))
       return { output: UNSHOWN, tool: {} };
-    const approval = work.journal.records.get(`${step}/approval`)?.journal;
+    const approval = work.journal.recordOf(`${step}/approval`)?.journal;
     return approval !== undefined && approval.order === undefined ? 'waiting' : 'begun';
   }
 }

@@ -1,7 +1,7 @@
 /** Listens for a page's Stop while a question is being answered. */
 import { formatFor } from '../domain/base/format-table.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
-import { inBackground } from '../sdk/steps/kinds/waits.ts';
+import { inBackground } from '../sdk/steps/library.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import { anyMessage } from './conditions.ts';
 

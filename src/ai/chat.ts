@@ -6,10 +6,7 @@ import type { ModelMessage, UserModelMessage } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
-import { journalKey } from '../sdk/steps/definition.ts';
-import type { Journal } from '../sdk/steps/journal/journal.ts';
-import { misuse } from '../sdk/steps/journal/names.ts';
-import { checkedOptions } from '../sdk/steps/kinds/options.ts';
+import { checkedOptions, journalOf, misuse, type LibraryJournal } from '../sdk/steps/library.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
 import { FormerAnswer } from './chat-former-answer.ts';
 import { ChatHistory } from './chat-history.ts';
@@ -308,8 +305,8 @@ export class Chat implements Conversation {
     return this.#latest;
   }
 
-  get #journal(): Journal {
-    return (Reflect.get(this.#context, journalKey) as () => Journal)();
+  get #journal(): LibraryJournal {
+    return journalOf(this.#context);
   }
 
   get #savedText(): string | undefined {
@@ -318,7 +315,7 @@ export class Chat implements Conversation {
 
   /** The record that an earlier attempt has saved for this step of the latest turn. */
   #saved(step: 'text' | 'answered'): object | undefined {
-    const saved = this.#journal.records.get(`${this.#turn.name}/${step}`);
+    const saved = this.#journal.recordOf(`${this.#turn.name}/${step}`);
     return saved?.kind === 'step' ? saved : undefined;
   }
 

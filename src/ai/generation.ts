@@ -2,7 +2,7 @@
 import { getOrMake } from '../lib/get-or-make.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
-import type { Journal } from '../sdk/steps/journal/journal.ts';
+import { journalOf } from '../sdk/steps/library.ts';
 import type { StepOptions, TryInfo } from '../sdk/steps/steps.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import type { Chat } from './chat.ts';
@@ -15,7 +15,6 @@ import type { DurableOptions } from './options.ts';
 import type { SdkOptions } from './sdk.ts';
 import { loaded } from './stored.ts';
 import { TimeLimits } from './time-limits.ts';
-import { journalKey } from '../sdk/steps/definition.ts';
 
 export interface TimedStep extends Omit<StepOptions, 'retryAfter' | 'schema'> {
   /** Names the result in errors. */
@@ -62,7 +61,7 @@ export class Generation {
 
   constructor(context: WorkflowContext, options: DurableOptions, call: SdkOptions) {
     this.time = new TimeLimits(workflowOf(context));
-    const work = new CallWork((Reflect.get(context, journalKey) as () => Journal)());
+    const work = new CallWork(journalOf(context));
     const parent =
       work.caller === undefined || work.caller.isObserver === true ? undefined : byWork.get(work.caller.work);
     const chat = options.chat as Chat | undefined;
@@ -123,7 +122,7 @@ export class Generation {
 
   /** A name within the current round. Providers may use the id of a tool call again, so it cannot serve as one. */
   nameIn(what: string): string {
-    const { current } = this.work.journal.scopes;
+    const current = this.work.journal.currentStep();
     // One tool may call another from inside its step, which a replay skips.
     const outer = current === this.work.scope ? null : current;
     return getOrMake(this.#names, outer, () => new Numbering()).next(`${outer?.step ?? this.round}/${what}`);
@@ -168,9 +167,9 @@ export class Generation {
     run: (info: TryInfo) => Promise<object>,
   ): Promise<unknown> {
     const { work, time } = this;
-    const { attempt, records } = work.journal;
+    const { attempt } = work.journal;
     const { spentMs, leftMs } = time;
-    const earlier = records.get(name);
+    const earlier = work.journal.recordOf(name);
     // A pause goes on across attempts. The time of a try that a crash has cut off does not count.
     const wasPaused = (earlier?.value as { readonly until?: number } | undefined)?.until !== undefined;
     const since = (wasPaused ? earlier?.journal?.startedAt : undefined) ?? attempt.now();

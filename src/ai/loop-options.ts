@@ -24,7 +24,7 @@ import {
 import { loaded, storedLeniently } from './stored.ts';
 import { withoutRepeats } from './telemetry.ts';
 import { durableTool } from './tool-call.ts';
-import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
+import type { StepOutcome } from '../sdk/steps/library.ts';
 
 /** The events of these callbacks hold the whole prompt, which is too much to save for every round. */
 const WITH_PROMPT = /^(experimental_)?on(Step|LanguageModelCall)?Start$|^onStepError$/;

@@ -70,9 +70,9 @@ function callModel(
   model: object,
 ): PromiseLike<Answer> {
   const { context, options, call, work, output, chat } = generation;
-  const { scopes, records } = work.journal;
+  const { journal } = work;
   // A middleware from `prepareStep` has wrapped this model, and the step around that middleware is running.
-  if (scopes.current?.step === generation.round) return method(request);
+  if (journal.currentStep()?.step === generation.round) return method(request);
   return generation.guarded(async () => {
     checkNewRound(generation, request.tools ?? []);
     const standIn = generation.rounds > 0 || generation.hasNextRound ? null : (chat?.standInText ?? null);
@@ -107,7 +107,8 @@ function callModel(
     if (isStreamed !== (parts !== undefined))
       return generation.refuse(`the saved answer of ${name} is that of another kind of call`);
     // Release 0.4.0 made a second, inner step for a wrapped model, and named the round's tools after that.
-    while (records.ownerOf(`${generation.name}/${generation.rounds + 1}`) === name) generation.rounds += 1;
+    while (journal.recordsInside(name).has(`${generation.name}/${generation.rounds + 1}`))
+      generation.rounds += 1;
     const said = parts?.flatMap(separated) ?? answer.content;
     // Embeddings, images and the like have no loop to skip, and a record would double their size.
     if (said === undefined) generation.recorder.discard();

@@ -1,7 +1,7 @@
 /** The options of `durable`, and their checks. */
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { checkedOptions, checkedStepOptions } from '../sdk/steps/kinds/options.ts';
+import { checkedOptions, checkedStepOptions } from '../sdk/steps/library.ts';
 import type { StepOptions } from '../sdk/steps/steps.ts';
 import { Chat, type ChatSession } from './chat.ts';
 import { CALL_NAME_LENGTH_MAX } from './history/call-names.ts';

@@ -1,6 +1,6 @@
 /** Follows a call of the SDK to its end, and has its record saved. */
 import { isRecord } from '../domain/base/fields.ts';
-import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
+import type { StepOutcome } from '../sdk/steps/library.ts';
 import type { Generation } from './generation.ts';
 import type { ResultKind } from './history/call-record.ts';
 import { outcomeOf, valueOf } from './history/call-work.ts';

@@ -1,7 +1,7 @@
 /** Replays a call that has ended from its record. The SDK does not run, so no change to the call's options can change what happened. */
 import { isRecord } from '../domain/base/fields.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
+import type { StepOutcome } from '../sdk/steps/library.ts';
 import type { Round } from './chat-round.ts';
 import { separated } from './deltas.ts';
 import type { Generation } from './generation.ts';

@@ -5,8 +5,7 @@
 import { asSchema, jsonSchema, NoSuchToolError, type FlexibleSchema } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import type { Journal } from '../sdk/steps/journal/journal.ts';
-import { hasBegun, recordedNext } from '../sdk/steps/library/recorded-next.ts';
+import type { LibraryJournal } from '../sdk/steps/library.ts';
 import type { Generation } from './generation.ts';
 import { baseOf, nameConflict } from './history/call-names.ts';
 import { calledToolsOf, savedRounds, savedToolCalls, shortName } from './history/saved-answer.ts';
@@ -14,7 +13,7 @@ import { turnCallsOf } from './history/turn-calls.ts';
 import { valueAt, type AiTool, type SdkObject, type Tools } from './sdk.ts';
 
 /** For each call with saved steps that an attempt has made, the names of the tools that it has now. */
-const replayedCalls = new WeakMap<Journal, Map<string, readonly string[]>>();
+const replayedCalls = new WeakMap<LibraryJournal, Map<string, readonly string[]>>();
 
 /** The call's tools, changed so that the SDK accepts each tool call that has a saved result, whatever became of its tool or schema. */
 export function toolsForSavedRounds(generation: Generation): Tools | undefined {
@@ -84,13 +83,15 @@ export function endedHere(generation: Generation): boolean | null {
   // That release saved no end. But if the round has led straight to a `receive`, which only `prepareStep` could have begun inside the
   // loop, the handler was waiting for its next question.
   const { journal } = generation.work;
-  const { delivered } = journal.scopes.handler;
+  const replay = journal.replay();
+  if (replay === null) return null;
+  const { position } = replay;
   const isNextQuestion = (name: string): boolean => {
-    const saved = journal.records.get(name);
+    const saved = journal.recordOf(name);
     // Steps in a row at the start of a task have no order, and nothing ran beside them.
-    return saved?.kind === 'receive' && (delivered === 0 || saved.journal?.after === delivered);
+    return saved?.kind === 'receive' && (position === 0 || saved.journal?.after === position);
   };
-  return recordedNext(journal).some(isNextQuestion) ? true : null;
+  return replay.recordedNext().some(isNextQuestion) ? true : null;
 }
 
 /**
@@ -101,15 +102,15 @@ export function endedHere(generation: Generation): boolean | null {
 export function checkNewRound(generation: Generation, offered: readonly SdkObject[]): void {
   const { name, rounds, work } = generation;
   const { journal } = work;
-  const { replay } = journal.scopes.handler;
+  const replay = journal.replay();
   if (replay === null || work.scope !== null || generation.hasNextRound) return;
   if (generation.hasEnded && generation.chat?.roleOfCall() === 'lateAnswer') return;
   // The usual case, which needs no search: the replay has begun all recorded work, so a new call takes the place of none.
-  if (rounds === 0 && replay.history.unclaimed === 0) return;
+  if (rounds === 0 && replay.isCaughtUp) return;
   if (rounds > 0 && (!isOfRelease4(generation) || generation.hasEnded)) return;
   // The earlier run made this model call too, and was cut off.
-  if (replay.history.begunBy(`${name}/${rounds + 1}`) !== undefined) return;
-  for (const next of [...recordedNext(journal), ...otherAnswers(generation)]) {
+  if (replay.wasRunning(`${name}/${rounds + 1}`)) return;
+  for (const next of [...replay.recordedNext(), ...otherAnswers(generation)]) {
     const error =
       rounds === 0
         ? (refusalOfRename(generation, next, offered) ?? refusalOfShift(generation, offered))
@@ -117,12 +118,7 @@ export function checkNewRound(generation: Generation, offered: readonly SdkObjec
     if (error === null) continue;
     // The call of an ended turn begins no step that the doubt could hold, and would be saved as failed.
     if (generation.hasEnded) void journal.fail(error);
-    else
-      replay.doubt?.({
-        isResolved: () => hasBegun(journal, next),
-        error: () => error,
-        expected: { name: next },
-      });
+    else replay.require(next, error);
   }
 }
 
@@ -133,7 +129,7 @@ function otherAnswers({ chat, name, rounds, hasEnded, work }: Generation): strin
   return turns.recorded
     .filter((each) => each !== name && turns.placeOf(each)?.isAnswer === true)
     .map((each) => `${each}/1`)
-    .filter((step) => !hasBegun(work.journal, step));
+    .filter((step) => !work.journal.hasBegun(step));
 }
 
 /** A renamed call looks like an added one. It is refused if it would answer an ended turn again, or could repeat a tool. */

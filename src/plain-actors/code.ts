@@ -5,7 +5,7 @@ import { deserialize, withoutActors } from '../machines/deserialize.ts';
 import { withMarks } from '../machines/sent-values.ts';
 import type { Serialized } from '../machines/stored.ts';
 import { serialize } from '../machines/values.ts';
-import type { ChangedCodeOptions } from '../sdk/steps/definition.ts';
+import type { ChangedCodeOptions } from '../sdk/steps/library.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { received, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { ReadableState } from '../wire/messages/instances.ts';

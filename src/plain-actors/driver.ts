@@ -15,16 +15,18 @@ import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
 import { NeedsVersion } from '../runtime/agent/attempts/versions.ts';
 import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
-import { define, journalKey } from '../sdk/steps/definition.ts';
+import {
+  bytesOf,
+  journalOf,
+  type ActorCall,
+  type OmittedWork,
+  type StepOutcome,
+} from '../sdk/steps/library.ts';
 import { rejection } from '../sdk/steps/errors/stored-error.ts';
-import type { Journal } from '../sdk/steps/journal/journal.ts';
-import type { MessageOf } from '../sdk/steps/journal/mailbox.ts';
-import type { StepOutcome } from '../sdk/steps/journal/operation.ts';
-import { bytesOf } from '../sdk/steps/kinds/parts.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
-import type { Changes } from '../wire/messages/workflows.ts';
+import type { Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import { CallBatch, type TakenCall } from './call-batch.ts';
 import {
   boundMethod,
@@ -39,7 +41,7 @@ import { methodContextOf } from './method-context.ts';
 import { remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
 import { StepGuard } from './step-guard.ts';
 
-type Call = MessageOf<'sent'>;
+type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 
 /** The first of these crashes may be the fault of any call of a batch. The others are certainly this one's. */
 const CRASHES_MAX = 3;
@@ -60,11 +62,6 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
   const state = await upToDate(code, task.name ?? task.id, stored);
   const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt.changesBytesMax);
   return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
-}
-
-/** Creates the journal at the first call. */
-function journalOf(context: TaskContext): Journal {
-  return (context as TaskContext & { readonly [journalKey]: () => Journal })[journalKey]();
 }
 
 function movesTo({ version }: ActorCode, stored: StoredActorState | undefined, at: number): InstanceMove[] {
@@ -89,7 +86,7 @@ class ActorAttempt {
   /** The first call has begun a step in an earlier attempt. */
   readonly #isResumed: boolean;
   /** Null unless the current call has begun a step. */
-  #journal: Journal | null = null;
+  #journal: ActorCall | null = null;
   #hasEnded = false;
   /** Of the current call. */
   #reminders: ReminderChanges = new Map();
@@ -130,7 +127,7 @@ class ActorAttempt {
       return Promise.resolve(null);
     }
     // Calls that this attempt was shown, or that a wait has fetched, do not wake the task.
-    const hasFetched = this.#journal?.scopes.handler.waits?.mailbox.shown !== undefined;
+    const hasFetched = this.#journal?.hasFetched() === true;
     return attempt.suspend({ note: NOTE, ...changes }, hasMore || hasFetched ? { at: attempt.at } : {});
   }
 
@@ -219,17 +216,13 @@ class ActorAttempt {
     this.#begun = call;
     const outcome = await this.#runMethod(call, state, method);
     if (this.#journal === null) return outcome;
-    // To the journal, a throw is a return too: it gives up the losers of races, and finishes the work that nobody awaits.
-    await this.#journal.lifecycle.returned(null);
-    attempt.supervisor = null;
-    return this.#mistake ?? this.#checkedReplay(call, outcome);
+    const omitted = await this.#journal.end();
+    return this.#mistake ?? (omitted === null ? outcome : this.#withOmission(call, outcome, omitted));
   }
 
   /** A replay may end before work that the call has done. Its own error would then tell the caller that nothing has happened. */
-  #checkedReplay({ type }: Call, outcome: StepOutcome): StepOutcome {
-    const omitted = this.#journal?.scopes.handler.replay?.omitted?.();
-    if (omitted === undefined) return outcome;
-    const text = `a replay of ${type} has ended without ${omitted.saved.kind} ${omitted.name}, which has run before and whose effects stay; guard changed code with startVersion, and read the time inside a step`;
+  #withOmission({ type }: Call, outcome: StepOutcome, omitted: OmittedWork): StepOutcome {
+    const text = `a replay of ${type} has ended without ${omitted.kind} ${omitted.name}, which has run before and whose effects stay; guard changed code with startVersion, and read the time inside a step`;
     this.#parts.attempt.warn(text, { isAboutReplay: true });
     if (!('error' in outcome)) return outcome;
     return { error: Object.assign(new ConclaveError('CONFLICT', text), { cause: outcome.error }) };
@@ -274,21 +267,18 @@ class ActorAttempt {
   /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
   #beginSteps({ number }: Call, state: object): StepGuard {
     const { code, task, context, attempt, batch } = this.#parts;
-    define(context, { keyPrefix: `${task.id}-${number}`, replay: code.replay, changed: code.changed });
-    this.#journal = journalOf(context);
-    const { lifecycle, outbox, scopes } = this.#journal;
-    lifecycle.onMistake = (error) => {
+    const { replay, changed } = code;
+    const journal = journalOf(context, { keyPrefix: `${task.id}-${number}`, replay, changed });
+    const first = this.#isResumed ? null : { call: number, ...batch.take() };
+    const steps = journal.beginCall(first, (error) => {
       this.#mistake = { error };
       this.#abandonMethod?.(error);
-    };
-    if (!this.#isResumed) {
-      outbox.add({ call: number, ...batch.take() }, 'beforeEffects');
-      void outbox.flush();
-    }
+    });
+    this.#journal = steps;
     return new StepGuard(code, state, {
-      currentStep: () => scopes.current?.step,
+      currentStep: () => journal.currentStep()?.step,
       afterMicrotasks: (run) => attempt.afterMicrotasks(run),
-      reject: (error) => void lifecycle.abandonFor(error),
+      reject: (error) => steps.abandon(error),
     });
   }
 }

@@ -6,7 +6,7 @@ import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
 import { StepGuard } from '../plain-actors/step-guard.ts';
-import { enclosingScope, releaseScopes, StepScope } from '../sdk/steps/journal/step-scope.ts';
+import { fakeStepScopes } from '../sdk/steps/library.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
 import { fakeContext, type FakeContextOptions } from './fakes.ts';
@@ -98,7 +98,7 @@ interface GuardedSteps {
 
 /** Stands in for the journal during one call. As in a fleet, the end of a step reaches the method in a later turn. */
 function guardedSteps(code: ActorCode, state: object, context: TaskContext): GuardedSteps {
-  const owner = {};
+  const scopes = fakeStepScopes();
   const afterMicrotasks = (run: () => void): void => void Promise.resolve().then(() => nextTick(run));
   const nextTurn = (): Promise<void> => new Promise(afterMicrotasks);
   let isRefused = false;
@@ -108,12 +108,12 @@ function guardedSteps(code: ActorCode, state: object, context: TaskContext): Gua
     rejectCall(error);
   };
   const step = (name: string, ...rest: unknown[]): Promise<unknown> =>
-    new StepScope(owner, { name, running: null, ignores: () => false })
-      .run(() => Reflect.apply(context.step, undefined, [name, ...rest]) as Promise<unknown>)
+    scopes
+      .run(name, () => Reflect.apply(context.step, undefined, [name, ...rest]) as Promise<unknown>)
       .finally(() => (isRefused ? new Promise(() => undefined) : nextTurn()));
   return {
     guard: new StepGuard(code, state, {
-      currentStep: () => enclosingScope(owner)?.step,
+      currentStep: () => scopes.currentStep()?.step,
       afterMicrotasks,
       reject,
     }),
@@ -122,6 +122,6 @@ function guardedSteps(code: ActorCode, state: object, context: TaskContext): Gua
       new Promise((resolve, fail) => {
         rejectCall = fail;
         Promise.resolve(method()).finally(nextTurn).then(resolve, fail);
-      }).finally(() => releaseScopes(owner)),
+      }).finally(() => scopes.release()),
   };
 }

@@ -16,8 +16,8 @@ export const ai: readonly Mutant[] = [
     rule,
     breaks: 'a deployment adds an effect to an ended call',
     file: 'src/ai/history/call-work.ts',
-    find: 'if (rerun.onBlocked !== null) return work.block();',
-    replace: '',
+    find: 'if (rerun.onBlocked === null) continue;',
+    replace: 'continue;',
     tests: of(
       'ai/history',
       "workflow code in an ended call restores the handler's variables, and has no new effect",

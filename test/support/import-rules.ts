@@ -82,6 +82,16 @@ const stepsCore = [
   ),
 ];
 
+/** What code above the SDK may use of it. It reaches the journal only through `library.ts`, and otherwise has what users have. */
+const sdkForLibraries = [
+  ...['fleet/', 'options/', 'requests/', 'tasks/'].map((name) => `src/sdk/${name}`),
+  ...['library', 'steps', 'stored', 'continuation', 'errors/cancelled'].map(
+    (name) => `src/sdk/steps/${name}.ts`,
+  ),
+];
+/** The stored form of errors, which belongs with the codec of values and uses no journal. */
+const errorCodec = ['stored-error', 'reply-in'].map((name) => `src/sdk/steps/errors/${name}.ts`);
+
 const domainOrder = [
   'checks',
   'fleet',
@@ -167,7 +177,9 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     ...belowAdapters,
     'src/plain-actors/',
     'src/machines/sent-values.ts',
-    'src/sdk/',
+    ...sdkForLibraries,
+    // It builds a fleet and its agents, as `joinFleet` does.
+    ...['fleet.ts', 'agent/', 'steps/with-steps.ts'].map((name) => `src/sdk/${name}`),
     'npm:xstate',
     'type:pino',
     'node:crypto',
@@ -181,16 +193,18 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
       stepsCore,
     ]),
   ),
-  'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
-  // These files of machines load no XState.
+  'src/sdk/steps/library/': stepsCore,
+  'src/machines/': [...belowSdk, ...sdkForLibraries, ...errorCodec, 'npm:xstate', 'node:crypto'],
+  // Of machines, these two use only the codec of values, which loads no XState.
   'src/plain-actors/': [
     ...belowSdk,
-    'src/sdk/',
+    ...sdkForLibraries,
+    ...errorCodec,
     ...['values', 'deserialize', 'sent-values', 'stored'].map((name) => `src/machines/${name}.ts`),
   ],
   'src/ai/': [
     ...belowSdk,
-    'src/sdk/',
+    ...sdkForLibraries,
     'src/machines/values.ts',
     'src/machines/deserialize.ts',
     'src/machines/stored.ts',

@@ -3,8 +3,7 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { markDivergence } from '../../runtime/agent/attempts/divergence.ts';
-import type { Journal } from '../../sdk/steps/journal/journal.ts';
-import type { StepTry } from '../../sdk/steps/journal/operation.ts';
+import type { EnclosingStep, LibraryJournal } from '../../sdk/steps/library.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
 import type { CallWork } from './call-work.ts';
 import { turnCallsOf } from './turn-calls.ts';
@@ -51,7 +50,7 @@ export function baseOf(name: string): string {
   return name.replace(/#\d+$/, '');
 }
 
-const numberings = new WeakMap<Journal | StepTry, Numbering>();
+const numberings = new WeakMap<LibraryJournal | EnclosingStep, Numbering>();
 
 function numberingOf({ scope, journal }: CallWork): Numbering {
   return getOrMake(numberings, scope ?? journal, () => new Numbering());
@@ -64,7 +63,7 @@ export type CallRole = 'answer' | 'lateAnswer' | 'other';
 export function nameCall(work: CallWork, base: string, role: CallRole): string {
   const { scope, callers, journal } = work;
   const numbering = numberingOf(work);
-  if (scope !== null) return nameInStep(journal, scope.operation.name, numbering, base);
+  if (scope !== null) return nameInStep(journal, scope.step, numbering, base);
   const rerun = callers.find((each) => each.rerun !== undefined)?.rerun;
   const again = rerun && take(numbering, rerun.calls, base);
   if (again !== undefined) return again;
@@ -113,8 +112,8 @@ function take({ reserved }: Numbering, names: readonly string[], base: string): 
 }
 
 /** Each try of a step numbers its own calls. Those that release 0.4.0 began there have a number of the handler's, and keep it. */
-function nameInStep({ records }: Journal, step: string, numbering: Numbering, base: string): string {
-  const earlier = [...(records.namesIn(step) ?? [])].flatMap((each) => /^(.*)\/1$/s.exec(each)?.[1] ?? []);
+function nameInStep(journal: LibraryJournal, step: string, numbering: Numbering, base: string): string {
+  const earlier = [...journal.recordsInside(step)].flatMap((each) => /^(.*)\/1$/s.exec(each)?.[1] ?? []);
   const name = take(numbering, earlier, base) ?? `${step}/${numbering.next(base)}`;
   if (name.length <= CALL_NAME_LENGTH_MAX || earlier.includes(name)) return name;
   const digest = digestOf(name);
@@ -125,17 +124,16 @@ function nameInStep({ records }: Journal, step: string, numbering: Numbering, ba
  * Passes over the numbers that release 0.4.0 gave to calls inside steps. On a replay, that release gave such a number, and its answer, to
  * the handler's next call. If the run has gone on from there, the number stays, or every later call would shift.
  */
-function skipInnerCalls({ records, scopes }: Journal, numbering: Numbering, base: string): void {
-  const entryAt = (ahead: number) =>
-    records.get(records.nameOf({ name: `${numbering.peek(base, ahead)}/1`, use: 1 }))?.journal;
+function skipInnerCalls(journal: LibraryJournal, numbering: Numbering, base: string): void {
+  const entryAt = (ahead: number) => journal.recordOf(`${numbering.peek(base, ahead)}/1`, 1)?.journal;
   let inner = 0;
   while (entryAt(inner + 1)?.isInner === true) inner += 1;
   if (inner === 0) return;
-  const { delivered, replay } = scopes.handler;
+  const replay = journal.replay();
+  const position = replay?.position ?? 0;
   const own = entryAt(inner + 1);
   const isPermitted =
-    records.get(`${numbering.peek(base, inner + 1)}/1/permit`)?.journal?.after === delivered;
-  const hasGoneOn =
-    own === undefined ? replay?.history.hasEndAfter(delivered) === true : own.after > delivered;
+    journal.recordOf(`${numbering.peek(base, inner + 1)}/1/permit`)?.journal?.after === position;
+  const hasGoneOn = own === undefined ? replay?.hasLaterEnd() === true : own.after > position;
   if (isPermitted || !hasGoneOn) for (; inner > 0; inner -= 1) numbering.next(base);
 }

@@ -1,6 +1,6 @@
 /** The record of an ended call: everything that the handler saw of it, in order. `replay-call.ts` shows it to the handler again. */
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
-import type { StepOutcome } from '../../sdk/steps/journal/operation.ts';
+import type { StepOutcome } from '../../sdk/steps/library.ts';
 import { joined } from '../deltas.ts';
 import type { Part, ValuePath } from '../sdk.ts';
 import type { CallWork, EndedOperation, CodeFrame } from './call-work.ts';
@@ -156,8 +156,8 @@ export class CallRecorder {
     }
     this.discard();
     if (!fits(json)) return;
-    if (hasFailed) work.noteIfHandled(recordName(this.#name), json);
-    else work.note(recordName(this.#name), json, 'lazily');
+    // Unless the handler goes on from a failed call, the task's retry continues it.
+    work.note(recordName(this.#name), json, hasFailed ? 'ifHandled' : 'lazily');
   }
 
   #add(value: unknown): Ref {

@@ -1,7 +1,7 @@
 /** The result of `streamText` as the handler gets it, both from the SDK's loop and from the record of an ended call. */
 import { streamText } from 'ai';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { StepOutcome } from '../../sdk/steps/journal/operation.ts';
+import type { StepOutcome } from '../../sdk/steps/library.ts';
 import { isVersion5, type SdkOptions, type Part } from '../sdk.ts';
 import { valueOf } from './call-work.ts';
 

@@ -6,7 +6,7 @@
  */
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { Journal } from '../../sdk/steps/journal/journal.ts';
+import type { LibraryJournal } from '../../sdk/steps/library.ts';
 import type { CallWork } from './call-work.ts';
 
 export interface CallPlace {
@@ -20,9 +20,9 @@ const NOTE_SUFFIX = ' (turn)';
 const FIRST_STEP = /^(.+)\/1(?:\/permit)?(?: \(failure 1\))?$/s;
 const QUESTION_SHOWN = /^question-(\d+)\/shown$/;
 
-const byJournal = new WeakMap<Journal, TurnCalls>();
+const byJournal = new WeakMap<LibraryJournal, TurnCalls>();
 
-export function turnCallsOf(journal: Journal): TurnCalls {
+export function turnCallsOf(journal: LibraryJournal): TurnCalls {
   return getOrMake(byJournal, journal, () => new TurnCalls(journal));
 }
 
@@ -32,7 +32,7 @@ export class TurnCalls {
   readonly #places = new Map<string, CallPlace>();
   readonly #byTurn = new Map<number, string[]>();
 
-  constructor({ attempt }: Journal) {
+  constructor({ attempt }: LibraryJournal) {
     const questions: { readonly turn: number; readonly order: number }[] = [];
     for (const [name, { kind, value, journal }] of attempt.saved) {
       if (kind === recordKinds.part && name.endsWith(NOTE_SUFFIX))

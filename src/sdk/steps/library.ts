@@ -1,0 +1,45 @@
+/**
+ * All that a library may use of the journal. A library is code that begins steps and waits for the user, as `conclave/ai` and plain actors
+ * do. It begins them through the handler's context, like any other code. This file adds what a handler cannot do: read the records, keep
+ * notes beside them, follow and replay the work of other code, and run one call of an actor.
+ *
+ * `library/contract.ts` has the interface, and `test/support/import-rules.ts` keeps libraries from importing anything behind it.
+ */
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { define, journalKey, type Definition } from './definition.ts';
+import type { Journal } from './journal/journal.ts';
+import { JournalAdapter } from './library/adapter.ts';
+import type { LibraryJournal } from './library/contract.ts';
+
+export type {
+  ActorCall,
+  BegunWork,
+  EnclosingStep,
+  LibraryJournal,
+  NoteTime,
+  OmittedWork,
+  SuspensionHold,
+  WorkEnd,
+  WorkVerdict,
+} from './library/contract.ts';
+export type { StepOutcome } from './journal/operation.ts';
+export { fakeStepScopes } from './library/fake-scopes.ts';
+
+// These use no journal. With them, a library checks its options and reports mistakes in the words that the steps use.
+export { replayChecks, type ChangedCodeOptions } from './definition.ts';
+export { misuse } from './journal/names.ts';
+export { checkedOptions, checkedStepOptions, classesCheck, schemaCheck } from './kinds/options.ts';
+export { bytesOf } from './kinds/parts.ts';
+export { inBackground } from './kinds/waits.ts';
+
+const adapters = new WeakMap<Journal, LibraryJournal>();
+
+/**
+ * Returns the same object throughout an attempt, so a library may use it as the key of its own state. The first call creates the journal,
+ * unless a step has. A library that is itself the task's handler gives `definition` with that call.
+ */
+export function journalOf(context: object, definition?: Definition): LibraryJournal {
+  if (definition !== undefined) define(context, definition);
+  const journal = (context as { readonly [journalKey]: () => Journal })[journalKey]();
+  return getOrMake(adapters, journal, () => new JournalAdapter(journal));
+}

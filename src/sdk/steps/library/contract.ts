@@ -1,0 +1,167 @@
+/** The journal as a library sees it. docs/internals/design.md#the-journal defines the terms. */
+import type { NamedFormat } from '../../../domain/base/format-table.ts';
+import type { ConclaveError } from '../../../domain/base/errors.ts';
+import type { StepKind } from '../../../domain/workflows/step-kinds.ts';
+import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+
+export interface LibraryJournal {
+  /** The attempt that it belongs to, as `workflowOf(context)` returns it. */
+  readonly attempt: WorkflowAttempt;
+
+  /** The step whose function the calling code belongs to, also after an `await`. Null outside steps. */
+  currentStep(): EnclosingStep | null;
+
+  /**
+   * What an earlier attempt has saved under this name, or an earlier try of an outer step in this attempt. A name is used again after its
+   * step has failed: with `use`, which counts from 1, this returns the record of that use, and so may return a failure.
+   */
+  recordOf(name: string, use?: number): SavedValue | undefined;
+
+  /** The names of the records of the steps that have run directly inside this one, in the order of their first saves. */
+  recordsInside(step: string): ReadonlySet<string>;
+
+  /** Whether this attempt has begun the step or wait that this record belongs to. */
+  hasBegun(record: string): boolean;
+
+  /** Where the handler's replay stands now. Null if earlier attempts have recorded no step or wait of the handler. */
+  replay(): ReplayPlace | null;
+
+  /**
+   * Saves JSON text that has no place among the ends, as a record of the kind `part`. `step` is the step that it belongs to. A retry from
+   * an earlier step forgets it. Nothing is saved if the attempt is ending, the task has no room left, or the fleet cannot reach format 4,
+   * so a library must work without any of its notes.
+   */
+  note(name: string, json: string, when: NoteTime, step: EnclosingStep | null): void;
+
+  /** From now on, `observer` decides on each step and wait of the attempt. An attempt has one observer, and a further call replaces it. */
+  observe(observer: WorkObserver): void;
+
+  /**
+   * Begins a step or wait in place of code that this replay skips. It must have a recorded end. The promise settles in the turn of that
+   * end, with the record or the recorded error, so work that ran beside it keeps its order.
+   */
+  claim(name: string, kind: StepKind): Promise<SavedValue>;
+
+  /** Returns an inactive hold. Its code may be awaiting a wait of the handler, so it delays a suspension by at most `msMax` at a time. */
+  suspensionHold(msMax: number): SuspensionHold;
+
+  /** Ends the attempt with this error, where no `catch` of the handler sees it. The promise never settles. */
+  fail(error: unknown): Promise<never>;
+
+  /** Returns null if the fleet can reach this ledger format, and otherwise does what `fail` does. `what` names the feature that needs it. */
+  requireFormat(format: NamedFormat, what: string): Promise<never> | null;
+
+  /**
+   * Makes the journal serve one call of an actor, in place of the whole task. Call it at most once, before the first step. No step runs
+   * until `first` is stored. A mistake that would fail a task, such as a name that is used twice, instead drops all open work and goes
+   * to `onMistake`, which is called at most once, and perhaps after the method has returned.
+   */
+  beginCall(first: Changes | null, onMistake: (error: unknown) => void): ActorCall;
+}
+
+/** One try of a step. Each try is another object. */
+export interface EnclosingStep {
+  /** The step's name. */
+  readonly step: string;
+}
+
+/** Valid until the calling code awaits anything. */
+export interface ReplayPlace {
+  /** The highest order that the handler has been given. The record of work that began here has it as `after`. */
+  readonly position: number;
+  /** Whether the handler has yet to get a later recorded end. */
+  hasLaterEnd(): boolean;
+  /** Whether the handler has begun all recorded work. */
+  readonly isCaughtUp: boolean;
+  /** The records that the earlier run began at this place, and that the handler has yet to begin. It reads all of the handler's records. */
+  recordedNext(): string[];
+  /** Whether this step was running when another record was written. If it has no record itself, its attempt was cut off. */
+  wasRunning(step: string): boolean;
+  /**
+   * Lets nothing new run until the handler has begun the work of this record, and ends the attempt with `error` if it does not. A strict
+   * replay ignores this, since it requires every record anyway.
+   */
+  require(record: string, error: ConclaveError): void;
+  /** The handler need not begin the ended work whose names have this prefix: the library has accounted for it. */
+  waive(prefix: string): void;
+}
+
+/**
+ * - `lazily`: with the next write.
+ * - `beforeEffects`: before the next step runs.
+ * - `ifHandled`: like a step's failure, only if the handler goes on instead of throwing, and then before the next step runs.
+ */
+export type NoteTime = 'lazily' | 'beforeEffects' | 'ifHandled';
+
+export interface WorkObserver {
+  /** Called synchronously by the code that begins the work, after its input is checked and before it has any effect. */
+  onBegin(work: BegunWork): WorkVerdict;
+  /** Called when nothing more of the attempt can be stored. */
+  onOver(): void;
+}
+
+/** A step or wait that some code has begun. */
+export interface BegunWork {
+  readonly name: string;
+  readonly kind: StepKind;
+  /** The step inside which it runs, or null. */
+  readonly scope: EnclosingStep | null;
+  /** What that code holds. To await it is to handle its failure on that code's behalf; `onEnd` has no such effect. */
+  readonly promise: Promise<unknown>;
+  /** False once it has ended or was given up. */
+  readonly isOpen: boolean;
+}
+
+export type WorkVerdict =
+  /** It runs or replays as usual. `signal` withdraws a wait or ends a step's pause, unless the work has a signal of its own. */
+  | {
+      readonly action: 'proceed';
+      readonly signal?: AbortSignal | undefined;
+      /** Called before the code that awaits the work gets its end, and never if the work is given up. */
+      readonly onEnd?: (end: WorkEnd) => void;
+    }
+  /** Nothing begins. The code gets the outcome that it would get from this record, which `claim` has given, or gets this error. */
+  | {
+      readonly action: 'replay';
+      readonly claimed: Promise<{ readonly value: unknown } | { readonly error: unknown }>;
+    }
+  /** Nothing begins, and the code waits for ever. */
+  | { readonly action: 'block' };
+
+export interface WorkEnd {
+  /** The value, or the error if it `hasFailed`. */
+  readonly outcome: unknown;
+  readonly hasFailed: boolean;
+  /** Which use of its name it was, from 1. */
+  readonly use: number;
+  /** The end came from a record, and no function of a step has run for it. */
+  readonly isReplayed: boolean;
+}
+
+/** Keeps the attempt from suspending for a wait while a library's code does plain I/O on the way to its next step. */
+export interface SuspensionHold {
+  /** Either value starts its time again. */
+  setActive(isActive: boolean): void;
+  /** The code has begun a step or wait, which may suspend the attempt. Call the result at its end, from which the hold has its whole time. */
+  pause(): () => void;
+}
+
+export interface ActorCall {
+  /** Whether a wait has fetched messages that came after the assignment. Those do not wake the task once it has suspended. */
+  hasFetched(): boolean;
+  /** Treats this error as a mistake of the method. */
+  abandon(error: unknown): void;
+  /**
+   * Call when the method has returned or thrown. Gives up the losers of races, finishes the work that nobody awaits, and leaves the end of
+   * the attempt to the caller. Resolves with the first recorded work that a lenient replay has left out, or null. Never settles if the
+   * attempt suspends or fails instead.
+   */
+  end(): Promise<OmittedWork | null>;
+}
+
+export interface OmittedWork {
+  /** The kind of its record. */
+  readonly kind: string | undefined;
+  readonly name: string;
+}
