@@ -58,12 +58,19 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Agents are alive, but work does not get done.
           description: The label `cause` says why. `conclave status` names the agent or the task type, and the remedy.
+      - alert: ConclaveTasksDiverged
+        expr: max by (job, type) (conclave_tasks_diverged) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Tasks cannot follow the deployed code, and wait for other code.
+          description: Roll back or fix the type that the label names. `conclave tasks --diverged` shows where each task left its records.
       - alert: ConclaveValueStreamTooSmall
         expr: max by (job) (conclave_work_problems{cause="value_stream_too_small"}) > 0
         labels: { severity: warning }

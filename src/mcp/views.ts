@@ -43,7 +43,7 @@ const AgentSchema = Type.Object(
 const ListedTaskSchema = Type.Object(
   {
     ...pick(task, 'id', 'type', 'status', 'priority', 'target'),
-    ...pick(task, 'agent', 'attempt', 'proposal', 'submittedAt', 'endedAt'),
+    ...pick(task, 'agent', 'attempt', 'proposal', 'submittedAt', 'endedAt', 'diverged'),
   },
   closed,
 );
@@ -126,11 +126,12 @@ const ballots = untrustedFields('reason');
 const differences: Differences = new Map<object, Readonly<Record<string, Difference>>>([
   [StatusSchema, untrustedFields('reasons')],
   [status.pauses.items, untrustedFields('reason')],
-  [ListedTaskSchema, untrustedFields('target')],
+  [ListedTaskSchema, untrustedFields('target', 'diverged')],
   [
     ExplainedSchema,
     untrustedFields(
       'retryAdvice',
+      'diverged',
       'target',
       'why',
       'payload',

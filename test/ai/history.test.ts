@@ -1,4 +1,5 @@
 /** A call that has ended stays as it was, and so do the saved rounds of one in progress. `other-versions.test.ts` also runs this file. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, stepOf } from '../../src/ai/index.ts';
@@ -307,28 +308,28 @@ test('a denial stays when a deployment removes needsApproval', async () => {
 test.each([
   ['renames', 'the call ai has answered this question'],
   ['changes the function of', 'ai was a call of streamText'],
-])("a deployment that %s a chat's call fails with advice, before any model call", async (change, message) => {
-  const { model, prompts } = scriptedModel(() => [text('ok')]);
-  const { fleet } = await stage({
-    work: async (_, context) => {
-      const chat = chatSession(context);
-      const call = { model, messages: [await chat.question()] };
-      const now = prompts.length > 0 && change;
-      const generate = now === 'changes the function of' ? ai.generateText : ai.streamText;
-      await chat.answer(
-        durable(context, generate, { chat, name: now === 'renames' ? 'support' : undefined })(call),
-      );
-      await context.sleep('later', HOUR);
-    },
-  });
-  const task = await fleet.submit({ type: 'work', maxRetries: 0 });
-  await task.send(question('one'));
-  expect((await task.outcome()).error).toMatchObject({
-    code: 'CONFLICT',
-    message: expect.stringContaining(message),
-  });
-  expect(prompts).toHaveLength(1);
-});
+])(
+  "a deployment that %s a chat's call diverges with advice, before any model call",
+  async (change, message) => {
+    const { model, prompts } = scriptedModel(() => [text('ok')]);
+    const { fleet, pass } = await stage({
+      work: async (_, context) => {
+        const chat = chatSession(context);
+        const call = { model, messages: [await chat.question()] };
+        const now = prompts.length > 0 && change;
+        const generate = now === 'changes the function of' ? ai.generateText : ai.streamText;
+        await chat.answer(
+          durable(context, generate, { chat, name: now === 'renames' ? 'support' : undefined })(call),
+        );
+        await context.sleep('later', HOUR);
+      },
+    });
+    const task = await fleet.submit({ type: 'work', maxRetries: 0 });
+    await task.send(question('one'));
+    expect(await reasonOfDivergence({ fleet, pass }, task)).toContain(message);
+    expect(prompts).toHaveLength(1);
+  },
+);
 
 test("the results of calls take none of the handler's 10,000 saved values", async () => {
   const { model } = scriptedModel(() => [text('ok')]);
@@ -366,13 +367,13 @@ describe('outside a chat', () => {
   )('a renamed call %s is refused before it repeats anything', async (_where, before) => {
     const { paid, prompts, call } = paying();
     let name = 'renamed';
-    const { task, fleet } = await deployed(async (context, isNew) => {
+    const { task, fleet, pass } = await deployed(async (context, isNew) => {
       await before(context, isNew);
       const result = await ways.streamText(context, call, isNew ? { name } : {});
       await context.sleep('later', HOUR);
       return result.text;
     });
-    expect((await task.outcome()).error?.message).toContain('could repeat its tool pay');
+    expect(await reasonOfDivergence({ fleet, pass }, task)).toContain('could repeat its tool pay');
     name = 'ai';
     await fleet.retry(task.id);
     expect(await fleet.handle(task.id).result()).toBe('ok');
@@ -382,14 +383,14 @@ describe('outside a chat', () => {
   test.each([1, 2, 3])('an added call that shifts the numbers of %i turns repeats no tool', async (turns) => {
     const { paid, call } = paying();
     const { model } = scriptedModel(() => [text('billing')]);
-    const { task } = await deployed(async (context, isNew) => {
+    const { task, fleet, pass } = await deployed(async (context, isNew) => {
       for (let turn = 1; turn <= turns; turn += 1) {
         if (isNew) await ways.generateText(context, { model });
         await ways.generateText(context, call);
         await context.sleep(`rest-${turn}`, turn < turns ? MINUTE : HOUR);
       }
     });
-    expect((await task.outcome()).error?.message).toContain('another call has taken the name ai');
+    expect(await reasonOfDivergence({ fleet, pass }, task)).toContain('another call has taken the name ai');
     expect(paid).toHaveLength(turns);
   });
 
@@ -425,7 +426,7 @@ test('a deployment that continues sooner is refused, instead of losing turns', a
   await pass(MINUTE);
   turns = 2;
   await task.send(question('d'));
-  expect((await task.outcome()).error.message).toContain('before question-3');
+  expect(await reasonOfDivergence({ fleet, pass }, task)).toContain('before question-3');
   turns = 4;
   await fleet.retry(task.id);
   expect(await fleet.handle(task.id).result()).toBe(8);

@@ -1,4 +1,5 @@
 /** A chat's turn keeps its calls and its answer when the code changes, and its failure stays within it. `other-versions.test.ts` also runs this file. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { chatSession, durable } from '../../src/ai/index.ts';
 import { MINUTE, stage } from '../simulation/support/workflow-stage.ts';
@@ -45,6 +46,7 @@ async function support(respond, way = 'streamText') {
   const send = (message) => task.send(message).then(() => simulation.pass(MINUTE));
   const chunks = () => valuesOf(task, false);
   return {
+    ...simulation,
     task,
     effects,
     prompts,
@@ -250,7 +252,7 @@ test('warns that an abort from onChunk withholds no text', async () => {
 });
 
 test('an open answer that loses its name together with its router is refused before a tool runs again', async () => {
-  const { ask, decide, deploy, effects, task } = await support(
+  const { ask, decide, deploy, effects, task, fleet, pass } = await support(
     async ({ chat, context, classify, version, model, tools }) => {
       const name = version === 0 ? await classify('router') : 'general';
       const call = { model, tools, messages: chat.messages, stopWhen: ai.stepCountIs(9) };
@@ -261,5 +263,5 @@ test('an open answer that loses its name together with its router is refused bef
   await deploy();
   await decide(true);
   expect(effects).toEqual(['credit']);
-  expect((await task.outcome()).error.message).toContain('is now named general');
+  expect(await reasonOfDivergence({ fleet, pass }, task)).toContain('is now named general');
 });

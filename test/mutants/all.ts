@@ -6,6 +6,7 @@ import { accounts } from './accounts.ts';
 import { ai } from './ai.ts';
 import { answers } from './answers.ts';
 import { caches } from './caches.ts';
+import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
 import { instanceMessages } from './instance-messages.ts';
@@ -41,6 +42,7 @@ import { plainActors } from './plain-actors.ts';
 export const mutants: readonly Mutant[] = [
   ...writing,
   ...answers,
+  ...divergence,
   ...reading,
   ...failures,
   ...formats,

@@ -1,4 +1,5 @@
 /** `call`: children, their failures, and lists that exceed one entry, one saved value or the limit of open children. */
+import { reasonOfDivergence } from './support/divergence.ts';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { ChildFailed, defineTask, DoNotRetry, type Handler } from '../../src/index.ts';
@@ -162,12 +163,12 @@ test('parents that fill the fleet all end, and leave the slots to their children
   expect(outcomes.some(({ attempt }) => attempt > 3)).toBe(true);
 });
 
-test('a list of another length on replay fails the attempt with advice', async () => {
-  const { outcome } = await stage({
+test('a list of another length on replay diverges with advice', async () => {
+  const { fleet, pass } = await stage({
     child: () => 1,
     parent: ({ attempt }, { call }) => call('a', list(attempt + 1)),
   });
-  expect((await outcome('parent', { maxRetries: 0 })).error?.message).toMatch(
+  expect(await reasonOfDivergence({ fleet, pass }, await fleet.submit({ type: 'parent' }))).toMatch(
     /made with 2 tasks, and is now made with 3/,
   );
 });

@@ -1,4 +1,5 @@
 /** `save`, `step`, `sleep`, `ask` and `receive`. `call` is in steps-call.test.ts. */
+import { reasonOfDivergence } from './support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, type ConclaveError, type Handler, type HandlerContext } from '../../src/index.ts';
@@ -208,12 +209,11 @@ describe('step', () => {
     await agentOf('ada').leave();
     const wrong = await worker('bob', { work: (_, { sleep }) => sleep('kept', 1).catch(() => 'caught') });
     await task.send('done');
-    expect((await task.outcome()).error?.message).toMatch(
+    expect(await reasonOfDivergence({ fleet, pass }, task)).toMatch(
       /kept was saved by step, and is now used for sleep/,
     );
     await wrong.leave();
     await worker('eve', { work: version('added', 'kept') });
-    await fleet.retry(task.id);
     expect(await task.result()).toBe('done');
     expect(ran).toEqual(['kept', 'removed', 'added']);
   });

@@ -8,10 +8,14 @@ test.each(taskFilterNames)('the filter %s with an unknown value lists and cancel
   const { id } = await fleet.submit({ type: 'scan', target: 'host', requiredCapabilities: ['gpu'] });
   const value =
     (
-      { since: '2999-01-01', until: '1h', enteredBefore: '1h', onVersion: 7, startVersion: 7 } as Record<
-        string,
-        string | number
-      >
+      {
+        since: '2999-01-01',
+        until: '1h',
+        enteredBefore: '1h',
+        onVersion: 7,
+        startVersion: 7,
+        diverged: true,
+      } as Record<string, string | number | true>
     )[name] ?? 'unknown';
   expect((await fleet.tasks({ [name]: value })).tasks).toEqual([]);
   expect((await fleet.cancelMany({ [name]: value })).count).toBe(0);

@@ -105,6 +105,7 @@ const domainOrder = [
   'pauses',
   'limits',
   'votes',
+  'divergence',
   ['versions', 'output', 'retention'],
   'capacity',
   'cold',

@@ -1,4 +1,5 @@
 /** A deployment changes or renames an `ask` whose vote is open or decided. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
@@ -17,7 +18,7 @@ async function expense(work) {
     await fleet.vote({ proposal: (await open()).at(-1).id, person, decision });
     await pass(HOUR);
   };
-  return { fleet, task, effects, code, vote, open };
+  return { fleet, task, effects, code, vote, open, refusal: () => reasonOfDivergence({ fleet, pass }, task) };
 }
 
 describe('a renamed ask', () => {
@@ -32,13 +33,11 @@ describe('a renamed ask', () => {
   ])(
     'cannot reverse the decision to %s, and follows it under the old name',
     async (first, second, effect) => {
-      const { fleet, task, effects, code, vote } = await expense(renamed);
+      const { fleet, task, effects, code, vote, refusal } = await expense(renamed);
       code.version = 2;
       await vote('alice', first);
       if (second !== null) await vote('alice', second);
-      expect((await task.outcome()).error.message).toContain(
-        'the new ask approval reverses the decision of ok',
-      );
+      expect(await refusal()).toContain('the new ask approval reverses the decision of ok');
       expect(effects).toEqual([]);
 
       code.version = 1;
@@ -58,7 +57,7 @@ describe('a renamed ask', () => {
 });
 
 test('an inserted approver does not get the decision of the next one', async () => {
-  const { task, effects, code, vote, open } = await expense(async ({ ask, act, version }) => {
+  const { effects, code, vote, open, refusal } = await expense(async ({ ask, act, version }) => {
     const chain = version === 1 ? ['alice', 'carol'] : ['alice', 'bob', 'carol'];
     for (const [level, person] of chain.entries())
       await ask(`level-${level}`, { type: 'expense', people: [person] });
@@ -67,7 +66,7 @@ test('an inserted approver does not get the decision of the next one', async () 
   await vote('alice', 'approve');
   code.version = 2;
   await vote('carol', 'approve');
-  expect((await task.outcome()).error.message).toContain('ask level-2 would repeat the vote of level-1');
+  expect(await refusal()).toContain('ask level-2 would repeat the vote of level-1');
   expect([effects, await open()]).toEqual([[], []]);
 });
 

@@ -1,4 +1,5 @@
 /** Steps and waits side by side: races, losers, work that is not awaited, plain I/O between steps, and changed code. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
@@ -324,7 +325,7 @@ describe('a deployment', () => {
     await pass(MINUTE);
     isDeployed = true;
     await task.send('go');
-    return task;
+    return { task, fleet, pass };
   };
   const steps =
     (...groups: string[][]): WorkflowHandler =>
@@ -349,7 +350,7 @@ describe('a deployment', () => {
     ['reorder steps in a row', steps(['a'], ['b']), steps(['b'], ['a']), 'ba'],
     ["change a child's payload", call(['price', 1], ['price', 2]), call(['price', 3], ['price', 2]), [1, 2]],
   ])('may %s', async (_name, before, after, result) => {
-    expect(await (await deploy(before, after)).result()).toEqual(result);
+    expect(await (await deploy(before, after)).task.result()).toEqual(result);
   });
 
   test.each([
@@ -365,8 +366,9 @@ describe('a deployment', () => {
       call(['price', 2], ['price', 1]),
       /that it had at position 1/,
     ],
-  ])('that %s fails with advice', async (_name, before, after, advice) => {
-    expect((await (await deploy(before, after)).outcome()).error?.message).toMatch(advice);
+  ])('that %s diverges with advice', async (_name, before, after, advice) => {
+    const { task, ...simulation } = await deploy(before, after);
+    expect(await reasonOfDivergence(simulation, task)).toMatch(advice);
   });
 
   test('that removes a wait does not silence later output', async () => {

@@ -58,11 +58,11 @@ describe.each([
 });
 
 test('a loser that a deployment has shortened does not win', async () => {
-  const { error, effects } = await outcomeOf(async ({ act, isNew }) => {
+  const { status, effects } = await outcomeOf(async ({ act, isNew }) => {
     const slow = act('a', 100).then(() => (isNew ? 'a' : act('more', 2_000)));
     await act(`book-${await Promise.race([slow, act('b', 1_000)])}`);
   });
-  expect([error.code, effects]).toEqual(['CONFLICT', ['a', 'b', 'more', 'book-b']]);
+  expect([status, effects]).toEqual(['diverged', ['a', 'b', 'more', 'book-b']]);
 });
 
 test('a loser keeps its place when a deployment removes a step from its middle', async () => {

@@ -1,4 +1,5 @@
 /** Steps that fail: what is stored, what runs again, and what a handler may catch. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { DoNotRetry, RetryLater, type WorkflowHandler } from '../../src/index.ts';
@@ -353,9 +354,9 @@ test('a leaving agent ends the attempt without reaching a catch block', async ()
   expect({ result: await task.result(), caught }).toEqual({ result: 'done', caught: [] });
 });
 
-test('a schema parses the result the first time and on replay, and a changed one fails the attempt', async () => {
+test('a schema parses the result the first time and on replay, and a changed one diverges', async () => {
   const seen: unknown[] = [];
-  const { outcome } = await stage({
+  const { fleet, pass } = await stage({
     work: async ({ attempt }, { step, sleep }) => {
       const schema = attempt < 3 ? z.coerce.date() : z.number();
       seen.push(await step('when', () => new Date(5), { schema }).catch(() => 'caught'));
@@ -363,7 +364,7 @@ test('a schema parses the result the first time and on replay, and a changed one
       await sleep('second', 1_000);
     },
   });
-  expect((await outcome('work', { maxRetries: 0 })).error?.message).toMatch(
+  expect(await reasonOfDivergence({ fleet, pass }, await fleet.submit({ type: 'work' }))).toMatch(
     /schema of when refuses.*startVersion is 1/,
   );
   expect(seen).toEqual([new Date(5), new Date(5)]);

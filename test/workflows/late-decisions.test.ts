@@ -121,19 +121,19 @@ describe('a changed number of tries in a loop', () => {
     const shipments = [];
     let calls = 0;
     const ship = () => ((calls += 1) === 1 ? Promise.reject(new Error('503')) : shipments.push('ship'));
-    const { error, effects } = await outcomeOf(async ({ step, act, io, isNew }) => {
+    const { status, effects } = await outcomeOf(async ({ step, act, io, isNew }) => {
       for (let i = 0; i < counts[Number(isNew)]; i += 1) {
         if (i > 0) await io(20);
         if (await step('ship', ship).catch(() => false)) return;
       }
       await act('refund');
     });
-    expect([error?.code, [...effects, ...shipments]]).toEqual(['CONFLICT', expected]);
+    expect([status, [...effects, ...shipments]]).toEqual(['diverged', expected]);
   });
 });
 
 test('a renamed receive does not reject what its message had approved', async () => {
-  const { error, effects } = await outcomeOf(
+  const { status, effects } = await outcomeOf(
     async ({ receive, act, isNew }) => {
       await act('ask');
       await act(
@@ -144,7 +144,7 @@ test('a renamed receive does not reject what its message had approved', async ()
     },
     { messages: ['approve'] },
   );
-  expect([error?.code, effects]).toEqual(['CONFLICT', ['ask', 'pay']]);
+  expect([status, effects]).toEqual(['diverged', ['ask', 'pay']]);
 });
 
 test('the log names a step that runs in place of a saved one', async () => {

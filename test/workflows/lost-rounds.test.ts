@@ -1,4 +1,5 @@
 /** Deployments that change a loop before `continueAsNew`. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
@@ -21,10 +22,9 @@ async function deploy(body: (context, isNew: boolean) => Promise<unknown>) {
   await task.send({ type: 'go' });
   const rollBack = async () => {
     isNew = false;
-    await fleet.retry(task.id);
     return fleet.handle(task.id).outcome();
   };
-  return { outcome: await task.outcome(), effects, rollBack };
+  return { task, effects, rollBack, refusal: () => reasonOfDivergence({ fleet, pass }, task) };
 }
 
 async function loop(rounds: number, ...parts: ((round: number) => unknown)[]) {
@@ -57,11 +57,8 @@ test.each(
       ).then(() => null),
   }),
 )('refuses a shorter loop that would lose %s, and goes on after a rollback', async (_what, body) => {
-  const { outcome, effects, rollBack } = await deploy((context, isNew) => body(context, isNew ? 2 : 4));
-  expect(outcome.error).toMatchObject({
-    code: 'CONFLICT',
-    message: expect.stringContaining('before item-3'),
-  });
+  const { refusal, effects, rollBack } = await deploy((context, isNew) => body(context, isNew ? 2 : 4));
+  expect(await refusal()).toContain('before item-3');
   expect(await rollBack()).toMatchObject({ status: 'completed' });
   expect(effects).toEqual([...new Set(effects)]);
 });
@@ -109,5 +106,5 @@ test.each(
       ).then(() => null),
   }),
 )('continues after a deployment that %s', async (_what, body) => {
-  expect((await deploy(body)).outcome).toMatchObject({ status: 'completed' });
+  expect(await (await deploy(body)).task.outcome()).toMatchObject({ status: 'completed' });
 });

@@ -1,4 +1,5 @@
 /** Older code continues, after a rollback, the workflows that newer code with guards has run. */
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
@@ -60,13 +61,12 @@ async function guardedStep({ isNew, act, receive }) {
 test.each([undefined, 60_000])(
   'a task that the older code refuses is finished by the newer (cleanupMs %s)',
   async (cleanupMs) => {
-    const { fleet, task, effects, redeploy, killLeader } = await rolledBack(guardedRace, { cleanupMs });
-    expect((await task.outcome()).status).toBe('failed');
-    expect(await logOf(task)).toContain('deploy version 2 again and retry the task');
+    const { fleet, pass, task, effects, redeploy, killLeader } = await rolledBack(guardedRace, { cleanupMs });
+    await reasonOfDivergence({ fleet, pass }, task);
     await redeploy(2);
     await killLeader();
-    await fleet.retry(task.id);
     expect([(await task.outcome()).status, effects]).toEqual(['completed', ['accept', 'ship']]);
+    expect(await logOf(task)).toContain('deploy version 2 again');
     expect((await fleet.task(task.id)).startVersion).toBe(2);
   },
 );

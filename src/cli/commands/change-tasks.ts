@@ -52,6 +52,8 @@ export function addCancel(program: Command): void {
 }
 
 function cancellingText(task: TaskView | null): string {
+  if (task?.diverged !== undefined && task.cleanup !== undefined)
+    return 'has diverged, and cleans up once some code follows it; --force ends it now';
   if (task?.cleanup !== undefined) return 'is cleaning up; --force ends it now';
   if (task?.status === 'failed')
     return 'has failed; the descendants that it left running are being cancelled';
@@ -63,7 +65,7 @@ export function addRetry(program: Command): void {
   addChange(
     program,
     'retry',
-    'retry one failed task, or all that match a filter',
+    'retry one failed or diverged task, or all that match a filter',
     async ({ fleet, print, shared }, id, { fresh, from, only, skip, dryRun }) => {
       const request = { fresh, from, only, skip };
       const { retryWarnings } = await import('../output/retry-warnings.ts');

@@ -1,4 +1,6 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
+import { operationText } from '../../domain/divergence/divergence-text.ts';
+import { withFleetOption } from '../../lib/suggestions.ts';
 import { taskVersionText, versionCell } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
 import { mapTaskFilters, SORT_HELP, TASK_CURSOR_MAX, taskSorts } from '../../domain/tasks/filters.ts';
@@ -40,12 +42,28 @@ const PAGE_SIZE = 50;
 const LOOKUPS_MAX = 50;
 const listed = ['open', ...taskStatuses] as const;
 
+const isDiverged = ({ diverged }: TaskView): boolean => diverged !== undefined;
+
 /** Each is shown if a task of the page has something for it. */
 const optionalColumns = [
   {
     title: 'step',
     isFor: ({ atSteps }: TaskView): boolean => atSteps !== undefined,
     cell: ({ atSteps = [] }: TaskView): Cell => clipped(atSteps.join(', '), 40),
+  },
+  {
+    title: 'not reached',
+    isFor: isDiverged,
+    cell: ({ diverged }: TaskView): Cell =>
+      diverged === undefined
+        ? null
+        : clipped(diverged.expected === null ? diverged.message : operationText(diverged.expected), 40),
+  },
+  {
+    title: 'began instead',
+    isFor: isDiverged,
+    cell: ({ diverged }: TaskView): Cell =>
+      diverged?.instead ? clipped(operationText(diverged.instead), 40) : null,
   },
   {
     title: 'version',
@@ -83,7 +101,7 @@ export function addTask(program: Command): void {
     .action(onFleet(onTask(show)));
 }
 
-async function list({ fleet, print, warnOfUnknown }: Connected, options: Options): Promise<void> {
+async function list({ fleet, shared, print, warnOfUnknown }: Connected, options: Options): Promise<void> {
   const { status, sort, newest, cursor, skip, limit } = options;
   const order = newest === true ? ('newest' as const) : undefined;
   const filter = given({
@@ -117,13 +135,15 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: Options
   print(page, () => {
     const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown`;
     const summary = `${shown}; all tasks: ${countsOf(page.byStatus)}`;
-    return pageOf(
+    const table = pageOf(
       titles,
       page.tasks.map((task) =>
         rowOf(task, [...(hasRuns ? runCells(task) : []), ...optional.map(({ cell }) => cell(task))]),
       ),
       { summary, next: page.next },
     );
+    const first = page.tasks.find(({ diverged }) => diverged !== undefined);
+    return paragraphs([table, ...(first === undefined ? [] : remediesOf(first, shared.fleet))]);
   });
 }
 
@@ -154,12 +174,33 @@ function runCells({ name, waiting, enteredAt, endedAt }: TaskView): Cell[] {
   return [clipped(name ?? '', 40), clipped(waiting?.states.join(', ') ?? '', 40), stay];
 }
 
+function statusText(task: TaskView): string {
+  return isDiverged(task) ? `${task.status} (diverged)` : task.status;
+}
+
+function remediesOf({ id, diverged }: TaskView, fleet: string): Printable[] {
+  if (diverged === undefined) return [];
+  const lines = diverged.remedies.map((each) => `  - ${withFleetOption(each, fleet)}`);
+  return [[colors.bold(`to let diverged task ${id} go on, do one of these`), ...lines]];
+}
+
 function rowOf(task: TaskView, run: readonly Cell[]): Cell[] {
-  const { id, type, status, target, priority, agent, attempt, submittedAt, error, result } = task;
+  const { id, type, target, priority, agent, attempt, submittedAt, error, result } = task;
   const value = task.resultPreview === undefined ? brief(result) : previewText(task.resultPreview, 48);
   const outcome = error === undefined ? value : clipped(errorText(error), 48);
   const times = [ago(submittedAt), durationCell(task.waitingMs), durationCell(task.runMs)];
-  return [id, type, ...run, status, clipped(target ?? '', 32), priority, agent, attempt, ...times, outcome];
+  return [
+    id,
+    type,
+    ...run,
+    statusText(task),
+    clipped(target ?? '', 32),
+    priority,
+    agent,
+    attempt,
+    ...times,
+    outcome,
+  ];
 }
 
 /** Null if its loss has been accepted. The task can still be shown, and its error tells of the loss. */
@@ -185,7 +226,8 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   }
   const { blockerFacts, instanceFacts, workflowText } = await import('../output/workflow-text.ts');
   const descendants = shared.isJson ? new Map<string, Workflow>() : await descendantsOf(fleet, workflow);
-  const why = task.status === 'suspended' && !shared.isJson ? await fleet.explain(id) : null;
+  const why =
+    task.status === 'suspended' && !isDiverged(task) && !shared.isJson ? await fleet.explain(id) : null;
   const ending = task.status === 'cancelled' && !shared.isJson ? (await fleet.explain(id)).text : '';
   const isInstance = !shared.isJson && workflow.saved.some(({ kind }) => kind === recordKinds.machine);
   const state = isInstance
@@ -202,7 +244,10 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
     if (ending.startsWith(UNFINISHED_CLEANUP)) facts.push(['warning', clipped(ending, 300)]);
     if (vote !== undefined) facts.push(['vote', vote]);
     facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task.endedAt === null, now));
-    return taskText(task, now, { facts, blocks: workflowText(task, { workflow, descendants }, now) });
+    return taskText(task, now, {
+      facts,
+      blocks: [...remediesOf(task, shared.fleet), ...workflowText(task, { workflow, descendants }, now)],
+    });
   });
 }
 
@@ -273,7 +318,8 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['task', task.id],
     ['type', task.type],
     ['version', taskVersionText(task.version, task.startVersion, task.ranVersion)],
-    ['status', task.status],
+    ['status', statusText(task)],
+    ...divergedFacts(task, now),
     ...waitingFacts(task, now),
     ...standing,
     ['priority', task.priority],
@@ -311,12 +357,36 @@ function repairFacts({ status, attempts, retryAdvice, incomplete }: TaskView): F
   return facts.filter(([, value]) => value !== undefined);
 }
 
+function divergedFacts({ diverged }: TaskView, now: number): Fact[] {
+  if (diverged === undefined) return [];
+  const { since, agent, expected, instead, message, offerAt } = diverged;
+  const place: Fact[] =
+    expected === null
+      ? []
+      : [
+          ['not reached', operationText(expected)],
+          [
+            'began instead',
+            instead === null ? 'nothing: the handler ended or stalled' : operationText(instead),
+          ],
+        ];
+  return [
+    ['diverged', `${ago(since, now)}; last declined by ${agent}`],
+    ...place,
+    ['reason', clipped(message, 400)],
+    ['next offer', `when an agent joins, or ${offerAt > now ? `in ${duration(offerAt - now)}` : 'has room'}`],
+  ];
+}
+
 function waitingFacts(task: TaskView, now: number): Fact[] {
   const { parent, predecessor, successor, cleanup, waiting, endedAt, runningSteps } = task;
   // An instance's note repeats its states.
-  const note = endedAt === null && waiting?.note?.startsWith('in state ') !== true ? waiting?.note : null;
+  const note =
+    endedAt === null && !isDiverged(task) && waiting?.note?.startsWith('in state ') !== true
+      ? waiting?.note
+      : null;
   const facts = [
-    ['cleaning up', cleanup === undefined ? null : cleanupText(cleanup, now)],
+    ['cleaning up', cleanup === undefined ? null : cleanupText(cleanup, now, isDiverged(task))],
     ['continued by', successor],
     ['continues', predecessor],
     [runningSteps?.total === 1 ? 'in step' : 'in steps', runningSteps && runningStepsText(runningSteps)],
@@ -327,8 +397,15 @@ function waitingFacts(task: TaskView, now: number): Fact[] {
   return facts.filter(([, value]) => (value ?? '') !== '');
 }
 
-function cleanupText({ since, until, isExpiry }: NonNullable<TaskView['cleanup']>, now: number): string {
-  return `${isExpiry ? 'expired' : 'cancelled'} ${ago(since, now)}; ends within ${duration(Math.max(0, until - now))}`;
+function cleanupText(
+  { since, until, isExpiry }: NonNullable<TaskView['cleanup']>,
+  now: number,
+  waitsForCode: boolean,
+): string {
+  const end = waitsForCode
+    ? 'begins once some code follows the task'
+    : `ends within ${duration(Math.max(0, until - now))}`;
+  return `${isExpiry ? 'expired' : 'cancelled'} ${ago(since, now)}; ${end}`;
 }
 
 function progressText(progress: TaskView['progress']): Cell {

@@ -11,6 +11,7 @@ import { integer, name, text, withDate, type Parser } from './values.ts';
 export function withTaskFilters(command: Command): Command {
   mapTaskFilters(({ value, placeholder, help }, filter) => {
     const flag = snakeCase(filter).replaceAll('_', '-');
+    if (value === 'flag') return command.option(`--${flag}`, `tasks ${help}`);
     return command.option(
       `--${flag} <${placeholder}>`,
       `tasks ${help}`,
@@ -26,7 +27,7 @@ function oneTag(given: string, earlier: unknown): string | number {
   return parserOf('tag', 'text')(given);
 }
 
-function parserOf(filter: string, kind: TaskFilterRow['value']): Parser<string | number> {
+function parserOf(filter: string, kind: Exclude<TaskFilterRow['value'], 'flag'>): Parser<string | number> {
   if (kind === 'version') return integer(filter, { min: 1 });
   if (kind === 'text') return text(filter, { min: 1, max: FILTER_TEXT_MAX });
   if (kind !== 'time') return name(filter, kind);

@@ -41,6 +41,21 @@ export function SelectFilter({ name, of, values, isNamed = false }: Field & { re
   );
 }
 
+export function DivergedFilter() {
+  const chosen = route.value.filter['diverged'] ?? '';
+  return (
+    <select
+      class={`button choice ${chosen === '' ? '' : 'chosen'}`}
+      aria-label="Divergence"
+      value={chosen}
+      onChange={({ currentTarget }) => narrow({ diverged: currentTarget.value })}
+    >
+      <option value="">Diverged or not</option>
+      <option value="true">Only diverged</option>
+    </select>
+  );
+}
+
 /** For a filter with any number of values, of which `values` are suggested. It applies on Enter, on blur, and when it is emptied. */
 export function TextFilter({ name, of, values, hint }: Field & { readonly hint: string }) {
   const chosen = route.value.filter[of] ?? '';

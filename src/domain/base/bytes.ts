@@ -119,7 +119,7 @@ export function workflowBytes(durable: Workflow): number {
 /** What a workflow's size depends on. The fields are replaced and never changed in place, so one that is the same needs no measuring. */
 type WorkflowMeasure = { readonly counted: number } & {
   readonly [
-    Field in 'wake' | 'note' | 'states' | 'visited' | 'cleanup' | 'predecessor' | 'successor'
+    Field in 'wake' | 'note' | 'states' | 'visited' | 'cleanup' | 'predecessor' | 'successor' | 'divergence'
   ]?: unknown;
 };
 
@@ -128,8 +128,18 @@ const unmeasured: WorkflowMeasure = { counted: 0 };
 /** Take it before a change, for `workflowGrowth`. */
 export function measureWorkflow(durable: Workflow | undefined): WorkflowMeasure {
   if (durable === undefined) return unmeasured;
-  const { wake, note, states, visited, cleanup, predecessor, successor } = durable;
-  return { counted: countedBytes(durable), wake, note, states, visited, cleanup, predecessor, successor };
+  const { wake, note, states, visited, cleanup, predecessor, successor, divergence } = durable;
+  return {
+    counted: countedBytes(durable),
+    wake,
+    note,
+    states,
+    visited,
+    cleanup,
+    predecessor,
+    successor,
+    divergence,
+  };
 }
 
 export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): number {
@@ -142,7 +152,8 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
     growthOf(before.visited, durable.visited) +
     growthOf(before.cleanup, durable.cleanup) +
     growthOf(before.predecessor, durable.predecessor) +
-    growthOf(before.successor, durable.successor)
+    growthOf(before.successor, durable.successor) +
+    growthOf(before.divergence, durable.divergence)
   );
 }
 

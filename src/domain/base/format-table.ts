@@ -128,6 +128,7 @@ export const formatTable = [
     adds: {
       keptHandlers: "an agent's highest version, when it runs a task on an older handler",
       restores: 'the record of a restore from a backup',
+      divergence: 'a task that cannot follow its code, and waits for other code',
     },
   },
 ] as const satisfies readonly FormatRow[];

@@ -1,4 +1,5 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
+import { diverge, endDivergence, settleDivergence } from '../divergence/apply-divergence.ts';
 import { formatFor } from '../base/format-table.ts';
 import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
 import { isUnknownState } from '../versions/task-versions.ts';
@@ -91,6 +92,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
     if (hasRelations(task)) relateEnded(state, task, event.type === 'task.failed' ? event.thrown : undefined);
   }
   if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
+  if (event.type === 'task.retried' && !wasEnded) settleSkipped(state, event);
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
   if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);
@@ -153,6 +155,7 @@ function measuredStep(state: FleetState, task: Task, event: Parameters<typeof st
   if (!isRoutine) state.bytes.kept -= taskBytes(task);
   if (task.status === 'suspended') endSuspension(state, task);
   step(state, task, event);
+  if (task.durable?.divergence !== undefined) settleDivergence(state, task, event);
   if (!isRoutine) {
     markSmallRun(state, task);
     state.bytes.kept += taskBytes(task);
@@ -227,7 +230,11 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
     case 'task.suspended':
       isCurrent(task, event.attempt);
       endAttempt(state, task, { end: 'suspended', error: null, lingers: false });
+      // A task that follows again must first forget its divergence, or its unread messages would not wake it.
+      if (event.divergence === undefined && task.durable?.divergence !== undefined)
+        endDivergence(state, task);
       suspend(state, task, event);
+      if (event.divergence !== undefined) diverge(state, task, event.divergence);
       break;
     case 'task.woken':
       if (task.durable !== undefined) task.durable.wokenAt = state.at;

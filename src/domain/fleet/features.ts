@@ -1,4 +1,5 @@
 /** The behaviour of all features, as `apply`, the timers and the checkers call it. */
+import { divergenceFeature, noteFollowed } from '../divergence/apply-divergence.ts';
 import { limitsFeature } from '../limits/limits-feature.ts';
 import type { Entry, EventOf, LedgerEvent } from '../base/events.ts';
 import type { FleetState } from '../base/state.ts';
@@ -33,6 +34,7 @@ const workflowsFeature: Feature<'durable'> = {
       settleAnswered(state, event);
       applySaved(state, event);
       noteSaved(state, event);
+      noteFollowed(state, event);
       requestOutcome(state, event);
     },
     'task.messaged': applyMessaged,
@@ -70,6 +72,7 @@ const features = Object.values({
   answers: answersFeature,
   failedActors: failedActorsFeature,
   restores: restoresFeature,
+  divergence: divergenceFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

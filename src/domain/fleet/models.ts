@@ -1,4 +1,5 @@
 /** The models of all features, and the event types, state fields, snapshot fields and copies that follow from them. */
+import { divergenceModel } from '../divergence/divergence-model.ts';
 import { limitsModel } from '../limits/limits-model.ts';
 import type { Fields } from '../base/fields.ts';
 import type { NamedFormat } from '../base/format-table.ts';
@@ -40,6 +41,7 @@ const models = {
   answers: answersModel,
   failedActors: failedActorsModel,
   restores: restoresModel,
+  divergence: divergenceModel,
 };
 
 export type FeatureName = keyof typeof models;

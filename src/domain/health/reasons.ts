@@ -44,7 +44,7 @@ export interface HealthFinding {
   /** The item to open on the console's page. */
   readonly id?: string | undefined;
   /** The tasks to list on that page. */
-  readonly filter?: { readonly status: string; readonly type: string };
+  readonly filter?: { readonly status: string; readonly type: string; readonly diverged?: string };
 }
 
 /** The pages of the console to which a reason can link. */
@@ -145,6 +145,11 @@ export const reasonTable = {
     ...byLeader,
     page: 'tasks',
     link: ({ subject }) => ({ filter: { status: 'failed', type: subject } }),
+  },
+  diverged_tasks: {
+    ...byLeader,
+    page: 'tasks',
+    link: ({ subject }) => ({ filter: { status: 'open', type: subject, diverged: 'true' } }),
   },
   fleet_full: { ...byLeader, page: null },
   snapshots_failing: { ...byLeader, page: null },

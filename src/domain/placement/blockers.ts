@@ -2,7 +2,7 @@
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Proposal, type Task } from '../base/state.ts';
 import { latestOf } from '../workflows/chains.ts';
-import type { Child } from '../workflows/workflow-state.ts';
+import { isDiverged, type Child } from '../workflows/workflow-state.ts';
 
 /** Bounds the work of one explanation. */
 const VISITED_MAX = 5_000;
@@ -58,6 +58,7 @@ function awaitedChildren({ status, durable }: Task): Child[] {
 const ranks = { unplaceable: 0, retry: 1, vote: 2, message: 3, queued: 4, running: 5, time: 6 };
 
 function rankOf(state: FleetState, task: Task, isUnplaceable: (task: Task) => boolean): number {
+  if (isDiverged(task)) return ranks.unplaceable;
   switch (task.status) {
     case 'pending':
       return isUnplaceable(task) ? ranks.unplaceable : ranks.queued;

@@ -1,9 +1,10 @@
-/** Assigns pending tasks to agents that have free slots. */
+/** Assigns pending tasks to agents that have free slots, and then offers diverged tasks for the slots that are left. */
 import { assignedVersions } from '../versions/decide-versions.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { interrupt } from '../tasks/decide-attempts.ts';
 import type { Placement } from './placement.ts';
 import { expireIfDue } from '../tasks/expiry.ts';
+import type { AgentId } from '../base/ids.ts';
 import type { Task } from '../base/state.ts';
 import { ruleText } from '../limits/limits-model.ts';
 import { exceededLimitOf } from '../limits/limits.ts';
@@ -15,13 +16,10 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
   const placeAll = (): void => {
     placement.place(
       room(),
-      ({ id, agent, attempt }) => {
+      ({ id, agent }) => {
         // The task's timer may not have been handled yet.
-        const task = context.state.tasks.get(id);
-        if (expireIfDue(context, task)) return;
-        const versions = task === undefined ? null : assignedVersions(context, task, agent);
-        const event = { type: 'task.assigned', id, agent, attempt } as const;
-        context.emit(versions === null ? event : { ...event, ...versions });
+        const task = context.state.tasks.get(id) as Task;
+        if (!expireIfDue(context, task)) assign(context, task, agent);
       },
       context.at,
     );
@@ -31,6 +29,17 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
   placeAll();
   // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.
   if (takeBackMisplaced(context, placement)) placeAll();
+  placement.offers.make(context.at, room, (task, agent) => {
+    if (expireIfDue(context, task)) return;
+    context.emit({ type: 'task.woken', id: task.spec.id, cause: 'offer' });
+    assign(context, task, agent);
+  });
+}
+
+function assign(context: DecisionContext, task: Task, agent: AgentId): void {
+  const versions = assignedVersions(context, task, agent);
+  const event = { type: 'task.assigned', id: task.spec.id, agent, attempt: task.attempt + 1 } as const;
+  context.emit(versions === null ? event : { ...event, ...versions });
 }
 
 function failOverpriced(context: DecisionContext, placement: Placement, room: () => number): void {

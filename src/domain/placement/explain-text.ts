@@ -1,4 +1,6 @@
 /** The text of an explanation: what a task is waiting for, why an agent cannot take it, and the remedy. */
+import { departureText, remediesFor } from '../divergence/divergence-text.ts';
+import { isDiverged, type DivergenceRecord } from '../workflows/workflow-state.ts';
 import { NAMES_MAX, namesAndRest } from '../../lib/name-list.ts';
 import { presentAbilities, type Announcements, lackOf, tooLargeText } from './ability.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
@@ -42,6 +44,7 @@ export type Facts = Omit<Explanation, 'text'> &
   };
 
 export function explanationText(facts: Facts): string {
+  if (isDiverged(facts.task)) return divergedText(facts);
   const deadline = cleanupDeadlineOf(facts.task);
   if (deadline !== null) {
     const cause = facts.task.durable?.cleanup?.expiry === undefined ? 'was cancelled' : 'has expired';
@@ -51,6 +54,29 @@ export function explanationText(facts: Facts): string {
   }
   const expiry = expiryOf(facts.state, facts.task);
   return statusText(facts) + (expiry === null ? '' : `; it expires in ${span(expiry - facts.now)}`);
+}
+
+function divergedText(facts: Facts): string {
+  const { task, state, now } = facts;
+  const cleanup = task.durable?.cleanup;
+  const divergence = task.durable?.divergence as DivergenceRecord;
+  const { agent, since, offerAt } = divergence;
+  const pause = pauseOfTask(state, task.spec);
+  const expiry = expiryOf(state, task);
+  const offer = offerAt > now ? `again in ${span(offerAt - now)}` : 'again once a capable agent has room';
+  const clauses = [
+    `has been diverged from its code for ${span(now - since)}: on ${agent}, ${departureText(divergence)}`,
+    task.status !== 'suspended'
+      ? `it ${statusText(facts)}`
+      : pause === undefined
+        ? `it is offered to each agent that has not declined it, and ${offer}`
+        : `it is offered to no agent while ${pause.name} is paused`,
+    cleanup === undefined
+      ? []
+      : `it ${cleanup.expiry === undefined ? 'was cancelled' : 'has expired'}, and cleans up once some code follows it, unless \`conclave cancel ${task.spec.id} --force\` ends it`,
+    expiry === null ? [] : `it expires in ${span(expiry - now)}`,
+  ];
+  return `${clauses.flat().join('; ')}. To fix: ${remediesFor(task.spec.id, divergence).join('; or ')}`;
 }
 
 function statusText(facts: Facts): string {

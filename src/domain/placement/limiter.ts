@@ -5,9 +5,17 @@
  * as it appears, and the task would never start. Tasks of higher priority ignore a reservation.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
-import { exceededLimitOf, roomAtIn } from '../limits/limits.ts';
+import { exceededLimitOf, limitsOf, roomAtIn } from '../limits/limits.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
-import { costOf, isGroupScope, isKindScope, kindScopeOf, scopesOf } from '../limits/scopes.ts';
+import {
+  costOf,
+  countedScopeOf,
+  isGroupScope,
+  isKindScope,
+  kindScopeOf,
+  scopesOf,
+  type Scoped,
+} from '../limits/scopes.ts';
 import type { LedgerEvent } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { firstTask, scopesOfQueue, type Bucket, type Queue, type Queues } from './queues.ts';
@@ -129,16 +137,29 @@ export class Limiter {
     return this.hasPlace(queue) && scopesOfQueue(queue).every(isFree);
   }
 
+  /** Whether the limits leave room for this task, which is in no queue. Changes nothing. */
+  admits(task: Scoped): boolean {
+    return limitsOf(this.#state, task).every(({ name }) => {
+      const counted = countedScopeOf(name, task);
+      return !this.#isHeld(name, counted, costOf(task));
+    });
+  }
+
   /** Whether a limit holds the first task of the bucket. Changes nothing. */
   holds(bucket: Bucket): boolean {
     const { name, kindScope } = bucket.group;
     const cost = costOf(firstTask(bucket).spec);
-    const isHeld = (scope: string, counted: string): boolean =>
-      this.#isFull(scope, counted) ||
-      this.#fitsAt(scope, counted, cost) > this.#now ||
-      this.#reservationOf(counted) !== undefined;
+    const isHeld = (scope: string, counted: string): boolean => this.#isHeld(scope, counted, cost);
     if (scopesOfQueue(bucket.level.queue).some((scope) => isHeld(scope, scope))) return true;
     return name !== null && kindScope !== null && (isHeld(name, name) || isHeld(kindScope, name));
+  }
+
+  #isHeld(scope: string, counted: string, cost: number): boolean {
+    return (
+      this.#isFull(scope, counted) ||
+      this.#fitsAt(scope, counted, cost) > this.#now ||
+      this.#reservationOf(counted) !== undefined
+    );
   }
 
   #isFull(scope: string, counted: string): boolean {

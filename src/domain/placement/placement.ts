@@ -34,6 +34,8 @@ import {
   type Task,
 } from '../base/state.ts';
 import { Limiter } from './limiter.ts';
+import { Offers } from './offers.ts';
+import { pauseOfTask } from '../pauses/pauses.ts';
 import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
 import { isCachedAfter, isResidentAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
@@ -63,6 +65,7 @@ const EXTRA_LOAD_MAX = 0.5;
 const RESIDENT_ATTEMPTS = 64;
 
 export class Placement {
+  readonly offers: Offers;
   readonly #state: FleetState;
   readonly #options: PlacementOptions;
   readonly #waiting = new Queues();
@@ -94,6 +97,17 @@ export class Placement {
     this.#state = state;
     this.#options = options;
     this.#limiter = new Limiter(state, this.#waiting);
+    this.offers = new Offers(state, {
+      classWithRoom: (id) => {
+        this.#refresh();
+        const agentClass = this.#classOf.get(id);
+        return agentClass?.rooms.get(id) === undefined ? undefined : agentClass;
+      },
+      admits: (task) => pauseOfTask(state, task) === undefined && this.#limiter.admits(task),
+      isReadable: (task) =>
+        (requirementOf(task).isCold !== true || options.canRecall?.() !== false) &&
+        options.isUnreadable?.(task) !== true,
+    });
     for (const id of state.members.keys()) this.touch(id);
     for (const task of state.tasks.uncompressed()) if (task.status === 'pending') this.#add(task);
   }
@@ -103,9 +117,10 @@ export class Placement {
     return this.#waiting.size;
   }
 
-  /** Ledger time at which to place again, because a rate limit then has room; or null. Valid after `place`. */
+  /** Ledger time at which to place again, because a rate limit then has room or an offer is due; or null. Valid after `place`. */
   get roomAt(): number | null {
-    return this.#limiter.roomAt;
+    const [limited, offered] = [this.#limiter.roomAt, this.offers.nextAt];
+    return offered === null ? limited : Math.min(limited ?? Infinity, offered);
   }
 
   /** The next task of each queue, unless a limit holds it. */
@@ -124,6 +139,9 @@ export class Placement {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#limiter.observe(event);
+    this.offers.observe(event);
+    // The next event assigns it, so it enters no queue.
+    if (event.type === 'task.woken' && event.cause === 'offer') return;
     if (event.type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
     if (event.type === 'task.saved' && event.freesSlot === true)
       this.#touchAgentOf(this.#state.tasks.get(event.id));

@@ -1,4 +1,5 @@
 /** Decisions on agents' reports about their attempts. */
+import { decideDivergence, isRefusalOfOlderAgent, type DivergenceReport } from './decide-divergence.ts';
 import { leaveToOtherCode } from '../placement/other-code.ts';
 import { takeBackForVersion } from '../versions/decide-versions.ts';
 import { assertNever, present } from '../../lib/assert.ts';
@@ -43,6 +44,7 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
       readonly blame?: Blame;
       readonly thrown?: string;
     }
+  | ({ readonly kind: 'diverged' } & DivergenceReport)
   | { readonly kind: 'returned'; readonly needsVersion?: number }
   | { readonly kind: 'late'; readonly step: string }
 );
@@ -96,8 +98,15 @@ function record(
       return complete(context, task, report);
     case 'suspended':
       return suspend(context, task, report);
+    case 'diverged':
+      decideDivergence(context, task, report);
+      return null;
     case 'failed': {
       const { error, retryLater, blame, thrown } = report;
+      if (isRefusalOfOlderAgent(context, task, error)) {
+        decideDivergence(context, task, { error });
+        return null;
+      }
       const isFinal = report.isFinal || blame?.isStored === true;
       if (leaveToOtherCode(context, task, error)) return null;
       const failure =
@@ -142,7 +151,7 @@ function recordHeld(
   }
   if (requireFormat(context, formatFor.heldUploads, 'a held outcome') !== null) return 'stale';
   // The other outcomes may be refused, and so resume the attempt only after their checks.
-  if (report.kind === 'failed') resumeIfEnded(context, task);
+  if (report.kind === 'failed' || report.kind === 'diverged') resumeIfEnded(context, task);
   return record(context, task, report) ?? 'recorded';
 }
 
@@ -274,6 +283,7 @@ function release(context: DecisionContext, agent: AgentId, { id, attempt, kind }
 /** Whether this report ended the attempt, or freed its slot afterwards. */
 function isRepeat({ end }: Attempt, { kind }: Report): boolean {
   if (kind === 'started') return false;
+  if (kind === 'diverged' && (end === 'suspended' || end === 'failed')) return true;
   return end === kind || end === 'cancelled' || end === 'timedOut';
 }
 

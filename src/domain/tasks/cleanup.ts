@@ -8,7 +8,8 @@ import { errorText } from '../base/error-text.ts';
 import type { EventOf, TaskError } from '../base/events.ts';
 import { given } from '../base/fields.ts';
 import { formatFor } from '../base/format-table.ts';
-import type { Task } from '../base/state.ts';
+import { currentAttempt, type Task } from '../base/state.ts';
+import { isDiverged } from '../workflows/workflow-state.ts';
 import { endAtOnce, isActive } from './end-task.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import type { Cleanup, CleanupCause } from '../workflows/lifetime-model.ts';
@@ -21,6 +22,8 @@ type Ending = Omit<Failure, 'error'> & { readonly error?: TaskError };
 
 /** The `name` of the error that a handler gets for the cancellation. Ending with it is the normal way. */
 const CANCELLED = 'Cancelled';
+/** An offer that has neither diverged nor committed after this long is taken to follow: its agent may not know that it should say so. */
+const REPLAY_MS_MAX = 60_000;
 
 export function beginCleanup(context: DecisionContext, task: Task, cause: CleanupCause): void {
   const { id } = task.spec;
@@ -31,10 +34,15 @@ export function beginCleanup(context: DecisionContext, task: Task, cause: Cleanu
 
 /**
  * Ledger time by which the task's cleanup ends, or null if it is not cleaning up. While the task waits for its descendants, this is
- * the deadline that it would get if they ended at `now`.
+ * the deadline that it would get if they ended at `now`. A diverged task has none, except while an agent tries it.
  */
-export function cleanupDeadlineOf({ durable, endedAt }: Task, now = 0): number | null {
+export function cleanupDeadlineOf(task: Task, now = 0): number | null {
+  const { durable, endedAt } = task;
   if (durable?.cleanup === undefined || endedAt !== null) return null;
+  if (isDiverged(task)) {
+    const offer = isActive(task) ? currentAttempt(task) : undefined;
+    return offer === undefined ? null : offer.assignedAt + REPLAY_MS_MAX + (durable.cleanupMs ?? 0);
+  }
   const { at, countsFrom = at } = durable.cleanup;
   return (countsFrom ?? Math.max(at, now)) + (durable.cleanupMs ?? 0);
 }

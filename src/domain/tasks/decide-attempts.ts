@@ -1,4 +1,5 @@
 /** How an attempt starts, and how it ends without a result: failed, lost or taken back. */
+import { isDiverged } from '../workflows/workflow-state.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { backoffMs } from '../../lib/backoff.ts';
@@ -96,8 +97,8 @@ export function lose(
 ): void {
   const { id } = task.spec;
   const { reason } = lost;
-  // An actor has no retries by default, and is still bounded by its interruptions.
-  const loss = runningRoleOf(task.spec) === undefined ? lost.loss : 'excused';
+  // An actor has no retries by default, and an offer uses none. Both are still bounded by their interruptions.
+  const loss = runningRoleOf(task.spec) === undefined && !isDiverged(task) ? lost.loss : 'excused';
   if (task.status === 'cancelling') {
     endCancelled(context, task);
     return;

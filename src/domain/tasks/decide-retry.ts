@@ -163,8 +163,14 @@ export function planOfRetry(context: DecisionContext, id: TaskId, request: Retry
   });
 }
 
-function isRetriedWithParent({ isRetriedWithParent: isSet, status }: Task): boolean {
-  return isSet === true && status !== 'failed' && status !== 'cancelling' && status !== 'cancelled';
+function isRetriedWithParent({ isRetriedWithParent: isSet, status, durable }: Task): boolean {
+  return (
+    isSet === true &&
+    durable?.divergence === undefined &&
+    status !== 'failed' &&
+    status !== 'cancelling' &&
+    status !== 'cancelled'
+  );
 }
 
 /** Below format 4, a retry concerns the task alone, and `apply` chooses what `skip` drops. */

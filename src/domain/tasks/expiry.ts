@@ -3,6 +3,7 @@
  * attempt is never cut short. A task with `cleanupMs` begins its cleanup instead, also while it runs. The `lateMs` of a schedule
  * gives the task of a tick an expiry time until it starts.
  */
+import { isDiverged } from '../workflows/workflow-state.ts';
 import { fullDuration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
@@ -68,6 +69,7 @@ export function expireIfDue(context: DecisionContext, task: Task | undefined): b
 
 function circumstancesOf(task: Task): string {
   if (task.status === 'awaiting_approval') return 'while waiting for approval';
+  if (isDiverged(task)) return 'while diverged from its code';
   if (task.status === 'suspended') return 'while suspended';
   if (task.status === 'assigned' || task.status === 'running') return 'while running';
   const last = currentAttempt(task);

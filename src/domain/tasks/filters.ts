@@ -2,6 +2,7 @@
  * The filters that select tasks, in lists and in bulk changes. A row here is the whole definition: the wire schemas, the flags, the
  * HTTP parameters, the MCP tool and the console's URL follow from it. A filter cannot exist without its `matches`.
  */
+import { isDiverged } from '../workflows/workflow-state.ts';
 import { currentAttempt, type Task } from '../base/state.ts';
 import { isInGroupScope } from '../limits/scopes.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
@@ -56,6 +57,8 @@ export interface TaskChoice {
   readonly startVersion?: number | undefined;
   /** The task has been in its current states or, without a statechart, its status since this time or longer. Given like `since`. */
   readonly enteredBefore?: string | number | undefined;
+  /** The task cannot follow its code, and waits for other code. With this filter, a bulk retry takes these tasks instead of failed ones. */
+  readonly diverged?: true | undefined;
 }
 
 export type TaskFilterName = keyof TaskChoice;
@@ -75,8 +78,8 @@ export type Resolved<Choice> = Omit<Choice, keyof Times> & Times;
 export type ResolvedChoice = Resolved<TaskChoice>;
 
 export interface TaskFilterRow {
-  /** `id` and `type`: a name of that kind. `text`: 1 to `FILTER_TEXT_MAX` characters. `time`: see `parseTimeBound`. */
-  readonly value: 'id' | 'type' | 'text' | 'time' | 'version';
+  /** `id` and `type`: a name of that kind. `text`: 1 to `FILTER_TEXT_MAX` characters. `time`: see `parseTimeBound`. `flag`: only `true`. */
+  readonly value: 'id' | 'type' | 'text' | 'time' | 'version' | 'flag';
   /** The value's name in the command's help. */
   readonly placeholder: string;
   /** Completes "tasks …". */
@@ -226,6 +229,12 @@ const taskFilters: Rows = {
     placeholder: 'time',
     help: 'that have been in their state (without a statechart: status) since this time or longer, such as 2h',
     matches: (task, time) => enteredAtOf(task) <= time,
+  },
+  diverged: {
+    value: 'flag',
+    placeholder: '',
+    help: 'that cannot follow their code, and wait for other code',
+    matches: isDiverged,
   },
 };
 

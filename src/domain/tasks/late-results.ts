@@ -20,6 +20,8 @@ export function isResumable(state: FleetState, from: Reporter, { id, attempt }: 
   const task = state.tasks.get(id);
   // No interruptions: the fleet was in format 2, or the task failed and was retried by hand.
   if (task?.status !== 'pending' || task.attempt !== attempt || task.interruptions === 0) return false;
+  // The task has not kept the version of an interrupted offer, so that must not go on to run it.
+  if (state.diverged.has(id)) return false;
   const latest = currentAttempt(task);
   if (latest?.agent !== from.agent || latest.incarnation !== from.incarnation) return false;
   // A hand-back by a leaving agent has no error.

@@ -1,6 +1,6 @@
 /** Checks the options of a manual retry against the task. */
 import { namesAndRest } from '../../lib/name-list.ts';
-import type { DurableValue } from '../workflows/workflow-state.ts';
+import { isDiverged, type DurableValue } from '../workflows/workflow-state.ts';
 import { unreadFailuresOf } from '../workflows/failed-children.ts';
 import { forgottenBy, stepNamesOf } from '../workflows/forgetting.ts';
 import { refused, type Refusal } from '../base/decision.ts';
@@ -46,7 +46,12 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
       'fresh',
       'would discard the state of this actor; use from to repeat steps of its call, or skip to drop that call',
     );
-  if (status !== 'failed' && (status !== 'suspended' || from === undefined || skip === true))
+  if (isDiverged(task) && (status === 'assigned' || status === 'running'))
+    return refused('LIMIT_REACHED', `an agent is just trying diverged task ${spec.id}; retry later`);
+  if (
+    status !== 'failed' &&
+    (status !== 'suspended' || (!isDiverged(task) && (from === undefined || skip === true)))
+  )
     return refused(
       'CONFLICT',
       `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}`,

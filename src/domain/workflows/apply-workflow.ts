@@ -9,6 +9,7 @@ import { FAILED_TRIES_KEPT, SUSPENDED_ATTEMPTS_KEPT } from '../base/workflow-bou
 import {
   addMessage,
   emptyWorkflow,
+  isDiverged,
   isStopping,
   removeMessage,
   retireChild,
@@ -76,7 +77,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     durable.shown = event.shown ?? durable.shown;
     if (event.late !== undefined) {
       durable.late = { name: event.late, attempt: task.attempt };
-      if (task.status === 'suspended') state.waking.add(id);
+      if (task.status === 'suspended' && !isDiverged(task)) state.waking.add(id);
     }
     for (const number of read)
       removeMessage(durable, present(durable.mailbox.get(number), 'unread message of task ', id));
@@ -209,10 +210,14 @@ export function deliver(state: FleetState, id: TaskId, durable: WorkflowState, m
   if (wakes(durable, message)) state.waking.add(id);
 }
 
-/** Call when the attempt has ended. A task that suspends has made progress, so its earlier failures and losses are forgotten. */
+/**
+ * Call when the attempt has ended. A task that suspends has made progress, so its earlier failures and losses are forgotten. One that
+ * diverges has made none, so it neither uses a retry nor gets one back.
+ */
 export function suspend(state: FleetState, task: Task, event: EventOf<'task.suspended'>): void {
   const { wake, note, missedCleanup = false } = event;
-  task.failures = task.interruptions = task.falseDeaths = 0;
+  if (event.divergence === undefined) task.failures = 0;
+  task.interruptions = task.falseDeaths = 0;
   if (task.attempts.length > SUSPENDED_ATTEMPTS_KEPT)
     task.attempts = task.attempts.slice(-SUSPENDED_ATTEMPTS_KEPT);
   for (const attempt of task.attempts) if (attempt.loss !== null) attempt.loss = 'excused';
@@ -220,6 +225,7 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   const durable = (task.durable ??= emptyWorkflow());
   durable.wake = wake;
   durable.note = note ?? null;
+  if (event.divergence !== undefined) return;
   if (state.format >= formatFor.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
   const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;

@@ -21,6 +21,7 @@ export function isWorthCaching(count: number, bytes: number): boolean {
 /** Whether the agent of this ended attempt is likely to have the task's saved values. */
 export function isCachedAfter({ durable, cold }: Task, { end }: Attempt): boolean {
   if (durable === undefined || (end !== 'suspended' && end !== 'failed')) return false;
+  if (durable.divergence !== undefined) return false;
   if (cold !== undefined) return cold.isCached === true;
   const count = durable.saved.size;
   let bytes = taskBytesOf(durable);
@@ -40,7 +41,7 @@ export function isInstanceState(saved: ReadonlyMap<string, { readonly kind?: str
 
 /**
  * Whether the agent of this ended attempt is likely to have both the task's state and its assignment at the ledger time `at`. A cleanup,
- * a repair, added tags and a lowered version change the assignment, so such a task is always sent whole.
+ * a repair, a divergence, added tags and a lowered version change the assignment, so such a task is always sent whole.
  */
 export function isResidentAfter(
   { durable, generation, versions, addedTags }: Task,
@@ -50,6 +51,12 @@ export function isResidentAfter(
   if (durable === undefined || last.end !== 'suspended' || at - (last.endedAt ?? 0) >= RESIDENT_MS)
     return false;
   const isRoutine =
-    (durable.cleanup ?? durable.late ?? generation ?? addedTags ?? versions?.loweredTo ?? null) === null;
+    (durable.cleanup ??
+      durable.late ??
+      durable.divergence ??
+      generation ??
+      addedTags ??
+      versions?.loweredTo ??
+      null) === null;
   return isRoutine && isInstanceState(durable.saved);
 }

@@ -125,8 +125,9 @@ export function saveProblem(
 }
 
 /** Why this task should not have been woken, or null. */
-export function wakeProblem(state: FleetState, { id }: EventOf<'task.woken'>): string | null {
+export function wakeProblem(state: FleetState, { id, cause }: EventOf<'task.woken'>): string | null {
   const task = state.tasks.get(id);
+  if (cause === 'offer') return state.diverged.has(id) ? null : `task ${id} is offered, but has not diverged`;
   if (task === undefined || state.waking.has(id)) return null;
   const isDue = (task.dueAt ?? Infinity) <= state.at && !lacksItsName(state, task);
   return isDue ? null : `task ${id} is woken without a reason`;

@@ -8,6 +8,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
 import { stopChildren } from './stops.ts';
+import { isDiverged } from './workflow-state.ts';
 
 export const lifetimeFeature: Feature<'lifetime'> = {
   apply: {
@@ -39,7 +40,7 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   task.changed = state.sequence;
   state.orphans.delete(id);
   stopChildren(state, task);
-  if (task.status === 'suspended') state.waking.add(id);
+  if (task.status === 'suspended' && !isDiverged(task)) state.waking.add(id);
 }
 
 function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {

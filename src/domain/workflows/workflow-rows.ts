@@ -83,6 +83,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   hasFreedSlot: column.added(),
   call: column.added(),
   isActor: column.added(),
+  divergence: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

@@ -4,7 +4,7 @@
  */
 import { isXStateType } from '../base/actor-tasks.ts';
 import type { TaskError } from '../base/events.ts';
-import type { ProposalId, TaskId } from '../base/ids.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import type { endStatuses } from '../base/statuses.ts';
 import { valueBytes } from '../base/value-bytes.ts';
@@ -20,7 +20,7 @@ import {
   type Stub,
 } from '../base/stored-value.ts';
 import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
-import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
+import type { Decline, JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
 import type { AnswerStatus } from '../answers/answers-model.ts';
 
@@ -132,6 +132,21 @@ interface LargeUse {
   readonly savedUses: number;
 }
 
+/** The latest decline of a diverged task, and what it remembers of the earlier ones. Format 6. */
+export interface DivergenceRecord extends Decline {
+  /** Ledger time of the first decline. */
+  readonly since: number;
+  /** Sequence of the entry with the first decline, or with a later retry. To a bulk request, an offer is no change of the task. */
+  readonly sequence: number;
+  /** The agent that declined last. */
+  readonly agent: AgentId;
+  /** Every process of the task's type that joined before this ledger time has declined, and so have the `decliners`. */
+  readonly declinedBefore: number;
+  readonly decliners: readonly Incarnation[];
+  /** The open attempt follows the records so far. */
+  readonly isFollowed?: true;
+}
+
 /** The records in the collections are immutable. */
 export interface WorkflowState extends Totals {
   readonly saved: Map<string, DurableValue>;
@@ -174,6 +189,8 @@ export interface WorkflowState extends Totals {
   call?: number;
   /** It is an actor, and has stored a state. Format 5. */
   isActor?: true;
+  /** From its first decline until an attempt that follows it has ended. Replaced, never changed in place. Format 6. */
+  divergence?: DivergenceRecord;
 }
 
 const none: readonly never[] = [];
@@ -221,6 +238,11 @@ export function taskBytesOf({ savedBytes, large }: WorkflowState): number {
 /** Whether an open task has been told to end: its handler must stop, or it is cleaning up. */
 export function isStopping(task: { readonly status: string; readonly durable?: WorkflowState }): boolean {
   return task.status === 'cancelling' || task.durable?.cleanup !== undefined;
+}
+
+/** Whether the task waits for code that follows its records. That includes the time in which an agent tries it. */
+export function isDiverged({ durable }: { readonly durable?: Pick<WorkflowState, 'divergence'> }): boolean {
+  return durable?.divergence !== undefined && durable.divergence.isFollowed !== true;
 }
 
 /** Messages that were sent to the task and that it has not read. */
@@ -399,8 +421,8 @@ function countChild(totals: Totals, { key, type, status, ticket = '' }: Child, s
 }
 
 /** Whether this message is a reason to wake the task now. */
-export function wakes({ wake, open }: WorkflowState, message: StoredMessage): boolean {
-  if (wake === null) return false;
+export function wakes({ wake, open, divergence }: WorkflowState, message: StoredMessage): boolean {
+  if (wake === null || divergence !== undefined) return false;
   if (message.kind === 'started') return true;
   const { children = 'any' } = wake;
   if (message.kind !== 'sent') return children === 'any' || (children === 'all' && open === 0);

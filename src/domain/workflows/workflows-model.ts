@@ -109,9 +109,29 @@ export interface Start<Payload = LedgerValue> {
   readonly payload: Payload;
 }
 
-/** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. */
+/** A step, wait, child or message of a workflow. */
+export interface NamedOperation {
+  /** A key of `stepKinds`, if it is known. */
+  readonly kind?: string;
+  readonly name: string;
+}
+
+/** Why an attempt could not follow the task's records, and when to offer the task again. Format 6. */
+export interface Decline {
+  readonly message: string;
+  /** The first record that the replay did not reach. */
+  readonly expected?: NamedOperation;
+  /** What the handler began in its place. Absent if it ended or stalled. */
+  readonly instead?: NamedOperation;
+  /** Ledger time from which even a process that has declined the task may get it. */
+  readonly offerAt: number;
+  /** How long before `offerAt` that time was set. */
+  readonly waitMs: number;
+}
+
+/** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. `offer`: it has diverged (format 6). */
 export type WakeCause = (typeof wakeCauses)[number];
-export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup'] as const;
+export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup', 'offer'] as const;
 
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
@@ -172,6 +192,8 @@ export interface WorkflowEvents {
     readonly note?: string;
     /** The task began to clean up during this attempt, which did not learn of it. Format 4. */
     readonly missedCleanup?: true;
+    /** The attempt could not follow the task's records. `wake` is then met by nothing. Format 6. */
+    readonly divergence?: Decline;
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
   /** A message was sent to the task, which from format 4 on may have failed. The ends of children and votes become messages without an event. */

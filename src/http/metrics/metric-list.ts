@@ -116,6 +116,11 @@ export const metricList = {
     'Retained tasks, by type; types beyond the first 100 count as other',
     'type',
   ),
+  conclave_tasks_diverged: gauge(
+    'fleet',
+    'Tasks that cannot follow their code, by type; types beyond the first 100 count as other',
+    'type',
+  ),
   conclave_tasks_submitted_total: counter('fleet', 'Submitted tasks'),
   conclave_tasks_completed_total: counter('fleet', 'Completed tasks'),
   conclave_tasks_failed_total: counter('fleet', 'Tasks that failed permanently'),
@@ -138,7 +143,7 @@ export const metricList = {
   ),
   conclave_task_wakeups_total: counterBy(
     'fleet',
-    'Suspended tasks that were woken since this server started, by cause: time, message, child, name',
+    'Suspended tasks that were woken since this server started, by cause: time, message, child, name, cleanup, offer',
     'cause',
     wakeCauses,
   ),

@@ -144,6 +144,10 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setOne('conclave_ledger_sequence', sequence);
   fleet.set('conclave_tasks', 'status', Object.entries(view.tasks.byStatus));
   fleet.set('conclave_tasks_by_type', 'type', bounded(Object.entries(view.tasks.byType)));
+  const diverged = new Map<string, number>();
+  for (const { type } of readReplica.state.diverged.values())
+    diverged.set(type, (diverged.get(type) ?? 0) + 1);
+  fleet.set('conclave_tasks_diverged', 'type', bounded([...diverged]));
   fleet.setOne('conclave_task_oldest_waiting_seconds', (view.tasks.oldestWaitingMs ?? 0) / 1_000);
   fillTypes(fleet, readReplica.queries.types({ limit: TYPES_MAX }).types);
   fillLimits(fleet, readReplica.queries.limits().limits);

@@ -31,6 +31,7 @@ export const taskChoice = {
   enteredBefore: TimeBound,
   onVersion: Type.Optional(Version),
   startVersion: Type.Optional(Version),
+  diverged: Type.Optional(Type.Literal(true)),
 };
 /** Fields that select tasks. */
 const taskFilter = {

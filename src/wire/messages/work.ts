@@ -44,6 +44,8 @@ const RetryLaterSchema = Closed({
   upload: Type.Optional(Closed({ bytes: Count, isResult: Type.Boolean() })),
 });
 
+const OperationSchema = Closed({ kind: Type.Optional(Text(64)), name: Label });
+
 const output = Type.Optional(ReportedOutputSchema);
 
 const OneReportSchema = Type.Union([
@@ -69,6 +71,17 @@ const OneReportSchema = Type.Union([
     blame: Type.Optional(BlameSchema),
     /** A child's whole error, which its parent gets as the `result` of the failure. Only if the fleet can reach format 5. */
     thrown: Type.Optional(Text(THROWN_BYTES_MAX)),
+    output,
+  }),
+  // The handler cannot follow the task's records, so the task is to wait for other code. Only if the fleet can reach format 6.
+  Closed({
+    kind: Type.Literal('diverged'),
+    ...ofAttempt,
+    error: ErrorSchema,
+    /** The first record that the replay did not reach. */
+    expected: Type.Optional(OperationSchema),
+    /** What the handler began in its place. Omitted if it ended or stalled. */
+    instead: Type.Optional(OperationSchema),
     output,
   }),
   // `needsVersion`: the task was not run, and must go to an agent with at least this version. Only if the fleet can reach format 4.

@@ -395,6 +395,8 @@ export const WorkflowInputSchema = Type.Object({
   cancellation: Type.Optional(CancellationSchema),
   /** The task has used retries since it last made progress. `step` is the one that its latest failure was blamed on. */
   failed: Type.Optional(Type.Object({ step: Type.Optional(Label) })),
+  /** The task has diverged, and this is an offer. The first commit, even an empty one, tells the leader that the code follows it. */
+  isDiverged: Type.Optional(Type.Boolean()),
   /** The pages leave out the saved values. An agent that lacks them fetches all pages from the cursor `0`. Only with the feature `cache`. */
   cached: Type.Optional(CachedSchema),
   ...pageFields,

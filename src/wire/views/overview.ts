@@ -48,6 +48,7 @@ const ReasonSchema = Closed({
     Described('filter for the affected tasks', {
       status: Text('a task status, or open'),
       type: Text('a task type'),
+      diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
     }),
   ),
   remedy: Type.Optional(Text('suggested remedy')),

@@ -153,6 +153,28 @@ const OutputRecordSchema = Closed({
   isDiscarded: Flag('a fresh retry has withdrawn all of it'),
 });
 
+const OperationView = (description: string) =>
+  Nullable(
+    Closed({
+      kind: Type.Optional(Text('such as step, call or receive')),
+      name: Text('its name in the handler'),
+    }),
+    description,
+  );
+
+export const DivergedSchema = Described(
+  'only while the task cannot follow its code; it is suspended, except while an agent tries it',
+  {
+    since: Time('when it first diverged'),
+    expected: OperationView('the first record that the replay did not reach; null if the agent named none'),
+    instead: OperationView('what the handler began in its place; null if it ended or stalled'),
+    message: Text('the reason that the agent gave'),
+    agent: Text('the agent that declined it last'),
+    offerAt: Time('when it is offered again, even if every agent has declined it'),
+    remedies: Texts('what lets it go on'),
+  },
+);
+
 const taskFields = {
   ...outcomeFields,
   tick: Type.Optional(TickSchema),
@@ -169,10 +191,13 @@ const taskFields = {
   cleanup: Type.Optional(
     Described('only while the task cleans up after it was cancelled or has expired', {
       since: Time('when the cleanup began'),
-      until: Time('when the task ends at the latest'),
+      until: Time(
+        'when the task ends at the latest; for a diverged task, if code follows it at its next offer',
+      ),
       isExpiry: Flag('it has expired, and will fail with EXPIRED'),
     }),
   ),
+  diverged: Type.Optional(DivergedSchema),
   waiting: Type.Optional(
     Described('only of a task that has saved, suspended or been sent a message', {
       note: Nullable(Type.String(), 'where it stands, in its own words'),

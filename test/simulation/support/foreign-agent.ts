@@ -18,7 +18,12 @@ export interface ForeignAgent {
   report(reports: readonly object[]): void;
 }
 
-export function foreignAgent(world: SimulatedWorld, name: string, own: Partial<Profile>): ForeignAgent {
+export function foreignAgent(
+  world: SimulatedWorld,
+  name: string,
+  own: Partial<Profile>,
+  features?: readonly string[],
+): ForeignAgent {
   const { bus, clock } = world.host(name).ports('default');
   const subjects = subjectsOf('default');
   const id = name as AgentId;
@@ -63,7 +68,13 @@ export function foreignAgent(world: SimulatedWorld, name: string, own: Partial<P
     clock.setTimeout(() => beat(number + 1), 1_000);
     if (agent.isSilent) return;
     const running = agent.isForgetful ? [] : agent.running;
-    const data = said({ number, intervalMs: 1_000, running, reportsPending: 0 });
+    const data = said({
+      number,
+      intervalMs: 1_000,
+      running,
+      reportsPending: 0,
+      ...(features && { features }),
+    });
     bus.publish({ subject: subjects.agent('heartbeat', id), data });
   };
   clock.setTimeout(() => {

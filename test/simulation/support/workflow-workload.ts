@@ -12,6 +12,8 @@ import type {
   TaskHandle,
   TaskOutcome,
 } from '../../../src/index.ts';
+import { markDivergence } from '../../../src/runtime/agent/attempts/divergence.ts';
+import { workflowOf } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../../../src/sdk/steps/errors/cancelled.ts';
 import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
@@ -32,6 +34,7 @@ const moves = [
   'caught',
   'race',
   'select',
+  'diverge',
   'a',
   'a',
   'b',
@@ -142,6 +145,15 @@ export class Workflows {
     switch (move) {
       case 'step':
         return step(name);
+      case 'diverge':
+        // Some attempts cannot follow the task. A later offer can.
+        if (task.attempt % 4 !== 2) return null;
+        return workflowOf(context).fail(
+          markDivergence(Object.assign(new Error('diverged on purpose'), { stack: '' }), {
+            expected: { name },
+            instead: null,
+          }),
+        );
       case 'steps':
         return Promise.all([1, 2, 3].map((n) => step(`${name}.${n}`)));
       case 'beside':

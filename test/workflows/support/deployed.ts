@@ -5,7 +5,7 @@ import { recordOf } from '../../../src/wire/encoding/entry.ts';
 import { HOUR, stage } from '../../simulation/support/workflow-stage.ts';
 import { logOf } from './log.ts';
 
-/** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`. */
+/** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`, unless it has diverged. */
 export async function deployed(
   work,
   { beforeMs = HOUR, messages = [], formatMax = FORMAT_LATEST, ...settings } = {},
@@ -41,6 +41,8 @@ export async function deployed(
   const finish = async () => {
     await task.send({ type: 'go' });
     await simulation.pass(2 * HOUR);
+    const { diverged } = await simulation.fleet.task(task.id);
+    if (diverged !== undefined) return { status: 'diverged', error: { message: diverged.message }, effects };
     const from = simulation.world.now;
     if ((await task.status()) !== 'failed') await task.send({ type: 'go' });
     const outcome = await task.outcome();

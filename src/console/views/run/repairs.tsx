@@ -25,7 +25,7 @@ export function isRepairable({ status, retry_advice: advice }: Task): boolean {
 
 /** The alternatives to a plain Retry. */
 export function Repairs({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
-  if (task.status !== 'failed' || !isRepairable(task)) return null;
+  if ((task.status !== 'failed' && task.diverged === undefined) || !isRepairable(task)) return null;
   // A retry from the start would discard an actor's state.
   if (isActor(task)) {
     const call = currentCallOf({ task, workflow });
@@ -41,7 +41,8 @@ export function Repairs({ task, workflow }: { readonly task: Task; readonly work
       )
     );
   }
-  const skip = skipOf(task, workflow);
+  // No message is to blame for a divergence.
+  const skip = task.diverged === undefined ? skipOf(task, workflow) : null;
   return (
     <>
       <Repair

@@ -22,6 +22,7 @@ import { BlockerChances, Failed, Waiting } from './cause.tsx';
 import { RowPanel } from './row-panel.tsx';
 import { rowsOf, type RunRow } from './rows.ts';
 import { originOf, type RunTree } from './run.ts';
+import { Diverged } from './diverged.tsx';
 import { RunLoader } from './run-loader.ts';
 import { SendMessage } from './send-message.tsx';
 import { useTryStarts } from './try-starts.ts';
@@ -80,7 +81,10 @@ export function RunPage({ id }: { readonly id: string }) {
         <div class="beside">
           {call !== undefined && <CurrentCall run={run} call={call} />}
           {task.status === 'failed' && <Failed run={run} rows={rows} />}
-          {task.status === 'suspended' && rows.length > 0 && <Waiting run={run} why={why} />}
+          {task.diverged !== undefined && <Diverged run={run} of={task.diverged} />}
+          {task.status === 'suspended' && task.diverged === undefined && rows.length > 0 && (
+            <Waiting run={run} why={why} />
+          )}
           <Holds limits={why?.limits} />
           {why !== null && (
             <Chances

@@ -26,7 +26,7 @@ const IDS_MAX = 1_000;
 
 const inapplicable: Readonly<Record<Change, string>> = {
   cancel: 'The selected tasks have already ended',
-  retry: 'Only failed tasks can be retried',
+  retry: 'Only failed or diverged tasks can be retried',
   delete: 'Only ended tasks can be deleted',
 };
 
@@ -36,6 +36,9 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
   const number = countTicks(ticks, total ?? rows.length);
   const chosen = ticks.isAll ? [] : rows.filter(({ task_id: id }) => isTicked(ticks, id));
   const statuses = new Set(ticks.isAll ? [statusOf(filter)] : chosen.map(({ status }) => status));
+  const hasDiverged = ticks.isAll
+    ? filter['diverged'] === 'true'
+    : chosen.some(({ diverged }) => diverged !== undefined);
   const selection: Selection = ticks.isAll ? selectionOf(filter) : { ids: [...ticks.keys] };
 
   const prepare = async (how: Change): Promise<void> => {
@@ -54,7 +57,7 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
     });
   };
   const button = (how: Change, name: string) => {
-    const why = whyNot.value ?? whyNotAll(ticks) ?? whyNotThese(how, statuses, ticks);
+    const why = whyNot.value ?? whyNotAll(ticks) ?? whyNotThese(how, statuses, ticks, hasDiverged);
     return (
       <ActButton why={why} isBusy={isBusy} onPress={() => act(() => prepare(how))}>
         {name}
@@ -77,10 +80,15 @@ function whyNotAll({ isAll }: Ticks): string | null {
   return isAll && isPartial ? 'A sorted list leaves out plain tasks: sort by age to select all' : null;
 }
 
-function whyNotThese(how: Change, statuses: ReadonlySet<string>, { keys }: Ticks): string | null {
+function whyNotThese(
+  how: Change,
+  statuses: ReadonlySet<string>,
+  { keys }: Ticks,
+  hasDiverged: boolean,
+): string | null {
   if (keys.size > IDS_MAX)
     return `Select at most ${plural(IDS_MAX, 'task')} individually, or filter the list and select all`;
-  if ([...statuses].some((status) => canChange(how, status))) return null;
+  if ((how === 'retry' && hasDiverged) || [...statuses].some((status) => canChange(how, status))) return null;
   return inapplicable[how];
 }
 

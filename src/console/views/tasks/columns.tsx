@@ -142,7 +142,7 @@ export function Standing({ task }: Props) {
   return (
     <>
       <Icon of={glyph} tone={tone} />
-      {task.status.replace('_', ' ')}
+      {task.diverged === undefined ? task.status.replace('_', ' ') : 'diverged'}
     </>
   );
 }

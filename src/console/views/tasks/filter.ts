@@ -1,7 +1,7 @@
 /** Converts the route's task filter to a list query and to a bulk selection. */
 import { endStatuses, taskStatuses } from '../../../domain/base/statuses.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
-import { mapTaskFilters, taskFilterNames } from '../../../domain/tasks/filters.ts';
+import { mapTaskFilters, taskFilterNames, type TaskFilterRow } from '../../../domain/tasks/filters.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { capitalised } from '../../parts/wording.ts';
@@ -44,9 +44,7 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
 
 /** The filter for a bulk request, in place of ids. */
 export function selectionOf(filter: Filter): Readonly<Record<string, string | number | true>> {
-  const { type, ...others } = mapTaskFilters(({ value }, name) =>
-    value === 'version' && /^\d+$/.test(filter[name] ?? '') ? Number(filter[name]) : filter[name],
-  );
+  const { type, ...others } = mapTaskFilters(({ value }, name) => typed(value, filter[name]));
   const status = statusOf(filter);
   const all = {
     task_type: type,
@@ -54,10 +52,15 @@ export function selectionOf(filter: Filter): Readonly<Record<string, string | nu
     status: status === 'open' || status === 'all' ? undefined : status,
     ...renameKeys(others, snakeCase),
   };
-  const chosen = Object.entries<string | number | undefined>(all).filter(
-    (each): each is [string, string | number] => (each[1] ?? '') !== '',
+  const chosen = Object.entries<string | number | true | undefined>(all).filter(
+    (each): each is [string, string | number | true] => (each[1] ?? '') !== '',
   );
   return chosen.length === 0 ? { all: true } : Object.fromEntries(chosen);
+}
+
+function typed(kind: TaskFilterRow['value'], text: string | undefined): string | number | true | undefined {
+  if (kind === 'flag' && text === 'true') return true;
+  return kind === 'version' && /^\d+$/.test(text ?? '') ? Number(text) : text;
 }
 
 export function canChange(change: Change, status: string): boolean {

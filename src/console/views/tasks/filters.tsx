@@ -4,6 +4,7 @@ import { read } from '../../api/request.ts';
 import type { Agent, Page, Statechart, TypeSummary } from '../../api/shapes.ts';
 import {
   CodeFilter,
+  DivergedFilter,
   LinkedFilters,
   SelectFilter,
   StayFilter,
@@ -26,9 +27,11 @@ interface Props {
   readonly tags: readonly string[];
   /** Suggestions for the error code filter. */
   readonly codes: readonly string[];
+  /** The list shows a diverged task. */
+  readonly hasDiverged: boolean;
 }
 
-export function Filters({ byStatus, byType, total, groups, tags, codes }: Props) {
+export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiverged }: Props) {
   const { filter } = route.value;
   const crew = useCrew();
   const states = useStates(filter['type']);
@@ -63,6 +66,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes }: Props)
         {tags.length > 0 && filter['tag'] === undefined && (
           <TextFilter name="Tag" of="tag" values={tags} hint="A whole tag, such as customer:42" />
         )}
+        {(hasDiverged || filter['diverged'] !== undefined) && <DivergedFilter />}
         {(filter['status'] === 'failed' || filter['code'] !== undefined) && <CodeFilter values={codes} />}
         <LinkedFilters
           names={{

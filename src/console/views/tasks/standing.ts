@@ -1,4 +1,5 @@
 /** Short descriptions of a task's status: its agent, or why it has none. */
+import { departureText } from '../../../domain/divergence/divergence-text.ts';
 import { errorText } from '../../../domain/base/error-text.ts';
 import type { Limit, Overview, Task, Status } from '../../api/shapes.ts';
 import { clock, count, duration } from '../../parts/wording.ts';
@@ -23,8 +24,11 @@ export interface StatusMark {
 }
 
 /** `isStuck`: no agent could take it. */
-export function markOf({ status }: Pick<Task, 'status'>, isStuck: boolean): StatusMark {
-  if (status === 'pending' && isStuck) return { glyph: 'none', tone: 'bad' };
+export function markOf(
+  { status, diverged }: Pick<Task, 'status' | 'diverged'>,
+  isStuck: boolean,
+): StatusMark {
+  if ((status === 'pending' && isStuck) || diverged !== undefined) return { glyph: 'none', tone: 'bad' };
   const glyph = glyphs[status];
   if (status === 'failed') return { glyph, tone: 'bad' };
   if (status === 'awaiting_approval') return { glyph, tone: 'accent' };
@@ -45,6 +49,7 @@ interface FleetFacts {
 
 export function reasonOf(task: Task, facts: FleetFacts): string {
   const { overview, now } = facts;
+  if (task.diverged !== undefined) return departureText(task.diverged);
   const lifetime = lifetimeText(task, now);
   if (lifetime !== null) return lifetime;
   switch (task.status) {
@@ -63,8 +68,10 @@ export function reasonOf(task: Task, facts: FleetFacts): string {
   }
 }
 
-/** What matters more than the status: that the task is cleaning up, or was continued. Null otherwise. */
-export function lifetimeText({ cleanup, successor }: Task, now: number): string | null {
+/** What matters more than the status: that the task has diverged, is cleaning up, or was continued. Null otherwise. */
+export function lifetimeText({ cleanup, successor, diverged }: Task, now: number): string | null {
+  if (diverged !== undefined)
+    return `diverged: ${cleanup === undefined ? 'it' : `after its ${cleanup.is_expiry ? 'expiry' : 'cancellation'}, its cleanup`} waits for code that can follow it`;
   if (cleanup === undefined) return successor === undefined ? null : 'continued as a new task';
   return `cleaning up after its ${cleanup.is_expiry ? 'expiry' : 'cancellation'}, until ${clock(cleanup.until, now)} at most`;
 }

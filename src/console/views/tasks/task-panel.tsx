@@ -239,7 +239,7 @@ export function Actions({ task }: { readonly task: Task }) {
   const advice = task.retry_advice;
   const retry = (): void => act(() => retryTask(task, { request: {}, name: `Retry ${titleOf(task)}` }));
   const button = (how: Change, name: string, press: () => void) =>
-    canChange(how, task.status) && (
+    (canChange(how, task.status) || (how === 'retry' && task.diverged !== undefined)) && (
       <ActButton why={whyNot.value} isBusy={isBusy} onPress={press}>
         {name}
       </ActButton>

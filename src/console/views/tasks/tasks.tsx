@@ -48,6 +48,7 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
           byStatus={statistics?.by_status ?? nothing}
           byType={statistics?.by_type ?? nothing}
           total={total}
+          hasDiverged={rows.some(({ diverged }) => diverged !== undefined)}
           groups={[...new Set(rows.flatMap(({ group }) => group ?? []))]}
           tags={[...new Set(rows.flatMap(tagsIn))]}
           codes={[...new Set(rows.flatMap(({ error }) => (error === undefined ? [] : codesOf(error))))]}

@@ -26,6 +26,8 @@ import {
   RESULT_DISCARDED,
   stop,
 } from './running-attempt.ts';
+import { divergenceOf, reportedDivergence } from './divergence.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import { DoNotRetry } from './do-not-retry.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf } from './running-task.ts';
@@ -381,6 +383,10 @@ export class Attempts {
     if (needsVersion !== null) return { kind: 'returned', id, attempt, needsVersion };
     const error = taskErrorOf(thrown);
     this.#options.log.debug({ task: id, attempt, err: error }, 'the handler failed');
+    const divergence = divergenceOf(thrown);
+    const { format = FORMAT_UNKNOWN, reachableFormat = format } = running.formats;
+    if (divergence !== null && reachableFormat >= formatFor.divergence)
+      return { kind: 'diverged', id, attempt, error, ...reportedDivergence(divergence) };
     const report = { kind: 'failed', id, attempt, error, isFinal } as const;
     const retryLater = deferralOf(thrown);
     if (retryLater !== null) return { ...report, retryLater };

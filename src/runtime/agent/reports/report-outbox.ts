@@ -201,6 +201,9 @@ export class ReportOutbox {
       if (held.keepOutcome(report, problem, this.#types.get(id))) return [];
       return [withOutput(failureFor(report, explainOlderLeader(problem), shortage))];
     }
+    // A leader of an earlier release has taken over since the assignment.
+    if (report.kind === 'diverged')
+      return [this.#options.withOutput({ kind: 'failed', id, attempt, error: report.error, isFinal: false })];
     if (kind === 'saved') this.#options.attempts.answered(id, attempt, explainOlderLeader(problem));
     else
       this.#options.log.warn(

@@ -60,6 +60,8 @@ export interface JournalHost extends InputHost {
 
 /** Pause before a commit is sent again that the leader refused for the time being. */
 const REFUSAL_RETRY_MS = 1_000;
+/** How often the attempt of a diverged task looks whether a step is running. */
+const FOLLOWING_CHECK_MS = 250;
 /** Longest time that a failure waits for steps that are still running, so that their results are not lost. */
 const UNFINISHED_MS_MAX = 10_000;
 /** A leaving agent starts steps for this long, so that short workflows finish. The rest of its grace is for the steps that run. */
@@ -149,6 +151,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       this.isReplaying = this.#input.hasSteps;
       if (input.failed !== undefined && this.reachableFormat >= formatFor.keptFailures)
         this.failingPlace = new FailingPlace(input.failed.step, this.saved);
+      if (isComplete && input.isDiverged === true) this.#tellWhenFollowing();
       if (isComplete) run();
       else void this.handBack();
     };
@@ -340,6 +343,16 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.#commits.close(
       new ConclaveError('CONFLICT', `attempt ${this.#running.attempt} cannot save: ${reason}`),
     );
+  }
+
+  /** The leader learns from the first commit that this code follows a diverged task. A long step would keep it from learning that. */
+  #tellWhenFollowing(): void {
+    this.#host.clock.setTimeout(() => {
+      if (this.isEnding || !this.#commits.isOpen) return;
+      if ((this.runningSteps?.().length ?? 0) === 0) this.#tellWhenFollowing();
+      // After a refusal, the attempt's own commits find out whether it may go on.
+      else this.#commits.add({}, undefined, false).catch(() => undefined);
+    }, FOLLOWING_CHECK_MS);
   }
 
   #stored(changes: Changes): Changes {

@@ -66,6 +66,10 @@ export class CommitQueue {
     return this.#inFlight.length === 0;
   }
 
+  get isOpen(): boolean {
+    return this.#closedBy === null;
+  }
+
   get unstored(): Unstored {
     const last = this.#unstored.findLastIndex(({ changes }) => hasResult(changes));
     const streamRefusal = this.#streamRefusal;

@@ -1,6 +1,6 @@
 /** Builds the assignment of an attempt from its task. */
 import { runningRoleOf } from '../../../domain/base/actor-tasks.ts';
-import { emptyWorkflow } from '../../../domain/workflows/workflow-state.ts';
+import { emptyWorkflow, isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
 import { textIn } from '../../../domain/base/stored-value.ts';
@@ -110,7 +110,13 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     now,
     shown,
     ...page,
-    ...given({ generation, cancellation, cached, failed: failedAt(task) }),
+    ...given({
+      generation,
+      cancellation,
+      cached,
+      failed: failedAt(task),
+      isDiverged: isDiverged(task) || undefined,
+    }),
   };
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
 }

@@ -139,6 +139,7 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
   }
   if (each.kind === 'suspended') return { report: each, bytes: encode(each.wake, 'msgpack').length };
   if (each.kind === 'late') return { report: each, bytes: Buffer.byteLength(each.step) };
+  if (each.kind === 'diverged') return { report: each, bytes: encode(each, 'msgpack').length };
   if (each.kind !== 'failed') return { report: each, bytes: 0 };
   const { id, attempt, error } = each;
   leader.options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');

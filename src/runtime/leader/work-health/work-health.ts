@@ -1,4 +1,5 @@
 /** Runs the leader's checks that work is progressing, and logs the findings. Driven by heartbeats and status requests. */
+import { divergedProblem } from '../../../domain/divergence/diverged-problem.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import {
@@ -85,7 +86,7 @@ export class WorkHealth {
     if (event.type === 'schedule.set') this.#warnOfZone(event.id);
   }
 
-  /** The current problems. The cost grows with members, queues and task types, not with tasks. */
+  /** The current problems. The cost grows with members, queues, task types and diverged tasks, not with other tasks. */
   check(): WorkProblem[] {
     const { clock, ledgerNow, fleet, state, roster } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
@@ -97,6 +98,7 @@ export class WorkHealth {
       starved_tasks: this.#starved.check(now, at),
       failing_tasks: this.#failing.check(at),
       failed_actors: failedActorsProblem(fleet, state),
+      diverged_tasks: divergedProblem(fleet, state, at),
       fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity()), now),
       snapshots_failing: failingSnapshots(fleet, state, roster),
       overdue_schedules: overdueSchedules(state, at),

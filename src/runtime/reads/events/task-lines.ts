@@ -1,4 +1,5 @@
 /** Describes task events in short sentences, for `event-lines.ts`. */
+import { departureText } from '../../../domain/divergence/divergence-text.ts';
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { duration } from '../../../lib/duration.ts';
@@ -95,6 +96,8 @@ export function taskLine(
     case 'task.saved':
       return savedLine(what, event);
     case 'task.suspended': {
+      if (event.divergence !== undefined)
+        return plain(`${what} has diverged from its code`, clipped(departureText(event.divergence)));
       const until = event.wake.at === undefined ? null : `for ${duration(Math.max(0, event.wake.at - at))}`;
       return plain(`${what} was suspended`, event.note === undefined ? until : clipped(event.note));
     }
@@ -162,6 +165,7 @@ const wakeWords: Readonly<Record<WakeCause, string>> = {
   time: 'its time has come',
   message: 'it has a message',
   child: 'a child or vote has ended',
+  offer: 'an agent tries whether its code follows the task',
   cleanup: 'it must clean up',
   name: 'the previous task of its name has ended',
 };

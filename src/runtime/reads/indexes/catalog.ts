@@ -54,7 +54,7 @@ export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>
 /** Filters with an index. Any other filter is applied by scanning. */
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
 const scanned = taskFilterNames.filter(
-  (name) => !['name', 'tag', ...indexed, ...detailFilters].some((each) => each === name),
+  (name) => !['name', 'tag', 'diverged', ...indexed, ...detailFilters].some((each) => each === name),
 );
 
 /** A task's key in a cursor. `ordinalIn` parses it. */
@@ -372,12 +372,19 @@ export class Catalog {
       if (filter[name] !== undefined) sets.push(this.#facet(name).get(filter[name]));
     if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
     if (filter.tag !== undefined) sets.push(this.#tags.tagged(filter.tag));
+    if (filter.diverged === true) sets.push(this.#diverged());
     if (filter.step !== undefined) sets.push(this.#atStep(filter.step, filter));
     for (const name of versionFilters)
       if (filter[name] !== undefined) sets.push(this.details.by[name].get(filter[name]));
     if (sets.length === 0) sets.push(this.#tasks);
     if (filter.since !== undefined || filter.until !== undefined) sets.push(this.#times.candidates(filter));
     return sets.every((set) => set !== undefined) ? sets : null;
+  }
+
+  #diverged(): Bitmap {
+    const found = new Bitmap();
+    for (const id of this.state.diverged.keys()) found.set((this.state.tasks.head(id) as StoredTask).ordinal);
+    return found;
   }
 
   #atStep(step: string, { type, status = 'open' }: CatalogFilter): Bitmap {

@@ -7,10 +7,11 @@ import {
 } from '../../../domain/tasks/decide-bulk.ts';
 import { invalid, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import type { Task } from '../../../domain/base/state.ts';
+import type { Task, TaskStatus } from '../../../domain/base/state.ts';
+import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
-import { searchCostOf, type Resolved } from '../../../domain/tasks/filters.ts';
+import { searchCostOf, type Resolved, type TaskChoice } from '../../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
 import { keptOrLatest, keptSuccessorOf, latestIdOf } from '../../../domain/workflows/chains.ts';
@@ -29,8 +30,8 @@ export function wrongSelection(message: BulkMessage, change: BulkChange): Proble
     return invalid([{ field: 'ids', message: 'stands alone: a filter does not go with it' }]);
   if (ids === undefined && !hasFilter && all !== true)
     return invalid([{ field: 'all', message: 'must be true if all tasks are meant; else say which' }]);
-  if (status === undefined || changeable[change].includes(status)) return null;
-  const words = changeable[change].join(', ');
+  if (status === undefined || statusesOf(filter, change).includes(status)) return null;
+  const words = statusesOf(filter, change).join(', ');
   return invalid([{ field: 'status', message: `must be one of ${words}, to ${change} what stands there` }]);
 }
 
@@ -107,7 +108,7 @@ function countSkipped(catalog: Catalog, selection: Selection, change: BulkChange
     return count;
   }
   for (const task of candidates(catalog, selection, change))
-    if (task.changed <= before && !canBeChanged(state, task, change)) count += 1;
+    if (changedAt(task) <= before && !canBeChanged(state, task, change)) count += 1;
   return count;
 }
 
@@ -133,7 +134,16 @@ function* selected(
 ): Iterable<Task> {
   const { before = Infinity } = selection;
   for (const task of candidates(catalog, selection, change, takesCompressed))
-    if (task.changed <= before && canBeChanged(catalog.state, task, change)) yield task;
+    if (changedAt(task) <= before && canBeChanged(catalog.state, task, change)) yield task;
+}
+
+function changedAt({ durable, changed }: Task): number {
+  return durable?.divergence?.sequence ?? changed;
+}
+
+/** A retry takes diverged tasks only if it asks for them. */
+function statusesOf({ diverged }: Pick<TaskChoice, 'diverged'>, change: BulkChange): readonly TaskStatus[] {
+  return change === 'retry' && diverged === true ? ['suspended'] : changeable[change];
 }
 
 function* candidates(
@@ -142,12 +152,16 @@ function* candidates(
   change: BulkChange,
   takesCompressed?: (id: TaskId) => boolean,
 ): Iterable<Task> {
-  const statuses = status === undefined ? changeable[change] : [status];
+  const statuses = status === undefined ? statusesOf(filter, change) : [status];
   if (ids === undefined)
     for (const each of statuses) yield* catalog.each({ ...filter, status: each }, takesCompressed);
   for (const task of new Set(
     ids?.map((id) => keptOrLatest(catalog.state, latestIdOf(catalog.state, id as TaskId))),
   )) {
-    if (task !== undefined && statuses.includes(task.status)) yield task;
+    if (
+      task !== undefined &&
+      statusesOf({ diverged: isDiverged(task) || undefined }, change).includes(task.status)
+    )
+      yield task;
   }
 }

@@ -114,6 +114,8 @@ function stuckIn(
     const { spec, status, dueAt, durable } = catalog.taskAt(ordinal);
     // An actor may rest between two calls for any time.
     if (status === 'suspended' && durable?.isActor === true && durable.call === undefined) continue;
+    // A diverged task is among the reasons for `degraded`.
+    if (durable?.divergence !== undefined) continue;
     // A task that waits for a child is stuck only because that child is.
     if (dueAt === null && (durable?.open ?? 0) === 0) stuck.push({ spec, since });
   }

@@ -1,4 +1,5 @@
 /** Gives the core's explanation what is not in the state, and adds the descendants that hold a task up. */
+import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { lackOf, presentAbilities } from '../../../domain/placement/ability.ts';
 import { blockersOf } from '../../../domain/placement/blockers.ts';
@@ -47,7 +48,7 @@ export function explanationOf(
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
       pendingTotal: state.counts.tasks.pending,
     });
-    return explanationIn(source.fleet, view);
+    return explanationIn(source.fleet, view, isDiverged(each));
   };
   if (task.status !== 'suspended') return explained(task);
   const abilities = presentAbilities(state, announcements);
@@ -61,11 +62,15 @@ export function explanationOf(
 }
 
 /** Names the fleet in the commands that an explanation suggests, which the core cannot do. */
-function explanationIn(fleet: string, view: ExplanationView): ExplanationView {
+function explanationIn(fleet: string, view: ExplanationView, hasRemedies: boolean): ExplanationView {
   const agents = view.agents.map((agent) => ({
     ...agent,
     obstacles: agent.obstacles.map((each) => ({ ...each, remedy: withFleetOption(each.remedy, fleet) })),
   }));
   // The text of a failed task quotes its error, which must stay as it is.
-  return { ...view, agents, text: view.status === 'pending' ? withFleetOption(view.text, fleet) : view.text };
+  return {
+    ...view,
+    agents,
+    text: hasRemedies || view.status === 'pending' ? withFleetOption(view.text, fleet) : view.text,
+  };
 }

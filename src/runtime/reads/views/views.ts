@@ -1,4 +1,5 @@
 /** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
+import { remediesFor } from '../../../domain/divergence/divergence-text.ts';
 import { begunVersion, neededVersion } from '../../../domain/versions/task-versions.ts';
 import { FIRST_VERSION, type TypeVersion } from '../../../domain/versions/versions.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
@@ -40,7 +41,7 @@ import { firstAttemptOf, runMsOf, waitedMsOf } from '../../../domain/tasks/durat
 import { previewInPlaceOf, previewOf } from './previews.ts';
 import { viewedOptions } from '../../../domain/tasks/stored-options.ts';
 import { outputOf, type OutputRecord } from '../../../domain/output/records.ts';
-import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
+import { isDiverged, unreadOf } from '../../../domain/workflows/workflow-state.ts';
 import { isRun } from '../../../domain/base/ended-tasks.ts';
 import { enteredAtOf } from '../../../domain/workflows/runs.ts';
 import { waitingView } from './workflow-views.ts';
@@ -107,12 +108,28 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   return view;
 }
 
-function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup'> {
-  const { predecessor, successor, cleanup } = task.durable ?? {};
-  const until = cleanupDeadlineOf(task);
-  const links = given({ predecessor, successor });
+function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup' | 'diverged'> {
+  const { predecessor, successor, cleanup, cleanupMs = 0 } = task.durable ?? {};
+  const diverged = divergedView(task);
+  const until = cleanupDeadlineOf(task) ?? (diverged === undefined ? null : diverged.offerAt + cleanupMs);
+  const links = given({ predecessor, successor, diverged });
   if (cleanup === undefined || until === null) return links;
   return { ...links, cleanup: { since: cleanup.at, until, isExpiry: cleanup.expiry !== undefined } };
+}
+
+function divergedView(task: Task): TaskView['diverged'] {
+  const divergence = task.durable?.divergence;
+  if (divergence === undefined || !isDiverged(task)) return undefined;
+  const { since, expected = null, instead = null, message, agent, offerAt } = divergence;
+  return {
+    since,
+    expected,
+    instead,
+    message,
+    agent,
+    offerAt,
+    remedies: remediesFor(task.spec.id, divergence),
+  };
 }
 
 function outputView(
