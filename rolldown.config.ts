@@ -49,7 +49,13 @@ const browser = (['esm', 'cjs'] as const).map((format) =>
   }),
 );
 
-export default [server, ...browser];
+/** One file without imports. Its default export becomes `module.exports`, which is what both linters load. */
+const eslint = defineConfig({
+  input: 'src/eslint/index.ts',
+  output: { ...lean.output, format: 'cjs', exports: 'default', file: 'dist/lib/eslint.cjs' },
+});
+
+export default [server, ...browser, eslint];
 
 /** Puts `infra/lazy-modules.ts` in the place of the files that it replaces, and leaves its `require` for run time. */
 function lazyModules(): Plugin {

@@ -28,7 +28,20 @@ const browser = {
   output: ['browser.d.ts', 'browser.d.cts'].map((name) => ({ file: `dist/lib/${name}` })),
 };
 
-export default [server, browser];
+/** The plugin is the whole of `module.exports`, which a declaration says with `export =`. */
+const eslint = {
+  input: 'dist/types/src/eslint/index.d.ts',
+  plugins: [
+    dts(),
+    {
+      name: 'whole-export',
+      renderChunk: (code) => code.replace(/^export \{ (\w+) as default \};$/m, 'export = $1;'),
+    },
+  ],
+  output: { file: 'dist/lib/eslint.d.cts' },
+};
+
+export default [server, browser, eslint];
 
 /** `dts` exports a type-only class as a value. The bundle's real exports decide which names are values. */
 function sameValues() {

@@ -1,4 +1,4 @@
-/** The package's main entry point. The others are `conclave/machines`, `conclave/ai`, `conclave/browser` and `conclave/testing`. */
+/** The package's main entry point. The others are `conclave/machines`, `conclave/ai`, `conclave/browser`, `conclave/testing` and `conclave/eslint`. */
 export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/base/errors.ts';
 export type { Decision, Entry, Profile, Weighting } from './domain/base/events.ts';
 export type { FsyncPolicy } from './domain/health/durability.ts';

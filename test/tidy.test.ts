@@ -33,6 +33,7 @@ describe('each rule notices a planted violation', () => {
     'src/machines/index.ts': '',
     'src/ai/index.ts': '',
     'src/browser/index.ts': '',
+    'src/eslint/index.ts': '',
     'src/cli/main.ts': '',
     'src/console/main.tsx': '',
     'src/sdk/fleet.ts': `import type { Bus } from '../ports.ts';`,

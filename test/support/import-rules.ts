@@ -214,6 +214,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'npm:ai',
   ],
   'src/browser/': ['type:xstate', 'type:src/runtime/output/', 'type:src/sdk/steps/stored.ts'],
+  'src/eslint/': ['type:eslint', 'type:estree'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],
   // It shows a chat as the handler and the page do.

@@ -19,6 +19,7 @@ const validators = [
   'src/machines/index.ts',
   'src/ai/index.ts',
   'src/browser/index.ts',
+  'src/eslint/index.ts',
   'src/cli/main.ts',
   'src/console/main.tsx',
 ];

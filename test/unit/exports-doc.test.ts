@@ -6,7 +6,10 @@ import { root, textOf } from '../support/docs.ts';
 
 const SOURCE = 'conclave-source';
 const { exports } = JSON.parse(textOf('package.json')) as { exports: Record<string, { [SOURCE]?: string }> };
-const entryPoints = Object.values(exports).flatMap((entry) => entry[SOURCE] ?? []);
+/** The lint plugin has a page of its own, which `test/eslint/linters.test.ts` holds to its rules. */
+const entryPoints = Object.entries(exports).flatMap(([path, entry]) =>
+  path === './eslint' ? [] : (entry[SOURCE] ?? []),
+);
 const testing = exports['./testing']?.[SOURCE] ?? '';
 const program = ts.createProgram(
   entryPoints.map((path) => join(root, path)),
