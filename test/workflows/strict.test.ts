@@ -189,6 +189,15 @@ test('the rule holds for a task that began without the option', async () => {
   });
 });
 
+test('a divergence after a stored error names the class that it has lost', async () => {
+  class Declined extends Error {}
+  const { message } = await outcomeOf(async ({ act, step, wait }) => {
+    const error = await step('card', () => Promise.reject(new Declined())).catch((thrown) => thrown);
+    await act(error.constructor === Declined ? 'mail' : 'alert').then(wait);
+  });
+  expect(message).toContain('step card lacks its class, unless the step has { errors: [Declined] }');
+});
+
 test('a checkpoint is not written on a wrong path', async () => {
   const { fleet, task, wake } = await deploy(async ({ act, wait, save, isNew }) => {
     if (isNew) return save('status', 'rejected');

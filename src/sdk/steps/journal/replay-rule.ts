@@ -2,7 +2,7 @@
  * What decides how a scope follows its records. The core knows records, order, waits and cancellation. It tells a rule what the scope's
  * code begins, gets and returns, and asks it what may happen next. A rule keeps its own state, has no timers, and stores nothing itself.
  *
- * `../strict` and `../lenient` have the two rules, and `../replay-modes.ts` chooses. The optional methods serve the lenient one.
+ * `../strict` and `../lenient` have the two rules, and `../replay-modes.ts` chooses.
  */
 import type { ConclaveError } from '../../../domain/base/errors.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';

@@ -9,6 +9,9 @@ import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { unmatchedClassOf } from '../errors/stored-error.ts';
+import type { FailureRecord } from '../journal/failures.ts';
 import {
   dormantRecordOf,
   isClaimed,
@@ -54,6 +57,8 @@ export class StrictRule implements ReplayRule {
   /** The handler has had its time, and only passing waits can still lead to what is missing. */
   #hasWaited = false;
   #end: StepOutcome | undefined;
+  /** The latest stored failure that the handler has got. */
+  #failure: { readonly step: string; readonly saved: SavedValue; readonly error: unknown } | undefined;
 
   constructor(scope: ReplayedScope, exemptions: Exemptions) {
     const { history, parts } = scope;
@@ -212,7 +217,7 @@ export class StrictRule implements ReplayRule {
     const instead =
       other === undefined || this.#end !== undefined ? null : { kind: other.kind, name: other.name };
     const delay = missing.isUnprompted ? ', to which plain I/O or a timer had led' : '';
-    const what = `the handler ${conductOf(this.#end, instead)} without reaching ${expected.kind} ${expected.name}${delay}`;
+    const what = `the handler ${conductOf(this.#end, instead)} without reaching ${expected.kind} ${expected.name}${delay}${this.#lossOfError}`;
     return diverged(what, expected, instead, this.#end);
   }
 
@@ -228,6 +233,22 @@ export class StrictRule implements ReplayRule {
   holdsEnd(outcome: StepOutcome): boolean {
     this.#end ??= outcome;
     return this.isInDoubt;
+  }
+
+  restoredFailure({ name }: Operation, saved: SavedValue, error: unknown): void {
+    this.#failure = { step: name, saved, error };
+  }
+
+  /** Unchanged code may go another way if a stored error lacks what it decides by. */
+  get #lossOfError(): string {
+    if (this.#failure === undefined) return '';
+    const { step, saved, error } = this.#failure;
+    const lostClass = unmatchedClassOf(error);
+    const lacks =
+      lostClass === null
+        ? (saved.value as FailureRecord).lacks
+        : `its class, unless the step has { errors: [${lostClass}] }`;
+    return lacks === undefined ? '' : ` (the stored error of step ${step} lacks ${lacks})`;
   }
 
   /**
