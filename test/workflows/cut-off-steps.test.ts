@@ -52,9 +52,9 @@ async function deployedDuring(last, handler, { how, cleanupMs, answer = 'no', th
   await deploy('newer', code(next, true));
   if ((await task.status()) === 'failed') await fleet.retry(task.id);
   await pass(3 * HOUR);
-  const { status, error, diverged } = await fleet.task(task.id);
+  const { status, diverged } = await fleet.task(task.id);
   const log = status === 'completed' ? await logOf(task) : '';
-  return { status, error: (diverged ?? error)?.message, effects: [...effects], log };
+  return { status, error: diverged?.message, effects: [...effects], log };
 }
 
 describe.each([

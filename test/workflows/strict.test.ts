@@ -51,13 +51,12 @@ async function deploy(work, { wrap = plain, before = { replay: 'strict' }, setti
   await replace('new', code(true, { replay: 'strict', ...options }));
   const view = async () => {
     await pass(5 * MINUTE);
-    const { status, result, diverged, error } = await fleet.task(task.id);
-    return { status, result, message: (diverged ?? error)?.message, diverged, effects: [...effects] };
+    const { status, result, diverged } = await fleet.task(task.id);
+    return { status, result, message: diverged?.message, diverged, effects: [...effects] };
   };
   const wake = async () => (await task.send({ type: 'go' }), view());
   const rollBack = async () => {
     await replace('again', code(false, before));
-    if ((await task.status()) === 'failed') await fleet.retry(task.id);
     return view();
   };
   return { fleet, task, earlier, view, wake, rollBack };
@@ -179,6 +178,15 @@ test.each(Object.entries(wrappers))('the rule holds behind %s', async (_name, wr
     message: expect.stringContaining(text),
     effects: [],
   });
+});
+
+test('a diverged task names the missing record, and what began instead', async () => {
+  const { status, diverged } = await outcomeOf(harmful['an approval before a payment'][1]);
+  expect([status, diverged.expected, diverged.instead]).toEqual([
+    'suspended',
+    { kind: 'step', name: 'pay' },
+    { kind: 'receive', name: 'approval' },
+  ]);
 });
 
 test('the rule holds for a task that began without the option', async () => {
@@ -480,9 +488,10 @@ describe('a cancelled task', () => {
     expect(await view()).toMatchObject({ status: 'cancelled', effects: ['audit', 'refund'] });
   });
 
-  test('runs nothing with code that does not follow it', async () => {
-    const { view } = await cancelled();
+  test('keeps its cleanup for code that follows it', async () => {
+    const { view, rollBack } = await cancelled();
     expect((await view()).effects).toEqual([]);
+    expect(await rollBack()).toMatchObject({ status: 'cancelled', effects: ['refund'] });
   });
 });
 
