@@ -1,6 +1,7 @@
 /** The panel of one task, for a version that was rolled back and for large values. */
 import { describe, expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
+import { changedOrder } from '../support/changed-order.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
 
@@ -22,6 +23,24 @@ describe.skipIf(hasNoBrowser)('the task panel', () => {
     await panel.getByRole('button', { name: 'Lower to version 2' }).click();
     await page.getByRole('alertdialog').getByRole('button', { name: 'Lower to version 2' }).click();
     await panel.getByRole('heading', { name: 'Result' }).waitFor();
+  });
+
+  test('lists a diverged task, and shows where it left its records and the remedies', async () => {
+    const { code, tasks } = changedOrder();
+    await join({ id: 'store', capabilities: ['store'], tasks });
+    const task = { task_type: 'order', name: 'order-1041', required_capabilities: ['store'] };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    await expect.poll(() => call(`tasks/${id}`)).toMatchObject({ status: 'suspended' });
+    code.isNew = true;
+    await call(`tasks/${id}/messages`, { message: 1 });
+    const page = await open('#/tasks');
+    await page.getByLabel('Divergence').selectOption('Only diverged');
+    const row = page.getByText('the replay did not reach step label: sleep label began instead');
+    await row.waitFor();
+    await row.click();
+    await page.getByText(`conclave retry ${id} --from label`).waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Retry', exact: true }).waitFor();
   });
 
   test('shows the start and the size of a large value, with a link to the whole', async () => {

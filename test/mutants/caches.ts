@@ -43,7 +43,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a resident is not told of its cleanup',
     file: 'src/domain/workflows/cached-values.ts',
-    find: 'durable.cleanup ?? ',
+    find: 'durable.cleanup ??',
     replace: '',
     tests: of('machines/residents', 'it cleans up when it is cancelled'),
   },

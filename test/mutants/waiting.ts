@@ -22,8 +22,8 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, suspending',
     breaks: 'failures add up over suspensions',
     file: 'src/domain/workflows/apply-workflow.ts',
-    find: 'task.failures = task.interruptions',
-    replace: 'task.interruptions',
+    find: 'if (event.divergence === undefined) task.failures = 0;',
+    replace: '',
     tests: of('unit/workflow-decisions', 'resets failures and losses, and keeps ten attempts'),
   },
   {

@@ -12,7 +12,7 @@ const refusal = () => markDivergence(new ConclaveError('CONFLICT', 'the code has
 const never = () => new Promise(() => undefined);
 
 /** `count` tasks have run a step and wait for a message, and the agent that ran them has left. */
-async function begun({ count = 1, settings = {}, submit = {}, cleanupMs, undo = () => undefined } = {}) {
+async function begun({ count = 1, settings = {}, submit = {}, cleanupMs, undo = () => null } = {}) {
   const simulation = await deployedFleet(settings);
   const { fleet, deploy, pass, events } = simulation;
   const effects = [];
@@ -28,7 +28,7 @@ async function begun({ count = 1, settings = {}, submit = {}, cleanupMs, undo = 
       }
     }),
   ];
-  const bad = (version = 1, before = () => undefined) => [
+  const bad = (version = 1, before = () => Promise.resolve()) => [
     defineTask('work', { version }).handle(async () => {
       await before();
       throw refusal();

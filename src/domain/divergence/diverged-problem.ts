@@ -30,7 +30,7 @@ export function divergedProblem(
   return {
     subject: oldest.type,
     count: types.size,
-    text: `${counted(count, 'task')} of ${nameList([...types])} cannot follow the deployed code; in ${count === 1 ? 'it' : 'the oldest'}, ${departure}`,
+    text: `${counted(count, 'task')} of ${nameList([...types])} cannot follow the deployed code; ${count === 1 ? '' : 'in the oldest, '}${departure}`,
     remedy: `roll back or fix the code; ${commandText(fleet, 'tasks --diverged')} lists the tasks, and ${commandText(fleet, `explain ${oldest.id}`)} has the other remedies`,
   };
 }

@@ -5,6 +5,7 @@ import type { Task } from '../../api/shapes.ts';
 import { Sentence } from '../../parts/sentence.tsx';
 import { capitalised, clock } from '../../parts/wording.ts';
 import { overview, shownAt } from '../../state/shown.ts';
+import { isActor } from '../actor/calls.ts';
 import type { RunTree } from './run.ts';
 import { Repairs } from './repairs.tsx';
 
@@ -46,9 +47,7 @@ export function Diverged({ run, of }: { readonly run: RunTree; readonly of: NonN
             </li>
           ))}
         </ul>
-        <div class="pair">
-          <Repairs task={run.task} workflow={run.workflow} />
-        </div>
+        {isActor(run.task) && <Repairs task={run.task} workflow={run.workflow} />}
       </section>
     </>
   );

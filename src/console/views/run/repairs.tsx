@@ -41,8 +41,7 @@ export function Repairs({ task, workflow }: { readonly task: Task; readonly work
       )
     );
   }
-  // No message is to blame for a divergence.
-  const skip = task.diverged === undefined ? skipOf(task, workflow) : null;
+  const skip = skipOf(task, workflow);
   return (
     <>
       <Repair
