@@ -12,7 +12,7 @@ test('every surface finds a diverged task, and a bulk retry after a rollback fin
   const { call, servers, fleet } = await open({ agents: [{ id: 'ada', ...order }] });
   const run = async (...words: string[]) =>
     (await conclave([...words, '--servers', servers, '--fleet', fleet])).stdout;
-  const id = (await call(tasks, { json: { task_type: 'order' } })).body['task_id'];
+  const id = (await call(tasks, { json: { task_type: 'order' } })).body['task_id'] as string;
   const view = async () => (await call(`${tasks}/${id}`)).body;
   await expect.poll(view).toMatchObject({ status: 'suspended' });
   expect((await call(`${tasks}?diverged=true`)).body).toMatchObject({ total: 0 });
