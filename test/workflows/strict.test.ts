@@ -87,7 +87,7 @@ const harmful = {
     async ({ act, wait, isNew }) => {
       try {
         const paid = await act('charge');
-        if (isNew) void paid.card.number;
+        if (isNew) await act(paid.card.number);
         await act('ship');
         await wait();
       } catch {

@@ -43,7 +43,9 @@ function watchSaved(context: object): () => boolean {
   let watched: object | undefined;
   Reflect.defineProperty(context, 'saved', {
     get: () => (watched ??= new Proxy(before.saved, traps)),
-    set: (value: object) => void (watched = value),
+    set: (value: object) => {
+      watched = value;
+    },
     enumerable: true,
     configurable: true,
   });
