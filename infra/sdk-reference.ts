@@ -132,6 +132,8 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Statechart filter', '', 'StatechartFilter'],
   ['Options of check', '', 'CheckOptions'],
   ['Result of check', '', 'CheckReport'],
+  ['Options of a check of handlers', '', 'HandlerCheckOptions'],
+  ['Result of a check of handlers', '', 'HandlerCheckReport'],
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',

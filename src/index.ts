@@ -59,6 +59,13 @@ export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { Tick } from './domain/base/request-fields.ts';
 export type { ScheduleFilter, ScheduleSpec } from './sdk/fleet/schedules.ts';
+export type {
+  CheckedHandlers,
+  HandlerCheckOptions,
+  HandlerCheckReport,
+  ReplayGroup,
+  ReplayVerdict,
+} from './sdk/fleet/check.ts';
 export type { CheckOptions, CheckReport, StatechartFilter, StuckInstance } from './sdk/fleet/statecharts.ts';
 export type { StatechartView } from './wire/views/statecharts.ts';
 // Also in `conclave/machines`. Exported only there, the declarations of `conclave/testing` would import it, and so those of XState.

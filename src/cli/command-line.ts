@@ -6,6 +6,7 @@ import { addAgent } from './commands/agent.ts';
 import { addAgents } from './commands/agents.ts';
 import { addBackup, addRestore } from './commands/backup.ts';
 import { addCancel, addDelete, addRetry } from './commands/change-tasks.ts';
+import { addCheck } from './commands/check.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addConfig } from './commands/config.ts';
 import { addDecode } from './commands/decode.ts';
@@ -102,6 +103,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   barrier: { omitted: 'only replicas need it' },
   trigger: ['Fleet:', addElect],
   adminCommands: ['Fleet:', addAdminCommands],
+  replayInput: ['Fleet:', addCheck],
   lowerVersion: ['Fleet:', addLowerVersion],
   acceptLoss: ['Fleet:', addAcceptLoss],
 };

@@ -151,7 +151,7 @@ export function defineMachine<
     events,
     handle: () => ({
       type,
-      handler: withMachineCode(type, handler, { ...code, companions }),
+      handler: withMachineCode(type, handler, { ...code, companions, check }),
       version: announced,
     }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>

@@ -40,6 +40,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   answerWaits: (grants) => (grants.call.length === 0 ? null : callTool(grants)),
   instanceWaits: { omitted: 'explain_task shows the state of an instance' },
   instancePoll: { omitted: 'explain_task shows the state of an instance' },
+  replayInput: { omitted: 'only a process that has the handlers can check them' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },
   cancelReminder: (grants) => (grants.send.length === 0 ? null : cancelReminderTool(grants)),
   barrier: { omitted: 'only replicas need it' },

@@ -43,7 +43,7 @@ export function defineActor<State extends object, Methods extends ActorMethods<S
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   return {
     ...defineTask(type, { version, defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) } }),
-    handle: () => ({ type, handler: withActorCode(type, handler, version), version }),
+    handle: () => ({ type, handler: withActorCode(type, handler, { version, check }), version }),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
     [checkKey]: check,

@@ -57,6 +57,12 @@ import * as scheduleCalls from './fleet/schedules.ts';
 import type { ScheduleFilter, ScheduleSpec } from './fleet/schedules.ts';
 import { namedHandle, readWorkflow, actorHandle } from './fleet/named.ts';
 import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions, CallableType } from './tasks/named.ts';
+import {
+  check,
+  type CheckedHandlers,
+  type HandlerCheckOptions,
+  type HandlerCheckReport,
+} from './fleet/check.ts';
 import * as chartCalls from './fleet/statecharts.ts';
 import type { CheckedType, CheckOptions, CheckReport, StatechartFilter } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
@@ -326,11 +332,15 @@ export class Fleet {
   }
 
   /**
-   * Before a deployment, finds the open instances that this code of a machine could not continue. It covers child machines, and all
-   * instances of the machines in its `fromTask`. It runs `migrate` on a copy of each instance, runs no action, and changes nothing.
+   * Before a deployment, finds the open tasks that this code could not continue. It changes nothing. Given a handler, or the `tasks` of an
+   * agent, it replays the open workflows under the strict rule: no step begins, but code outside steps does run. Given a machine or an
+   * actor, or its handler, it runs `migrate` on a copy of each instance, and no action. That covers child machines, and all instances of
+   * the machines in a `fromTask`. Throws `CONFLICT` for a workflow if the leader's release is before 0.6.0.
    */
-  check(type: CheckedType | CallableType<unknown>, options: CheckOptions = {}): Promise<CheckReport> {
-    return chartCalls.checkMachine(this.#session, type, options);
+  check(code: CheckedHandlers, options?: HandlerCheckOptions): Promise<HandlerCheckReport>;
+  check(code: CheckedType | CallableType<unknown>, options?: CheckOptions): Promise<CheckReport>;
+  check(code: object, options: HandlerCheckOptions = {}): Promise<CheckReport | HandlerCheckReport> {
+    return check(this.#session, code, options);
   }
 
   /** Opens a proposal and waits for the decision. Throws what `openProposal` and `decision` throw. */

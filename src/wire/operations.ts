@@ -67,6 +67,7 @@ import { AcceptLossSchema, LossReplySchema } from './messages/values.ts';
 import { InstanceHistoryQuerySchema, InstanceHistorySchema } from './messages/instance-history.ts';
 import { StoredOutputPageSchema, StoredOutputQuerySchema } from './messages/output.ts';
 import { instanceSession, outcomeSession, answerSession, AnswerViewSchema } from './messages/waits.ts';
+import { ReplayInputQuerySchema, ReplayInputSchema } from './messages/replay-input.ts';
 import { StorageQuerySchema, StorageViewSchema } from './views/storage.ts';
 import { TypeSummaryQuerySchema, TypeSummarySchema } from './views/type-summary.ts';
 
@@ -264,6 +265,11 @@ const withSharedSubject = {
     via: { subject: 'workflow', field: 'outputAfter', is: 'present' },
     asks: StoredOutputQuerySchema,
     answers: StoredOutputPageSchema,
+  },
+  replayInput: {
+    via: { subject: 'workflow', field: 'replayOn', is: 'present' },
+    asks: ReplayInputQuerySchema,
+    answers: ReplayInputSchema,
   },
   type: {
     via: { subject: 'tasks', field: 'summary', is: 'present' },

@@ -46,6 +46,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   instanceWaits: { omitted: 'a request to an instance uses it' },
   instancePoll: { omitted: 'the stream of snapshots follows the replica of this server' },
   instanceHistory: [addInstanceHistory],
+  replayInput: { omitted: 'only a process that has the handlers can check them' },
   storedOutput: { omitted: 'the output routes read it from the replica of this server' },
   propose: [addPropose],
   proposals: [addProposals],

@@ -6,7 +6,7 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { statePaths } from '../../lib/state-paths.ts';
 import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
 import type { FleetSession } from './session.ts';
-import type { CheckOptions, CheckReport, StuckInstance } from './statecharts.ts';
+import type { CheckReport, InstanceCheckOptions, StuckInstance } from './statecharts.ts';
 import { readTask } from './tasks.ts';
 import { MACHINE, type ReadableState } from '../../wire/messages/instances.ts';
 import { type TaskView, PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
@@ -55,12 +55,14 @@ export function checkNotNewer(stored: { readonly version: number }, version: num
 export async function checkInstances<Stored extends ReadableState>(
   session: FleetSession,
   loaders: Iterable<readonly [string, InstanceLoader<Stored>]>,
-  { signal }: CheckOptions,
+  { signal, checkedTypes, onChecked }: InstanceCheckOptions,
   { readsMessages = false } = {},
 ): Promise<CheckReport> {
   const groups = new Map<string, Group>();
   let [checked, stuck] = [0, 0];
-  for (const [type, load] of loaders)
+  for (const [type, load] of loaders) {
+    if (checkedTypes?.has(type) === true) continue;
+    checkedTypes?.add(type);
     for await (const ids of openIds(session, type)) {
       signal?.throwIfAborted();
       for (const verdict of await Promise.all(ids.map((id) => verdictOn(session, load, id, readsMessages)))) {
@@ -74,17 +76,29 @@ export async function checkInstances<Stored extends ReadableState>(
           example,
         );
       }
+      onChecked?.(ids.length);
     }
+  }
   return { checked, stuck, states: [...groups.values()].sort((a, b) => b.count - a.count) };
 }
 
-async function* openIds({ caller }: FleetSession, type: string): AsyncGenerator<string[]> {
+/** The open tasks of a type, or of all types, in pages and without their values. */
+export async function* openTasks(
+  { caller }: FleetSession,
+  type: string | undefined,
+): AsyncGenerator<readonly TaskView[]> {
   const query = { type, status: 'open', limit: PAGE_ITEMS_MAX, preview: 1 } as const;
   for (let cursor: string | null | undefined; cursor !== null;) {
     const page = await caller.call('tasks', { ...query, ...(cursor !== undefined && { cursor }) });
-    const ids = page.tasks.map(({ id }) => id);
-    while (ids.length > 0) yield ids.splice(0, READS_MAX);
+    yield page.tasks;
     cursor = page.next;
+  }
+}
+
+async function* openIds(session: FleetSession, type: string): AsyncGenerator<string[]> {
+  for await (const tasks of openTasks(session, type)) {
+    const ids = tasks.map(({ id }) => id);
+    while (ids.length > 0) yield ids.splice(0, READS_MAX);
   }
 }
 

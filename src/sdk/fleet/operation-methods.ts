@@ -11,6 +11,8 @@ type WithoutMethod =
   | 'instancePoll'
   | 'instanceHistory'
   | 'storedOutput'
+  /** `check` uses it. */
+  | 'replayInput'
   /** Only replicas need it. */
   | 'barrier'
   /** Offered as `elect`. */

@@ -65,7 +65,14 @@ export interface CheckedType {
   readonly machine: object;
 }
 
-export type MachineCheck = (session: FleetSession, options: CheckOptions) => Promise<CheckReport>;
+export interface InstanceCheckOptions extends CheckOptions {
+  /** The types to leave out, to which the check adds its own. A module may list a machine that another one runs as a task. */
+  readonly checkedTypes?: Set<string>;
+  /** Called with the size of each batch of instances. */
+  readonly onChecked?: (count: number) => void;
+}
+
+export type MachineCheck = (session: FleetSession, options: InstanceCheckOptions) => Promise<CheckReport>;
 
 export async function checkMachine(
   session: FleetSession,
@@ -73,6 +80,10 @@ export async function checkMachine(
   options: CheckOptions,
 ): Promise<CheckReport> {
   const check = (type as { readonly [checkKey]?: MachineCheck } | null | undefined)?.[checkKey];
-  if (check === undefined) throw invalidField('type', 'must be what defineMachine returns, or defineActor');
+  if (check === undefined)
+    throw invalidField(
+      'type',
+      'must be what defineMachine returns, or defineActor; for a workflow, give the result of its `handle`',
+    );
   return await check(session, { signal: signalIn(options) });
 }

@@ -6,6 +6,7 @@ import {
   type TypeVersion,
   type TypeVersions,
 } from '../../domain/versions/versions.ts';
+import type { MachineCheck } from '../fleet/statecharts.ts';
 import type { AnyHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
 
@@ -13,6 +14,8 @@ interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   /** The process's other handlers for the type, in ascending order of their versions. Only the lowest handler has this. */
   readonly higher?: readonly AnyHandler[];
   readonly isActor?: true;
+  /** For an actor or a machine: checks the stored states of its instances. */
+  readonly check?: MachineCheck;
   /** The handlers, by type, that an agent with this one needs too. */
   readonly companions?: Readonly<Record<string, AnyHandler>>;
 }
@@ -29,6 +32,9 @@ const machines = processWide('machineVersions', () => new Map<string, Code>());
 /** The types for which this process has made the handler of an actor, which a program may have wrapped too. */
 const actors = processWide('actorTypes', () => new Set<string>());
 
+/** By type, the check of the actor or machine whose handler this process made last. */
+const checks = processWide('instanceChecks', () => new Map<string, MachineCheck | undefined>());
+
 /** Undefined for a plain function. */
 export function codeOf(handler: AnyHandler): Code | undefined {
   return (handler as { readonly [codeKey]?: Code })[codeKey];
@@ -43,16 +49,24 @@ export function withCode<Given extends AnyHandler>(handler: Given, code: Code | 
 
 export function withMachineCode<Given extends AnyHandler>(type: string, handler: Given, code: Code): Given {
   machines.set(type, code);
+  checks.set(type, code.check);
   return withCode(handler, code);
 }
 
 export function withActorCode<Given extends AnyHandler>(
   type: string,
   handler: Given,
-  version: number,
+  code: Pick<Code, 'version' | 'check'>,
 ): Given {
   actors.add(type);
-  return withCode(handler, { version, isActor: true });
+  checks.set(type, code.check);
+  return withCode(handler, { ...code, isActor: true });
+}
+
+/** Undefined unless it is the handler of an actor or a machine, or a plain function around one. */
+export function instanceCheckOf(type: string, handler: AnyHandler): MachineCheck | undefined {
+  const code = codeOf(handler);
+  return code === undefined ? checks.get(type) : code.check;
 }
 
 /** Whether it is the handler of an actor or a machine, which continues from a stored state that it can migrate. */
@@ -77,9 +91,17 @@ export function withHigher(handlers: readonly [AnyHandler, ...AnyHandler[]]): An
  * the task, or null if it has not begun. Undefined if all handlers are too low.
  */
 export function handlerFor(entry: AnyHandler, ran: number | null): AnyHandler | undefined {
-  const all = [entry, ...(codeOf(entry)?.higher ?? [])];
-  const version = chooseVersion(all.map(versionOf), ran);
-  return all.find((each) => versionOf(each) === version);
+  const version = chooseVersion(versionsOfEntry(entry), ran);
+  return handlersIn(entry).find((each) => versionOf(each) === version);
+}
+
+/** The versions of a type's handlers. */
+export function versionsOfEntry(entry: AnyHandler): number[] {
+  return handlersIn(entry).map(versionOf);
+}
+
+function handlersIn(entry: AnyHandler): AnyHandler[] {
+  return [entry, ...(codeOf(entry)?.higher ?? [])];
 }
 
 /** The table in which the runtime finds every handler. */

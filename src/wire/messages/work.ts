@@ -133,6 +133,54 @@ const ResumptionSchema = Type.Object({
 });
 export type Resumption = Static<typeof ResumptionSchema>;
 
+export const AssignmentSchema = Type.Object({
+  ...ofAttempt,
+  fencingToken: Count,
+  /** A 0.2.0 leader omits it: use `fencingToken` then. */
+  attemptToken: Type.Optional(Count),
+  type: TypeName,
+  payload: Type.Unknown(),
+  /** `payload` is null, and the agent takes it from its replica. Only after that incarnation has replied `hasPayloads`. */
+  isPayloadOmitted: Type.Optional(Type.Boolean()),
+  /** `payload` is null, and the agent reads it in parts. Only to an agent with the feature `largeValues`. */
+  largePayload: Type.Optional(LargeSchema),
+  target: Type.Union([Type.String(), Type.Null()]),
+  priority: Type.Integer(),
+  /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
+  isTimed: Type.Optional(Type.Boolean()),
+  /** The start is in the ledger already, so it need not be reported. Only electable agents get this. */
+  isStarted: Type.Optional(Type.Boolean()),
+  traceparent: Type.Optional(Type.String()),
+  tracestate: Type.Optional(Type.String()),
+  /** Only for a task of a schedule. An agent that does not know the field runs the task as any other. */
+  tick: Type.Optional(Type.Object(TickSchema.properties)),
+  name: Type.Optional(Type.String()),
+  group: Type.Optional(Type.String()),
+  /** The task's own tags, so that a replay need not report them again. */
+  tags: Type.Optional(Type.Array(Type.String())),
+  /** The version of the type that first ran the task. Default 1. */
+  startVersion: Type.Optional(Count),
+  /** The version that the leader has recorded for this attempt, and so the handler to run. Default 1. */
+  version: Type.Optional(Count),
+  /** An operator has lowered the task's version, so the agent may continue from what a higher one stored. */
+  isLowered: Type.Optional(Type.Boolean()),
+  /** After a rollback, the versions that had begun and last run the task, until it does more than wait. */
+  beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
+  /** The lower version that ran the previous attempt, if that was lost. */
+  lostVersion: Type.Optional(Count),
+  /** The task's option of that name. */
+  keepOutput: Type.Optional(Type.Boolean()),
+  /** Id of the task that submitted this one as its child. */
+  parent: Type.Optional(Id),
+  /** It runs such an actor of a statechart, and may use no slot. */
+  actor: Type.Optional(Type.Enum(['promise', 'listener'])),
+  /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */
+  durable: Type.Optional(WorkflowInputSchema),
+  instance: Type.Optional(InstanceInputSchema),
+  /** Digests of the stored statecharts of this type, if it has any. */
+  charts: Type.Optional(Type.Array(Type.String())),
+});
+
 /** The leader's messages to an agent. Work is resent until acknowledged, and duplicates are harmless. */
 export const InboxSchema = Type.Union([
   Type.Object({ kind: Type.Literal('probe'), term: Count }),
@@ -147,55 +195,7 @@ export const InboxSchema = Type.Union([
     format: Type.Optional(Count),
     /** The format to which the leader would raise the fleet now, if a report needed it. Default: `format`. */
     reachableFormat: Type.Optional(Count),
-    assign: Type.Array(
-      Type.Object({
-        ...ofAttempt,
-        fencingToken: Count,
-        /** A 0.2.0 leader omits it: use `fencingToken` then. */
-        attemptToken: Type.Optional(Count),
-        type: TypeName,
-        payload: Type.Unknown(),
-        /** `payload` is null, and the agent takes it from its replica. Only after that incarnation has replied `hasPayloads`. */
-        isPayloadOmitted: Type.Optional(Type.Boolean()),
-        /** `payload` is null, and the agent reads it in parts. Only to an agent with the feature `largeValues`. */
-        largePayload: Type.Optional(LargeSchema),
-        target: Type.Union([Type.String(), Type.Null()]),
-        priority: Type.Integer(),
-        /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
-        isTimed: Type.Optional(Type.Boolean()),
-        /** The start is in the ledger already, so it need not be reported. Only electable agents get this. */
-        isStarted: Type.Optional(Type.Boolean()),
-        traceparent: Type.Optional(Type.String()),
-        tracestate: Type.Optional(Type.String()),
-        /** Only for a task of a schedule. An agent that does not know the field runs the task as any other. */
-        tick: Type.Optional(Type.Object(TickSchema.properties)),
-        name: Type.Optional(Type.String()),
-        group: Type.Optional(Type.String()),
-        /** The task's own tags, so that a replay need not report them again. */
-        tags: Type.Optional(Type.Array(Type.String())),
-        /** The version of the type that first ran the task. Default 1. */
-        startVersion: Type.Optional(Count),
-        /** The version that the leader has recorded for this attempt, and so the handler to run. Default 1. */
-        version: Type.Optional(Count),
-        /** An operator has lowered the task's version, so the agent may continue from what a higher one stored. */
-        isLowered: Type.Optional(Type.Boolean()),
-        /** After a rollback, the versions that had begun and last run the task, until it does more than wait. */
-        beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
-        /** The lower version that ran the previous attempt, if that was lost. */
-        lostVersion: Type.Optional(Count),
-        /** The task's option of that name. */
-        keepOutput: Type.Optional(Type.Boolean()),
-        /** Id of the task that submitted this one as its child. */
-        parent: Type.Optional(Id),
-        /** It runs such an actor of a statechart, and may use no slot. */
-        actor: Type.Optional(Type.Enum(['promise', 'listener'])),
-        /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */
-        durable: Type.Optional(WorkflowInputSchema),
-        instance: Type.Optional(InstanceInputSchema),
-        /** Digests of the stored statecharts of this type, if it has any. */
-        charts: Type.Optional(Type.Array(Type.String())),
-      }),
-    ),
+    assign: Type.Array(AssignmentSchema),
     /** Further assignments, and their unread messages. Only to an agent with the feature `residents`. */
     resume: Type.Optional(Type.Array(ResumptionSchema)),
     messages: Type.Optional(Type.Array(MessageSchema)),

@@ -340,6 +340,8 @@ const pageFields = {
   next: Type.Optional(Text(64)),
 };
 
+export const WorkflowPageSchema = Type.Object(pageFields);
+
 /** A task with `cleanupMs` was cancelled or has expired at this ledger time, and is cleaning up. */
 export const CancellationSchema = Type.Object({ at: Type.Number(), isExpiry: Type.Boolean() });
 export type Cancellation = Shown<typeof CancellationSchema>;
@@ -417,7 +419,7 @@ export type FetchMessage = Shown<typeof FetchSchema>;
 /** `page` is null if the agent no longer owns the attempt. Values are encoded like the request. */
 export const FetchReplySchema = Type.Object({
   term: Count,
-  page: Type.Union([Type.Object(pageFields), Type.Null()]),
+  page: Type.Union([WorkflowPageSchema, Type.Null()]),
   /** The leader's ledger time. The last page of later messages has all that were stored before it. */
   now: Type.Optional(Type.Number()),
   /** With later messages: this leader will list the attempt under `mail` when there is another. */

@@ -38,17 +38,25 @@ export interface Tagging {
 /** A handler as the runtime calls it. The SDK adds the steps to the context (`src/sdk/tasks/handler.ts`). */
 export type AttemptHandler = (task: AssignedTask, context: AttemptContext & Tagging) => unknown;
 
-/** What the members of a context do. One object serves all attempts of an agent. */
-export interface ContextHost {
-  progress(running: RunningAttempt, share: number, note: unknown): void;
-  durable(running: RunningAttempt): WorkflowAttempt;
-  tag(running: RunningAttempt, tags: readonly string[]): void;
-  write(running: RunningAttempt, value: unknown): void;
-  log(running: RunningAttempt, text: unknown, fields: unknown): void;
+/** What a context itself uses of its attempt. */
+export interface ContextOwner extends Pick<RunningAttempt, 'abort' | 'leftBecause'> {
+  readonly durable: WorkflowAttempt | null;
 }
 
-export function contextOf(running: RunningAttempt, host: ContextHost): AttemptContext & Tagging {
-  return new Context(running, host) as Context & AttemptContext;
+/** What the members of a context do. One object serves all attempts of an agent. */
+export interface ContextHost<Running = RunningAttempt> {
+  progress(running: Running, share: number, note: unknown): void;
+  durable(running: Running): WorkflowAttempt;
+  tag(running: Running, tags: readonly string[]): void;
+  write(running: Running, value: unknown): void;
+  log(running: Running, text: unknown, fields: unknown): void;
+}
+
+export function contextOf<Running extends ContextOwner>(
+  running: Running,
+  host: ContextHost<Running>,
+): AttemptContext & Tagging {
+  return new Context(running, host) as Context<Running> & AttemptContext;
 }
 
 /** Without a prototype, so that no name appears to be saved. */
@@ -64,7 +72,7 @@ function savedIn(attempt: WorkflowAttempt): AttemptContext['saved'] {
   return Object.freeze(values);
 }
 
-function signalFor(running: RunningAttempt): AbortSignal {
+function signalFor(running: ContextOwner): AbortSignal {
   running.abort ??= new AbortController();
   if (running.leftBecause !== undefined) running.abort.abort(running.leftBecause);
   return running.abort.signal;
@@ -74,7 +82,7 @@ function signalFor(running: RunningAttempt): AbortSignal {
 const signalOf = Symbol('signalOf');
 
 /** A class, because an object literal with a getter takes four times as long to create. */
-class Context {
+class Context<Running extends ContextOwner = ContextOwner> {
   readonly progress: AttemptContext['progress'];
   declare readonly saved: AttemptContext['saved'];
   readonly write: AttemptContext['write'];
@@ -83,7 +91,7 @@ class Context {
   readonly [signalOf]: () => AbortSignal;
   readonly [workflowKey]: () => WorkflowAttempt;
 
-  constructor(running: RunningAttempt, host: ContextHost) {
+  constructor(running: Running, host: ContextHost<Running>) {
     this[signalOf] = () => signalFor(running);
     this.progress = (share, note) => host.progress(running, share, note);
     if (running.durable === null) this.saved = nothingSaved;

@@ -68,9 +68,7 @@ export function fetchLargeValues(
   page: WorkflowPage,
   done: (page: WorkflowPage | Error | null) => void,
 ): void {
-  const wanted = new Map<string, Large>();
-  for (const list of [page.saved, page.messages])
-    for (const each of list) if ('large' in each) wanted.set(each.large.hash, each.large);
+  const wanted = largeValuesIn(page);
   if (wanted.size === 0) return done(page);
   const { id, attempt } = running;
   const from = {
@@ -110,7 +108,16 @@ function errorFor(failure: Problem): Error | null {
   return errorKinds[failure.code].isRetryable ? retryLaterFor(failure) : errorOf(failure);
 }
 
-function withTexts(page: WorkflowPage, texts: ReadonlyMap<string, string>): WorkflowPage {
+/** By their hashes. */
+export function largeValuesIn({ saved, messages }: WorkflowPage): Map<string, Large> {
+  const found = new Map<string, Large>();
+  for (const list of [saved, messages])
+    for (const each of list) if ('large' in each) found.set(each.large.hash, each.large);
+  return found;
+}
+
+/** `texts` are by hash. */
+export function withTexts(page: WorkflowPage, texts: ReadonlyMap<string, string>): WorkflowPage {
   const filled = <Item extends object>(item: Item, field: string): Item => {
     const { large, ...others } = item as { readonly large?: Large };
     return large === undefined ? item : ({ ...others, [field]: texts.get(large.hash) } as Item);

@@ -51,6 +51,7 @@ import { submit } from './submit-endpoint.ts';
 import { runSchedule, setSchedule, unschedule } from './schedule-requests.ts';
 import { cancelReminder, send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
+import { replayInputOf } from '../dispatch/replay-input.ts';
 import { unlessUnreadable } from '../values/places.ts';
 import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
 import { needsDetails } from '../../../domain/tasks/filters.ts';
@@ -102,6 +103,9 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   answerWaits: ({ waits }, body, message) => waits.answerSessions.serve(message, body),
   instancePoll: ({ waits }, poll, message) => waits.longPolls.forInstance(message, poll),
   instanceHistory: list(({ queries }, query, limit) => queries.history(query, fitting(limit))),
+  replayInput: list(({ state, queries: { cold }, committer }, query, limit) =>
+    replayInputOf(query, { state, cold, now: committer.at, bytesMax: limit.answerBytesMax / 3 }),
+  ),
   // JSON escapes the stored text once more, and a character takes up to three bytes.
   storedOutput: one(
     ({ queries }, _, limit, query) => queries.storedOutput(query, limit.answerBytesMax / 4),

@@ -15,6 +15,9 @@ const taken = new WeakSet<object>();
 /** An event that only the wrapper takes. */
 const probe = Symbol('conclave.probe');
 
+/** Finds the owner of whatever the calling code leaves unhandled. */
+let strayOwner: (() => Owner | undefined) | undefined;
+
 /** Has `owner` called instead of the process's listeners if this error, or one that it has caused, is never handled. */
 export function ownRejections(error: unknown, owner: Owner): void {
   if (typeof error !== 'object' || error === null) return;
@@ -22,6 +25,12 @@ export function ownRejections(error: unknown, owner: Owner): void {
   wrapEmit();
   // This runs after the handler has reacted to the error, and before Node.js looks for unhandled rejections.
   queueMicrotask(() => process.nextTick(wrapEmit));
+}
+
+/** Like `ownRejections`, for any unhandled rejection or uncaught exception. `find` is called in the asynchronous context that caused it. */
+export function ownStrayErrors(find: () => Owner | undefined): void {
+  strayOwner = find;
+  wrapEmit();
 }
 
 /** Other libraries replace `process.emit` too. signal-exit, which execa uses, removes this wrapper whenever a subprocess starts or ends. */
@@ -36,13 +45,18 @@ function wrapEmit(): void {
 function takes([event, first, second]: readonly unknown[]): boolean {
   if (event === probe) return true;
   if (event === 'rejectionHandled') return taken.has(first as object);
-  if (event !== 'unhandledRejection') return false;
-  for (const each of chainOf(first)) {
+  if (event !== 'unhandledRejection' && event !== 'uncaughtException') return false;
+  const owner = (event === 'unhandledRejection' ? ownerOf(first) : undefined) ?? strayOwner?.();
+  if (owner === undefined) return false;
+  if (second instanceof Promise) taken.add(second);
+  owner(first);
+  return true;
+}
+
+function ownerOf(reason: unknown): Owner | undefined {
+  for (const each of chainOf(reason)) {
     const owner = owners.get(each as object);
-    if (owner === undefined) continue;
-    if (second instanceof Promise) taken.add(second);
-    owner(first);
-    return true;
+    if (owner !== undefined) return owner;
   }
-  return false;
+  return undefined;
 }

@@ -31,6 +31,9 @@ import {
 } from '../journal/replay-rule.ts';
 import { formerRecipientOf, plainWaitMsOf, redirectedIn } from './notes.ts';
 
+export const REMEDY =
+  "deploy code that follows the task's records, guard the change with startVersion, or list the names in changed";
+
 export interface Exemptions {
   /** Whether the type lists this name in `changed`. */
   readonly isChanged: (name: string) => boolean;
@@ -290,8 +293,6 @@ function diverged(
   instead: NamedOperation | null,
   end?: StepOutcome,
 ): Error {
-  const remedy =
-    "deploy code that follows the task's records, guard the change with startVersion, or list the names in changed";
   const options = end !== undefined && 'error' in end ? { cause: end.error } : undefined;
-  return markDivergence(new ConclaveError('CONFLICT', `${what}; ${remedy}`, options), { expected, instead });
+  return markDivergence(new ConclaveError('CONFLICT', `${what}; ${REMEDY}`, options), { expected, instead });
 }

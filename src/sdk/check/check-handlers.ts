@@ -1,0 +1,228 @@
+/** Checks the handlers of a deployment against the open tasks of their types. It only reads. */
+import { invalidField, problemOf } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { endStatuses } from '../../domain/base/statuses.ts';
+import { NO_MESSAGE } from '../../domain/base/workflow-bounds.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import { present } from '../../lib/assert.ts';
+import { sumOf } from '../../lib/sum.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { TaskView } from '../../wire/views/views.ts';
+import { openTasks } from '../fleet/check-instances.ts';
+import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from '../fleet/check.ts';
+import type { FleetSession } from '../fleet/session.ts';
+import type { CheckReport, MachineCheck } from '../fleet/statecharts.ts';
+import { abortSignal, callback, duration } from '../options/option-values.ts';
+import { handlersOf } from '../options/options.ts';
+import { untilAborted } from '../requests/awaiter.ts';
+import { codeOf, handlerFor, instanceCheckOf, versionsOfEntry } from '../tasks/handler-version.ts';
+import type { AnyHandler } from '../tasks/handler.ts';
+import type { TaskHandler } from '../tasks/task-type.ts';
+import { Findings, type Finding, type Skip } from './findings.ts';
+import { readInput } from './read-input.ts';
+import { TaskReplay } from './replay-task.ts';
+
+/** Tasks that are read at once. */
+const READS_MAX = 8;
+/** Replays that are open at once. Most take a moment, but one that diverges is first given seconds to reach its record. */
+const REPLAYS_MAX = 200;
+/** No further task is read while the open replays hold this much text. */
+const BYTES_MAX = 67_108_864;
+/** The handler of all other types. */
+const ANY_TYPE = '*';
+
+type Handlers = Readonly<Record<string, AnyHandler>>;
+
+export async function checkHandlers(
+  session: FleetSession,
+  given: CheckedHandlers,
+  options: HandlerCheckOptions,
+): Promise<HandlerCheckReport> {
+  checkNames<HandlerCheckOptions>(options, {
+    signal: abortSignal,
+    taskTimeoutMs: duration,
+    onProgress: callback,
+  });
+  const tasks = isOneHandler(given) ? [given] : given;
+  if (typeof tasks !== 'object' || Object.keys(Object(tasks) as object).length === 0)
+    throw invalidField('code', 'must be a handler, a list of handlers, an actor or a machine');
+  const handlers = handlersOf(tasks);
+  // A list hides that a function is a wrapper, so this looks at what was given.
+  const functions = Array.isArray(tasks)
+    ? (tasks as TaskHandler[]).map(({ type, handler }) => [type, handler] as const)
+    : Object.entries(tasks as Handlers);
+  const instanceChecks = new Map<string, MachineCheck>();
+  for (const [type, handler] of functions) {
+    const check = instanceCheckOf(type, handler);
+    if (check !== undefined) instanceChecks.set(type, check);
+  }
+  return await new Check(session, handlers, instanceChecks, options).run();
+}
+
+function isOneHandler(given: CheckedHandlers): given is TaskHandler {
+  return isRecord(given) && typeof given['type'] === 'string';
+}
+
+class Check {
+  readonly #session: FleetSession;
+  readonly #handlers: Handlers;
+  /** By type, for actors and machines. */
+  readonly #instanceChecks: ReadonlyMap<string, MachineCheck>;
+  readonly #options: HandlerCheckOptions;
+  readonly #findings = new Findings();
+  readonly #replays = new Set<TaskReplay>();
+  /** What the tasks in progress take. */
+  readonly #load = { tasks: 0, reads: 0, bytes: 0 };
+  #onChange: (() => void) | undefined;
+  #failure: { readonly error: unknown } | null = null;
+  #done = 0;
+  #total = 0;
+
+  constructor(
+    session: FleetSession,
+    handlers: Handlers,
+    instanceChecks: ReadonlyMap<string, MachineCheck>,
+    options: HandlerCheckOptions,
+  ) {
+    this.#session = session;
+    this.#handlers = handlers;
+    this.#instanceChecks = instanceChecks;
+    this.#options = options;
+  }
+
+  async run(): Promise<HandlerCheckReport> {
+    const load = this.#load;
+    // A machine has no steps, and neither have the tasks of its promises and callbacks.
+    const replayed = Object.entries(this.#handlers).filter(([, each]) => codeOf(each)?.digest === undefined);
+    try {
+      this.#total = await this.#countOpen(replayed.map(([type]) => type));
+      for (const [type, entry] of replayed)
+        for await (const page of openTasks(this.#session, type === ANY_TYPE ? undefined : type))
+          for (const task of page) {
+            await this.#until(
+              () => load.tasks < REPLAYS_MAX && load.reads < READS_MAX && load.bytes < BYTES_MAX,
+            );
+            if (type !== ANY_TYPE || !Object.hasOwn(this.#handlers, task.type)) this.#begin(task, entry);
+          }
+      await this.#until(() => load.tasks === 0);
+    } catch (error) {
+      this.#failure ??= { error };
+      for (const replay of this.#replays) replay.stop();
+      throw error;
+    }
+    const instances = await this.#checkInstances();
+    const { counts, skipped, groups } = this.#findings;
+    return {
+      ok: counts.diverges + counts.refused + instances.stuck === 0,
+      counts,
+      skipped,
+      groups,
+      instances,
+    };
+  }
+
+  async #countOpen(replayed: readonly string[]): Promise<number> {
+    if (this.#options.onProgress === undefined) return 0;
+    const types = replayed.includes(ANY_TYPE)
+      ? [undefined]
+      : new Set([...replayed, ...this.#instanceChecks.keys()]);
+    let total = 0;
+    for (const type of types)
+      total +=
+        (await this.#session.caller.call('tasks', { type, status: 'open', limit: 1, preview: 1 })).total ?? 0;
+    return total;
+  }
+
+  /** Throws the first error of any task, or the signal's reason. */
+  async #until(isReady: () => boolean): Promise<void> {
+    const { signal } = this.#options;
+    for (;;) {
+      signal?.throwIfAborted();
+      if (this.#failure !== null) throw this.#failure.error;
+      if (isReady()) return;
+      await this.#session.wait(
+        untilAborted(new Promise<void>((resolve) => (this.#onChange = resolve)), signal),
+      );
+    }
+  }
+
+  #begin(task: TaskView, entry: AnyHandler): void {
+    // An actor has records only during a call with steps. It is counted as an instance.
+    const isInstance = this.#instanceChecks.has(task.type);
+    if (isInstance && (task.waiting?.actor?.call ?? null) === null) return;
+    this.#load.tasks += 1;
+    this.#resultOf(task, entry)
+      .then((result) => {
+        if (typeof result === 'object')
+          this.#findings.add(task.type, { id: task.id, name: task.name ?? null }, result);
+        else if (result !== 'ended' && !isInstance) this.#findings.skipped[result] += 1;
+        if (!isInstance) this.#progressed(1);
+      })
+      .catch((error: unknown) => void (this.#failure ??= { error }))
+      .finally(() => this.#add('tasks', -1));
+  }
+
+  async #resultOf(
+    { id, attempt, version = FIRST_VERSION }: TaskView,
+    entry: AnyHandler,
+  ): Promise<Finding | Skip | 'ended'> {
+    const versions = versionsOfEntry(entry);
+    // A queue of new tasks costs no read each.
+    if (attempt === 0 && version <= Math.max(...versions)) return 'withoutSteps';
+    this.#add('reads', 1);
+    const input = await readInput(this.#session.caller, id, versions);
+    const bytes = typeof input === 'object' && 'bytes' in input ? input.bytes : 0;
+    this.#add('bytes', bytes);
+    this.#add('reads', -1);
+    if (typeof input === 'string' || !('bytes' in input)) return input;
+    if (this.#failure !== null) return 'ended';
+    const handler = present(
+      handlerFor(entry, input.assignment.version ?? FIRST_VERSION),
+      'handler of task ',
+      id,
+    );
+    const replay = new TaskReplay(this.#session, input);
+    this.#replays.add(replay);
+    replay.start(handler, this.#options.taskTimeoutMs);
+    const result = await replay.result;
+    this.#replays.delete(replay);
+    this.#add('bytes', -bytes);
+    const isGood = typeof result === 'string' || result.verdict === 'follows';
+    return isGood || (this.#failure === null && (await this.#isOpen(id))) ? result : 'ended';
+  }
+
+  async #isOpen(id: string): Promise<boolean> {
+    try {
+      const view = await this.#session.caller.call('workflow', { id, message: NO_MESSAGE });
+      return view.id === id && !(endStatuses as readonly string[]).includes(view.status);
+    } catch (error) {
+      if (problemOf(error).code === 'NOT_FOUND') return false;
+      throw error;
+    }
+  }
+
+  async #checkInstances(): Promise<CheckReport> {
+    const run = {
+      signal: this.#options.signal,
+      checkedTypes: new Set<string>(),
+      onChecked: (count: number) => this.#progressed(count),
+    };
+    const reports: CheckReport[] = [];
+    for (const check of this.#instanceChecks.values()) reports.push(await check(this.#session, run));
+    return {
+      checked: sumOf(reports, ({ checked }) => checked),
+      stuck: sumOf(reports, ({ stuck }) => stuck),
+      states: reports.flatMap(({ states }) => states).sort((a, b) => b.count - a.count),
+    };
+  }
+
+  #add(what: 'tasks' | 'reads' | 'bytes', amount: number): void {
+    this.#load[what] += amount;
+    this.#onChange?.();
+  }
+
+  #progressed(count: number): void {
+    this.#done += count;
+    if (this.#failure === null) this.#options.onProgress?.(this.#done, Math.max(this.#done, this.#total));
+  }
+}

@@ -1,0 +1,98 @@
+/** An attempt that exists only in this process. It has a task's records, and no way to reach the fleet, so none of its writes is ever answered. */
+import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import type { Clock, Random, TimerHandle } from '../../ports.ts';
+import { forever } from '../../runtime/agent/attempts/running-attempt.ts';
+import { parsedMessage } from '../../runtime/agent/reports/stored-changes.ts';
+import { AttemptValue, SavedRecord } from '../../runtime/agent/workflows/saved-values.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import type { TaskInput } from './read-input.ts';
+
+interface Host {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly fail: (error: unknown) => void;
+  readonly renewSignal: (reason: Error) => void;
+}
+
+export interface CheckedAttempt extends WorkflowAttempt {
+  /** Lets nothing more begin, and stops the journal's timers. */
+  end(reason: Error): void;
+}
+
+const nothing = (): void => undefined;
+
+export function checkedAttemptOf({ assignment, durable, format }: TaskInput, host: Host): CheckedAttempt {
+  const { clock } = host;
+  const loadedAt = clock.now();
+  const timers = new Set<TimerHandle>();
+  let isEnding = false;
+  const setTimer = (ms: number, run: () => void): (() => void) => {
+    if (isEnding) return nothing;
+    const timer = clock.setTimeout(() => (timers.delete(timer), run()), Math.max(0, ms));
+    timers.add(timer);
+    return () => (timers.delete(timer), clock.clearTimeout(timer));
+  };
+  const attempt: CheckedAttempt = {
+    at: durable.at,
+    now: () => Math.ceil(durable.at + clock.now() - loadedAt),
+    generation: durable.generation ?? 0,
+    saved: new Map(durable.saved.map((each) => [each.name, new AttemptValue(new SavedRecord(each))])),
+    messages: durable.messages.map(parsedMessage),
+    open: new Set(durable.open),
+    shown: durable.shown ?? 0,
+    late: durable.late ?? null,
+    cancellation: durable.cancellation ?? null,
+    format,
+    // The deployment may be what lets the fleet reach it.
+    reachableFormat: FORMAT_LATEST,
+    version: assignment.version ?? FIRST_VERSION,
+    startVersion: assignment.startVersion ?? FIRST_VERSION,
+    isLowered: assignment.isLowered === true,
+    beforeRollback: assignment.beforeRollback,
+    lostVersion: assignment.lostVersion,
+    charts: assignment.charts ?? [],
+    instance: assignment.instance,
+    changesBytesMax: SAVED_VALUE_BYTES_MAX,
+    isSavedRead: false,
+    isReplaying: true,
+    interruption: null,
+    supervisor: null,
+    onCancellation: null,
+    writer: null,
+    failingPlace: null,
+    runningSteps: null,
+    // The rule of the check holds every step. Even a step that it did not hold would not call its function.
+    shouldHandBack: true,
+    handBack: forever,
+    commit: forever,
+    suspend: forever,
+    fetchMessages: forever,
+    reportLate: nothing,
+    freeSlot: nothing,
+    tag: nothing,
+    check: nothing,
+    completeWith: nothing,
+    blame: nothing,
+    warn: nothing,
+    listen: nothing,
+    settleWithheld: nothing,
+    tryEnded: nothing,
+    fail: (error) => (host.fail(error), forever()),
+    renewSignal: host.renewSignal,
+    randomness: () => host.random.next(),
+    afterMicrotasks: (run) => (clock.afterMicrotasks ? clock.afterMicrotasks(run) : void setTimer(0, run)),
+    expectRejections: () => clock.expectRejections?.(),
+    setTimer: (ms, _clock, run) => setTimer(ms, run),
+    get isEnding() {
+      return isEnding;
+    },
+    end: (reason) => {
+      isEnding = true;
+      attempt.supervisor?.ended(reason);
+      for (const timer of timers) clock.clearTimeout(timer);
+    },
+  };
+  return attempt;
+}

@@ -1,0 +1,176 @@
+/** Replays one task against a handler, as far as its records go, and says what a strict deployment would do with it. */
+import { duration } from '../../lib/duration.ts';
+import type { TimerHandle } from '../../ports.ts';
+import { divergenceOf } from '../../runtime/agent/attempts/divergence.ts';
+import { contextOf, type ContextOwner } from '../../runtime/agent/attempts/handler-context.ts';
+import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
+import { assignedTaskOf } from '../../runtime/agent/attempts/running-task.ts';
+import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
+import type { ReplayVerdict } from '../fleet/check.ts';
+import type { FleetSession } from '../fleet/session.ts';
+import { requireJournal } from '../steps/definition.ts';
+import { operationOf } from '../steps/journal/history.ts';
+import { StepRecords } from '../steps/journal/records.ts';
+import { UNPROMPTED_GRACE_MS } from '../steps/journal/replay-rule.ts';
+import { strictMode, type ModeFor } from '../steps/replay-modes.ts';
+import { CheckingRule, type CheckListener } from '../steps/strict/checking-rule.ts';
+import { plainWaitMsOf } from '../steps/strict/notes.ts';
+import { REMEDY } from '../steps/strict/strict-rule.ts';
+import { withSteps } from '../steps/with-steps.ts';
+import type { AnyHandler } from '../tasks/handler.ts';
+import { checkedAttemptOf, type CheckedAttempt } from './checked-attempt.ts';
+import { findingOf, type Finding, type Skip } from './findings.ts';
+import type { TaskInput } from './read-input.ts';
+import { catchingStrays } from './stray-errors.ts';
+
+type Host = Pick<FleetSession, 'clock' | 'random' | 'log'>;
+
+const nothing = (): void => undefined;
+/** To the handler, the end of a check looks like a suspension, which it meets on any agent. */
+const over = Object.assign(new Error('the check has got as far as it can'), { name: 'Suspended' });
+
+export class TaskReplay implements CheckListener {
+  /** Never rejects. */
+  readonly result: Promise<Finding | Skip>;
+  readonly #host: Host;
+  readonly #input: TaskInput;
+  readonly #attempt: CheckedAttempt;
+  readonly #owner: ContextOwner;
+  #resolve!: (result: Finding | Skip) => void;
+  #rule: CheckingRule | undefined;
+  #limit: TimerHandle | undefined;
+  #isStrict = false;
+  #hasThrown = false;
+  #stray: string | undefined;
+
+  constructor(host: Host, input: TaskInput) {
+    this.#host = host;
+    this.#input = input;
+    this.result = new Promise((resolve) => (this.#resolve = resolve));
+    this.#attempt = checkedAttemptOf(input, {
+      clock: host.clock,
+      random: host.random,
+      fail: (error) => this.#failed(error),
+      renewSignal: (reason) => {
+        const { abort } = this.#owner;
+        this.#owner.abort = null;
+        abort?.abort(reason);
+      },
+    });
+    this.#owner = { durable: this.#attempt, abort: null };
+  }
+
+  start(handler: AnyHandler, timeoutMs: number | undefined): void {
+    const records = new StepRecords(this.#attempt);
+    // Without records the journal has no rule, and nothing shows that the handler keeps its effects in steps.
+    if (records.namesIn(null) === undefined) return this.#resolve('withoutSteps');
+    const ms = timeoutMs ?? plainWaitMsOf(records) + UNPROMPTED_GRACE_MS;
+    this.#limit = this.#host.clock.setTimeout(() => this.#timedOut(ms), ms);
+    this.#asHandler(() => void this.#run(handler));
+  }
+
+  /** Gives up a replay whose result nobody needs. */
+  stop(): void {
+    this.#find('undecided');
+  }
+
+  follows(): void {
+    this.#find('follows');
+  }
+
+  adds(added: NonNullable<Finding['instead']>): void {
+    this.#find('adds', { instead: added, reason: `the handler first runs ${added.kind} ${added.name}` });
+  }
+
+  isExempt(): void {
+    this.#end('checkpoints');
+  }
+
+  async #run(handler: AnyHandler): Promise<void> {
+    const attempt = this.#attempt;
+    const host = { durable: () => attempt, progress: nothing, tag: nothing, write: nothing, log: nothing };
+    const context = contextOf(this.#owner, host);
+    const modeFor: ModeFor = (definition, handed) => {
+      this.#isStrict = definition.replay === 'strict';
+      return strictMode(
+        definition,
+        handed,
+        (scope, exemptions) => (this.#rule = new CheckingRule(scope, exemptions, this)),
+      );
+    };
+    try {
+      const { checked } = withSteps({ checked: handler }, modeFor);
+      const result = await checked?.(assignedTaskOf(this.#input.assignment), context);
+      if (attempt.isEnding) return;
+      requireJournal(context);
+      await attempt.supervisor?.returned(result);
+      this.#rule?.reached();
+    } catch (thrown) {
+      if (attempt.isEnding) return;
+      this.#hasThrown = true;
+      requireJournal(context);
+      if (attempt.supervisor === null) this.#failed(thrown);
+      else attempt.supervisor.threw(thrown);
+    }
+  }
+
+  #failed(error: unknown): void {
+    const divergence = divergenceOf(error);
+    const reason = taskErrorOf(error).message.replace(`; ${REMEDY}`, '');
+    if (divergence !== null) this.#find('diverges', { ...divergence, reason });
+    // What a handler throws once it has begun every record is no matter of the replay.
+    else if (this.#hasThrown && this.#rule?.isInDoubt === false) this.#rule.reached();
+    else if (deferralOf(error) === null) this.#find('refused', { reason });
+    else this.#find('undecided', { reason: `the handler puts the task off: ${reason}` });
+  }
+
+  #timedOut(ms: number): void {
+    const missing = this.#rule?.missing;
+    const expected = missing === undefined ? null : operationOf(missing);
+    const what = expected === null ? 'its records' : `${expected.kind} ${expected.name}`;
+    this.#find('undecided', {
+      expected,
+      reason: `the handler has not reached ${what} within ${duration(ms)}`,
+    });
+  }
+
+  #find(verdict: ReplayVerdict, more: Partial<Finding> = {}): void {
+    this.#end(findingOf(verdict, { version: this.#attempt.version, isStrict: this.#isStrict, ...more }));
+  }
+
+  /** Only the first call counts. */
+  #end(result: Finding | Skip): void {
+    const { clock } = this.#host;
+    if (this.#attempt.isEnding) return;
+    this.#attempt.end(over);
+    if (this.#limit !== undefined) clock.clearTimeout(this.#limit);
+    // Node.js reports the rejections of the last turn before this timer fires.
+    clock.expectRejections?.();
+    clock.setTimeout(() => {
+      this.#resolve(this.#withStray(result));
+      this.#owner.leftBecause = over;
+      this.#asHandler(() => this.#owner.abort?.abort(over));
+    }, 0);
+  }
+
+  /** An unhandled error would end an agent's process, so such a task cannot be said to go on. */
+  #withStray(result: Finding | Skip): Finding | Skip {
+    if (this.#stray === undefined || typeof result === 'string') return result;
+    if (result.verdict === 'diverges' || result.verdict === 'refused') return result;
+    const reason = `the handler leaves an error unhandled: ${this.#stray}`;
+    return { ...result, verdict: 'undecided', expected: null, instead: null, reason };
+  }
+
+  #asHandler(run: () => void): void {
+    catchingStrays(run, (error) => {
+      const err = taskErrorOf(error);
+      this.#stray ??= err.message;
+      // The report no longer shows it.
+      if (this.#owner.leftBecause !== undefined && error !== over)
+        this.#host.log.warn(
+          { task: this.#input.assignment.id, err },
+          'a checked handler has left an error unhandled',
+        );
+    });
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * The strict rule for a check before a deployment. It holds all work that has no recorded end, and delivers no new end. Where the strict
+ * rule would let such work go on, this one tells its listener instead. It diverges exactly as the strict rule does.
+ */
+import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
+import type { Operation } from '../journal/operation.ts';
+import type { ClaimedEnd, ReplayedScope, Stall } from '../journal/replay-rule.ts';
+import { StrictRule, type Exemptions } from './strict-rule.ts';
+
+/** Each of these must end the attempt. */
+export interface CheckListener {
+  /** The handler has begun every record. */
+  follows(): void;
+  /** Work that `changed` lets pass comes first, and the rest of the replay may depend on its result. */
+  adds(added: NamedOperation): void;
+  /** The handler has read `saved`, so its records bind it to nothing. */
+  isExempt(): void;
+}
+
+export class CheckingRule extends StrictRule {
+  readonly #listener: CheckListener;
+  readonly #exemptions: Exemptions;
+  /** The operations without a recorded end that the strict rule would let go on while the replay is behind. */
+  readonly #added: Operation[] = [];
+  /** The recorded ends that the handler has begun and not got. */
+  readonly #claims = new Set<ClaimedEnd>();
+
+  constructor(scope: ReplayedScope, exemptions: Exemptions, listener: CheckListener) {
+    super(scope, exemptions);
+    this.#exemptions = exemptions;
+    this.#listener = listener;
+  }
+
+  override beganRecorded(operation: Operation, record: string): ClaimedEnd | null {
+    const claim = super.beganRecorded(operation, record);
+    if (claim !== null) this.#claims.add(claim);
+    else if (operation.state !== 'replaying') this.#noteIfPassing(operation);
+    return claim;
+  }
+
+  override beganNew(operation: Operation): void {
+    super.beganNew(operation);
+    this.#noteIfPassing(operation);
+  }
+
+  override holds(): boolean {
+    return true;
+  }
+
+  override mayPass(): boolean {
+    return false;
+  }
+
+  /** It never catches up, so the sequencer blocks every new end. */
+  override isBehind(): boolean {
+    return true;
+  }
+
+  override next(): ClaimedEnd | null {
+    if (this.isInDoubt) return super.next();
+    // A changed schema may still refuse a recorded value. The sequencer waits for a claim whose outcome is not known yet.
+    for (const claim of this.#claims) if (claim.outcome === null) return claim;
+    this.reached();
+    return null;
+  }
+
+  override take(claim: ClaimedEnd): void {
+    this.#claims.delete(claim);
+    super.take(claim);
+  }
+
+  override stall(): Stall {
+    const held = this.#firstHeld;
+    if (held !== undefined) this.#listener.adds(named(held));
+    return held === undefined && this.isInDoubt ? super.stall() : { awaits: 'handler', ms: Infinity };
+  }
+
+  override endStall(): Error | null {
+    const waiting = this.#added.find(({ isOpen }) => isOpen);
+    if (waiting === undefined) return super.endStall();
+    this.#listener.adds(named(waiting));
+    return null;
+  }
+
+  /** Call when no record is missing. */
+  reached(): void {
+    const held = this.#firstHeld;
+    if (this.#exemptions.hasReadSaved()) this.#listener.isExempt();
+    else if (held === undefined) this.#listener.follows();
+    else this.#listener.adds(named(held));
+  }
+
+  /** The others among the added operations are waits that an earlier attempt has begun. */
+  get #firstHeld(): Operation | undefined {
+    return this.#added.find(({ state }) => state === 'held');
+  }
+
+  #noteIfPassing(operation: Operation): void {
+    if (this.isInDoubt && !super.holds(operation) && operation.behaviour.isBackground !== true)
+      this.#added.push(operation);
+  }
+}
+
+function named({ kind, name }: Operation): NamedOperation {
+  return { kind, name };
+}
