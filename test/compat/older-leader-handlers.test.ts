@@ -33,6 +33,10 @@ test.skipIf(release === null)('it sees only the lowest handler, so no task chang
   await expect.poll(() => begun.status(), { timeout: PATIENCE_MS }).toBe('suspended');
   expect(await needsNew.status()).toBe('pending');
   expect(warnings).toContainEqual(expect.stringContaining('upgrade the electable agents'));
+  await expect(fleet.check(tasks)).rejects.toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringContaining('a release before 0.6.0'),
+  });
 
   const leader = await current.joinFleet({ ...address, id: 'new' });
   onTestFinished(() => leader.leave());

@@ -92,6 +92,9 @@ test.each([
     expect(await reader.task(id)).toMatchObject({ status: 'suspended', payload: question });
     expect((await reader.workflow(id, { value: 'answer' })).saved).toMatchObject([{ value: answer }]);
   }
+  for (const reader of [shop, await clientOf('olga')])
+    expect(await reader.check({ talk })).toMatchObject({ ok: true, counts: { follows: 1 } });
+  expect(await isIdle('suspended')).toBe(true);
   const path = `/coordination/tasks/${id}`;
   const view = (await get(path)).text;
   expect(view).toContain(question);

@@ -12,7 +12,7 @@ const none = { follows: 0, adds: 0, diverges: 0, refused: 0, undecided: 0 };
 const never = () => new Promise(() => undefined);
 
 /** Runs tasks of `work` with these payloads until they wait. `code` gives the handler after a deployment, in which `isNew` is true. */
-async function opened(work, { payloads = [null], ...staged } = {}) {
+async function opened(work, { payloads = [null], before = {}, ...staged } = {}) {
   const effects = [];
   const simulation = await stage({ child: (_, { sleep }) => sleep('work', 2 * MINUTE) }, staged);
   const { fleet, worker, pass, sleep: io } = simulation;
@@ -22,7 +22,7 @@ async function opened(work, { payloads = [null], ...staged } = {}) {
       const wait = () => context.receive('go', { type: 'go' });
       return work(Object.assign(Object.create(context), { act, wait, io, isNew, task }));
     });
-  const agent = await worker('old', [code({}, false)]);
+  const agent = await worker('old', [code(before, false)]);
   const tasks = await fleet.submitMany(
     payloads.map((payload) => ({ type: 'order', payload, maxRetries: 0 })),
   );
@@ -126,7 +126,9 @@ const deployments = {
 test.each(Object.entries(deployments))(
   'the check agrees with the deployment of %s',
   async (_name, [verdict, place, work, options]) => {
-    const { fleet, agent, worker, pass, tasks, effects, code } = await opened(work);
+    const { fleet, agent, worker, pass, tasks, effects, code } = await opened(work, {
+      before: { replay: 'strict' },
+    });
     const handler = code({ replay: 'strict', ...options });
     const { ok, counts, groups } = await fleet.check(handler);
     expect({ ok, counts, effects }).toEqual({
@@ -258,7 +260,7 @@ describe('trouble in one task', () => {
   const troubles = {
     hangs: [never, 'the handler has not reached step pay within 1 min'],
     defers: [
-      () => Promise.reject(new RetryLater({ message: 'busy' })),
+      () => Promise.reject(new RetryLater({ afterMs: 1_000, message: 'busy' })),
       'the handler puts the task off: busy',
     ],
     rejects: [() => void Promise.reject(new Error('lost')), 'the handler leaves an error unhandled: lost'],
@@ -327,7 +329,7 @@ test('it checks the stored states of actors and machines, and replays a call tha
   const [account, gate] = [accountWith('pay', {}), gateWith('open')];
   const { fleet, pass } = await stage([account.handle(), gate.handle()]);
   await fleet.submit(gate);
-  await fleet.actor(account, 'idle').ping();
+  await fleet.actor(account, 'idle').call('ping');
   await fleet.named('account', 'closing').send({ type: 'close' }, { orStart: null });
   await pass(MINUTE);
   expect(await fleet.check([account.handle(), gate.handle()])).toMatchObject({

@@ -13,6 +13,7 @@ interface Host {
   readonly clock: Clock;
   readonly random: Random;
   readonly fail: (error: unknown) => void;
+  readonly suspend: () => void;
   readonly renewSignal: (reason: Error) => void;
 }
 
@@ -67,7 +68,6 @@ export function checkedAttemptOf({ assignment, durable, format }: TaskInput, hos
     shouldHandBack: true,
     handBack: forever,
     commit: forever,
-    suspend: forever,
     fetchMessages: forever,
     reportLate: nothing,
     freeSlot: nothing,
@@ -79,6 +79,7 @@ export function checkedAttemptOf({ assignment, durable, format }: TaskInput, hos
     listen: nothing,
     settleWithheld: nothing,
     tryEnded: nothing,
+    suspend: () => (host.suspend(), forever()),
     fail: (error) => (host.fail(error), forever()),
     renewSignal: host.renewSignal,
     randomness: () => host.random.next(),

@@ -51,6 +51,7 @@ export class TaskReplay implements CheckListener {
       clock: host.clock,
       random: host.random,
       fail: (error) => this.#failed(error),
+      suspend: () => this.#rule?.endIfReached(),
       renewSignal: (reason) => {
         const { abort } = this.#owner;
         this.#owner.abort = null;
@@ -98,19 +99,16 @@ export class TaskReplay implements CheckListener {
         (scope, exemptions) => (this.#rule = new CheckingRule(scope, exemptions, this)),
       );
     };
+    // A handler that begins nothing would have no journal, and so no rule that knows what it leaves out.
+    const journaled: AnyHandler = (task, given) => (requireJournal(given), handler(task, given));
+    const { checked } = withSteps({ checked: journaled }, modeFor);
     try {
-      const { checked } = withSteps({ checked: handler }, modeFor);
       const result = await checked?.(assignedTaskOf(this.#input.assignment), context);
-      if (attempt.isEnding) return;
-      requireJournal(context);
       await attempt.supervisor?.returned(result);
-      this.#rule?.reached();
+      this.#rule?.endIfReached();
     } catch (thrown) {
-      if (attempt.isEnding) return;
       this.#hasThrown = true;
-      requireJournal(context);
-      if (attempt.supervisor === null) this.#failed(thrown);
-      else attempt.supervisor.threw(thrown);
+      attempt.supervisor?.threw(thrown);
     }
   }
 
@@ -119,7 +117,7 @@ export class TaskReplay implements CheckListener {
     const reason = taskErrorOf(error).message.replace(`; ${REMEDY}`, '');
     if (divergence !== null) this.#find('diverges', { ...divergence, reason });
     // What a handler throws once it has begun every record is no matter of the replay.
-    else if (this.#hasThrown && this.#rule?.isInDoubt === false) this.#rule.reached();
+    else if (this.#hasThrown && this.#rule?.isInDoubt === false) this.#rule.endIfReached();
     else if (deferralOf(error) === null) this.#find('refused', { reason });
     else this.#find('undecided', { reason: `the handler puts the task off: ${reason}` });
   }

@@ -26,6 +26,7 @@ test.each([
   ['outcomes', { session: 'a-session', request: 1 }, 'outcomeWaits'],
   ['workflow', { id, history: true }, 'instanceHistory'],
   ['workflow', { id, outputAfter: { attempt: 1, number: 0 } }, 'storedOutput'],
+  ['workflow', { id, replayOn: [1, 2] }, 'replayInput'],
   ['limit', { name: '*', running: 1 }, 'limit'],
   ['limit', { name: '*', remove: true }, 'removeLimit'],
   ['schedule', { name: 'nightly', everyMs: 60_000 }, 'schedule'],

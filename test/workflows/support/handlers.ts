@@ -2,12 +2,14 @@
 import {
   defineTask,
   DoNotRetry,
+  type RunningTask,
   type TaskHandler,
   type TryInfo,
   type WorkflowContext,
 } from '../../../src/index.ts';
 import type { Simulation } from '../../../src/simulation/index.ts';
 import { PADDING } from '../../support/caches.ts';
+import { inputOf } from './checks.ts';
 import { Interpreter, type Beginning, type Host } from './interpret.ts';
 import { changedNamesIn, LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
 import type { Effect, Run } from './run.ts';
@@ -47,8 +49,8 @@ export function flowTypeOf({ program, mode }: Run, index: number): string {
 export function handlersOf(setting: Setting, agent: string, version: number): TaskHandler[] {
   const replay = setting.runs[0]!.mode === 'lenient' ? undefined : 'strict';
   const flow = (type: string, options: { cleanupMs?: number; changed?: string[] }) =>
-    defineTask(type, { ...options, replay, version }).handle(({ payload, attempt }, context) =>
-      new Attempt(setting, agent, (payload as Payload).run, attempt, context).flow(),
+    defineTask(type, { ...options, replay, version }).handle((task, context) =>
+      new Attempt(setting, agent, (task.payload as Payload).run, task.attempt, context).flow(task),
     );
   const child = (type: string, options: { cleanupMs?: number }) =>
     defineTask(type, { ...options, replay }).handle(({ payload, attempt }, context) =>
@@ -93,11 +95,13 @@ class Attempt {
     this.#isAlive = () => host.isAlive && host.life === life;
   }
 
-  async flow(): Promise<unknown> {
+  async flow(task: RunningTask): Promise<unknown> {
     const run = this.#run;
     const { root, sharesState, changesAtAttempt, throws, successor } = run.program;
     const isChanged =
       changesAtAttempt !== null && (run.hasReachedLastSleep || this.#number >= changesAtAttempt);
+    if (run.mode !== 'lenient' && this.#number > 1)
+      run.replays.push({ input: inputOf(task, this.#context), isChanged });
     run.lastAttempt = Math.max(run.lastAttempt, this.#number);
     this.#log(`starts${isChanged ? ', isChanged' : ''}`);
     if (this.#setting.isPadded) void this.#context.save('padding', PADDING);

@@ -77,12 +77,14 @@ function note(run: Run, event: LedgerEvent): void {
       if (event.isDeferred !== true && event.error.name !== 'Outage') run.refusals.push(event.error.message);
       break;
     case 'task.suspended':
+      run.attemptEnds.set(event.attempt, event.divergence === undefined ? 'went on' : 'diverged');
       if (event.divergence === undefined) break;
       run.refusals.push(event.divergence.message);
       // A diverged task never ends, so a refusal that has lasted through a few offers ends the run.
       if (event.divergence.waitMs > 40_000) run.status = 'refused';
       break;
     case 'task.completed':
+      run.attemptEnds.set(event.attempt, 'went on');
       run.status = event.successor === undefined ? 'completed' : 'continued';
       run.outcome = parsed(event.result);
       break;

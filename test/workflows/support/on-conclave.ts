@@ -1,6 +1,7 @@
 /** Runs random workflows on a simulated fleet, with or without crashes, elections and deployments. */
 import type { Fleet } from '../../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
+import { checkReplays } from './checks.ts';
 import { chooseFeatures, type Feature, type Mode } from './features.ts';
 import { ProgramGenerator } from './generate.ts';
 import { flowTypeOf, handlersOf, type Setting } from './handlers.ts';
@@ -56,6 +57,7 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
   await simulation.settled(Promise.all([disturbed, Promise.race([ended, tooLate])]));
   const { problems } = simulation.report();
   if (problems.length > 0) throw new Error(`the ledger is wrong: ${JSON.stringify(problems)}`);
+  if (mode !== 'lenient') await checkReplays(setting, handlersOf);
   return runs.filter(({ status }) => status !== 'unsubmitted');
 }
 

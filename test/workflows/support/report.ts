@@ -24,11 +24,12 @@ export class Tally {
   /** For each label, the seed of each task that it applies to. */
   readonly #seeds = new Map<string, number[]>();
 
-  add(seed: number, { program, mode, status, differences, refusals }: Run): void {
+  add(seed: number, { program, mode, status, differences, refusals, verdicts }: Run): void {
     const labels = new Set([
       'all tasks',
       `status: ${status}`,
       ...differences.map(({ kind }) => `difference: ${kind}`),
+      ...verdicts.map((verdict) => `check: ${verdict}`),
     ]);
     if (mayBeRefused(program.features, mode))
       labels.add(

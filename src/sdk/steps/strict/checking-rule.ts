@@ -60,7 +60,7 @@ export class CheckingRule extends StrictRule {
     if (this.isInDoubt) return super.next();
     // A changed schema may still refuse a recorded value. The sequencer waits for a claim whose outcome is not known yet.
     for (const claim of this.#claims) if (claim.outcome === null) return claim;
-    this.reached();
+    this.endIfReached();
     return null;
   }
 
@@ -82,8 +82,9 @@ export class CheckingRule extends StrictRule {
     return null;
   }
 
-  /** Call when no record is missing. */
-  reached(): void {
+  /** Tells the listener, if no record is missing. */
+  endIfReached(): void {
+    if (this.isInDoubt) return;
     const held = this.#firstHeld;
     if (this.#exemptions.hasReadSaved()) this.#listener.isExempt();
     else if (held === undefined) this.#listener.follows();
