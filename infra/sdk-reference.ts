@@ -133,7 +133,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Statechart filter', '', 'StatechartFilter'],
   ['Options of check', '', 'CheckOptions'],
   ['Result of check', '', 'CheckReport'],
-  ['Options of a check of handlers', '', 'HandlerCheckOptions'],
+  ['Options of a check of handlers', '', 'CheckOptions', 'HandlerCheckOptions'],
   ['Result of a check of handlers', '', 'HandlerCheckReport'],
   ['Handler argument: task', '', 'RunningTask'],
   [

@@ -35,7 +35,8 @@ test('it survives the errors of handlers, and exits with 1 only if a task diverg
   };
 
   const troubled = await check(
-    `if (payload === 'rejects') void Promise.reject(new Error('lost'));
+    `console.log('noise');
+     if (payload === 'rejects') void Promise.reject(new Error('lost'));
      if (payload === 'throws') await new Promise((go) => setTimeout(() => { go(); throw new Error('late'); }));
      if (payload === 'hangs') await new Promise(() => setInterval(() => null, 1000));
      await step('charge', () => process.exit(9));

@@ -350,7 +350,6 @@ test('it checks the stored states of actors and machines, and replays a call tha
 
 test.each([
   [null, {}, 'code'],
-  [[], {}, 'code'],
   [() => null, {}, 'code'],
   [{ order: 1 }, {}, 'tasks.order'],
   [defineTask('order'), {}, 'type'],

@@ -1,4 +1,5 @@
 /** `conclave check`: tries a module's handlers on the open tasks, before they are deployed. */
+import { Console } from 'node:console';
 import type { Command } from 'commander';
 import type { CheckReport, HandlerCheckReport, ReplayGroup, ReplayVerdict } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
@@ -37,6 +38,8 @@ async function check(
   { taskTimeout }: { readonly taskTimeout?: number },
 ): Promise<void> {
   const { handlersOfModule } = await import('../agent/handler-module.ts');
+  // What the handlers print must not get into the answer.
+  globalThis.console = new Console(process.stderr);
   const { tasks } = await handlersOfModule(path);
   printWarnings(shared.isJson, [CODE_RUNS]);
   const report = await withProgress({ total: 1, isQuiet: shared.isJson, of: 'tasks' }, ({ show }) =>
@@ -57,7 +60,7 @@ const verbs: Readonly<Record<ReplayVerdict, readonly [string, string]>> = {
 
 const remedies: Readonly<Record<ReplayVerdict, string | null>> = {
   follows: null,
-  adds: 'the check cannot see past an added step; a strict replay goes on checking when it has run',
+  adds: 'the check cannot see past an added step, so such a task may still diverge after it',
   diverges:
     'to change a workflow, keep the old handler beside a new version, guard the change with startVersion, or list the names in changed',
   refused:
@@ -119,6 +122,8 @@ function summaryOf({ ok, counts, skipped, instances }: HandlerCheckReport): Prin
     ...lines,
     ok
       ? colors[open === '' ? 'green' : 'yellow'](`no task diverges or would be refused${open}`)
-      : colors.red(`this code cannot continue ${counted(stopped, 'task')}`),
+      : colors.red(
+          `${counted(stopped, 'task')} ${verbs.diverges[stopped === 1 ? 0 : 1]} or would be refused`,
+        ),
   ];
 }

@@ -44,7 +44,7 @@ export async function checkHandlers(
     onProgress: callback,
   });
   const tasks = isOneHandler(given) ? [given] : given;
-  if (typeof tasks !== 'object' || Object.keys(Object(tasks) as object).length === 0)
+  if (!isRecord(tasks) && !Array.isArray(tasks))
     throw invalidField('code', 'must be a handler, a list of handlers, an actor or a machine');
   const handlers = handlersOf(tasks);
   // A list hides that a function is a wrapper, so this looks at what was given.
