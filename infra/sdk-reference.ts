@@ -28,7 +28,7 @@ const sources = [
   'src/sdk/fleet/lower-version.ts',
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
-  'src/sdk/fleet/check.ts',
+  'src/sdk/check/types.ts',
   'src/sdk/tasks/task-type.ts',
   ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,

@@ -65,7 +65,7 @@ export type {
   HandlerCheckReport,
   ReplayGroup,
   ReplayVerdict,
-} from './sdk/fleet/check.ts';
+} from './sdk/check/types.ts';
 export type { CheckOptions, CheckReport, StatechartFilter, StuckInstance } from './sdk/fleet/statecharts.ts';
 export type { StatechartView } from './wire/views/statecharts.ts';
 // Also in `conclave/machines`. Exported only there, the declarations of `conclave/testing` would import it, and so those of XState.

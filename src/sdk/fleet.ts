@@ -57,12 +57,8 @@ import * as scheduleCalls from './fleet/schedules.ts';
 import type { ScheduleFilter, ScheduleSpec } from './fleet/schedules.ts';
 import { namedHandle, readWorkflow, actorHandle } from './fleet/named.ts';
 import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions, CallableType } from './tasks/named.ts';
-import {
-  check,
-  type CheckedHandlers,
-  type HandlerCheckOptions,
-  type HandlerCheckReport,
-} from './fleet/check.ts';
+import { check } from './fleet/check.ts';
+import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from './check/types.ts';
 import * as chartCalls from './fleet/statecharts.ts';
 import type { CheckedType, CheckOptions, CheckReport, StatechartFilter } from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';

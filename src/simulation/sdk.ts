@@ -21,12 +21,12 @@ import {
   checkConnect,
   checkJoin,
   fleetOptionsOf,
-  handlersOf,
   profileFrom,
   settingsOf,
   type ConnectOptions,
   type JoinOptions,
 } from '../sdk/options/options.ts';
+import { handlersOf } from '../sdk/options/handlers.ts';
 import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/validation/unknown-name.ts';

@@ -10,7 +10,7 @@ import {
   sendTo,
 } from 'xstate';
 import { fromTask } from '../../src/machines/index.ts';
-import { handlersOf } from '../../src/sdk/options/options.ts';
+import { handlersOf } from '../../src/sdk/options/handlers.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { invoking, log, never, note, running, typeOf } from './support/in-fleet.ts';
 

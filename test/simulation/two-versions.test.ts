@@ -6,7 +6,7 @@ import { chooseVersion } from '../../src/domain/versions/versions.ts';
 import { defineActor, defineTask, DoNotRetry } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { unrecordedVersion } from '../../src/runtime/agent/attempts/versions.ts';
-import { handlersOf } from '../../src/sdk/options/options.ts';
+import { handlersOf } from '../../src/sdk/options/handlers.ts';
 import { handlerFor, versionOf } from '../../src/sdk/tasks/handler-version.ts';
 import { deployedFleet } from './support/deployed-fleet.ts';
 

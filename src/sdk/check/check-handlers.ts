@@ -9,16 +9,16 @@ import { sumOf } from '../../lib/sum.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 import { openTasks } from '../fleet/check-instances.ts';
-import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from '../fleet/check.ts';
+import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from './types.ts';
 import type { FleetSession } from '../fleet/session.ts';
 import type { CheckReport, MachineCheck } from '../fleet/statecharts.ts';
 import { abortSignal, callback, duration } from '../options/option-values.ts';
-import { handlersOf } from '../options/options.ts';
+import { handlersOf, isTaskHandler } from '../options/handlers.ts';
 import { untilAborted } from '../requests/awaiter.ts';
 import { codeOf, handlerFor, instanceCheckOf, versionsOfEntry } from '../tasks/handler-version.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';
-import { Findings, type Finding, type Skip } from './findings.ts';
+import { ReplayFindings, type ReplayFinding, type Skip } from './findings.ts';
 import { readInput } from './read-input.ts';
 import { TaskReplay } from './replay-task.ts';
 
@@ -43,7 +43,7 @@ export async function checkHandlers(
     taskTimeoutMs: duration,
     onProgress: callback,
   });
-  const tasks = isOneHandler(given) ? [given] : given;
+  const tasks = isTaskHandler(given) ? [given] : given;
   if (!isRecord(tasks) && !Array.isArray(tasks))
     throw invalidField('code', 'must be a handler, a list of handlers, an actor or a machine');
   const handlers = handlersOf(tasks);
@@ -53,14 +53,10 @@ export async function checkHandlers(
     : Object.entries(tasks as Handlers);
   const instanceChecks = new Map<string, MachineCheck>();
   for (const [type, handler] of functions) {
-    const check = instanceCheckOf(type, handler);
+    const check = instanceCheckOf(type, handler) as MachineCheck | undefined;
     if (check !== undefined) instanceChecks.set(type, check);
   }
   return await new Check(session, handlers, instanceChecks, options).run();
-}
-
-function isOneHandler(given: CheckedHandlers): given is TaskHandler {
-  return isRecord(given) && typeof given['type'] === 'string';
 }
 
 class Check {
@@ -69,7 +65,7 @@ class Check {
   /** By type, for actors and machines. */
   readonly #instanceChecks: ReadonlyMap<string, MachineCheck>;
   readonly #options: HandlerCheckOptions;
-  readonly #findings = new Findings();
+  readonly #findings = new ReplayFindings();
   readonly #replays = new Set<TaskReplay>();
   /** What the tasks in progress take. */
   readonly #load = { tasks: 0, reads: 0, bytes: 0 };
@@ -165,7 +161,7 @@ class Check {
   async #resultOf(
     { id, attempt, version = FIRST_VERSION }: TaskView,
     entry: AnyHandler,
-  ): Promise<Finding | Skip | 'ended'> {
+  ): Promise<ReplayFinding | Skip | 'ended'> {
     const versions = versionsOfEntry(entry);
     // A queue of new tasks costs no read each.
     if (attempt === 0 && version <= Math.max(...versions)) return 'withoutSteps';

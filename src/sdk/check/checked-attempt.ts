@@ -7,7 +7,7 @@ import { forever } from '../../runtime/agent/attempts/running-attempt.ts';
 import { parsedMessage } from '../../runtime/agent/reports/stored-changes.ts';
 import { AttemptValue, SavedRecord } from '../../runtime/agent/workflows/saved-values.ts';
 import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
-import type { TaskInput } from './read-input.ts';
+import type { CheckedInput } from './read-input.ts';
 
 interface Host {
   readonly clock: Clock;
@@ -24,7 +24,7 @@ export interface CheckedAttempt extends WorkflowAttempt {
 
 const nothing = (): void => undefined;
 
-export function checkedAttemptOf({ assignment, durable, format }: TaskInput, host: Host): CheckedAttempt {
+export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, host: Host): CheckedAttempt {
   const { clock } = host;
   const loadedAt = clock.now();
   const timers = new Set<TimerHandle>();

@@ -2,9 +2,9 @@
 import { foldedName } from '../../domain/workflows/step-names.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { HandlerCheckReport, ReplayGroup, ReplayVerdict } from '../fleet/check.ts';
+import type { HandlerCheckReport, ReplayGroup, ReplayVerdict } from './types.ts';
 
-export type Finding = Omit<ReplayGroup, 'type' | 'count' | 'examples'>;
+export type ReplayFinding = Omit<ReplayGroup, 'type' | 'count' | 'examples'>;
 export type Skip = keyof HandlerCheckReport['skipped'];
 type Example = ReplayGroup['examples'][number];
 
@@ -14,11 +14,11 @@ const REASON_LENGTH_MAX = 1_000;
 const GROUPS_MAX = 100;
 const worstFirst: readonly ReplayVerdict[] = ['diverges', 'refused', 'undecided', 'adds', 'follows'];
 
-export function findingOf(verdict: ReplayVerdict, more: Partial<Finding> = {}): Finding {
+export function findingOf(verdict: ReplayVerdict, more: Partial<ReplayFinding> = {}): ReplayFinding {
   return { version: null, isStrict: false, verdict, expected: null, instead: null, reason: null, ...more };
 }
 
-export class Findings {
+export class ReplayFindings {
   readonly counts = { follows: 0, adds: 0, diverges: 0, refused: 0, undecided: 0 };
   readonly skipped = { checkpoints: 0, withoutSteps: 0 };
   readonly #groups = new Map<string, ReplayGroup & { count: number; examples: Example[] }>();
@@ -28,7 +28,7 @@ export class Findings {
     return [...this.#groups.values()].sort((a, b) => rank(a) - rank(b) || b.count - a.count);
   }
 
-  add(type: string, example: Example, found: Finding): void {
+  add(type: string, example: Example, found: ReplayFinding): void {
     const hasRoom = this.#groups.size < GROUPS_MAX || this.#groups.has(keyOf(type, found));
     const finding =
       hasRoom || found.reason === null
@@ -46,7 +46,7 @@ export class Findings {
   }
 }
 
-function keyOf(type: string, { version, verdict, expected, instead, reason }: Finding): string {
+function keyOf(type: string, { version, verdict, expected, instead, reason }: ReplayFinding): string {
   const place = (expected ?? instead) === null ? [reason?.slice(0, 200)] : [expected?.name, instead?.name];
   return JSON.stringify([type, version, verdict, place.map((each) => foldedName(each ?? ''))]);
 }

@@ -7,9 +7,9 @@ import type { Assignment } from '../../wire/messages/work.ts';
 import type { WorkflowInput, WorkflowPage } from '../../wire/messages/workflows.ts';
 import type { Caller } from '../requests/caller.ts';
 import type { Sendable } from '../../wire/operations.ts';
-import { findingOf, type Finding, type Skip } from './findings.ts';
+import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
 
-export interface TaskInput {
+export interface CheckedInput {
   readonly assignment: Assignment;
   /** With all pages. */
   readonly durable: WorkflowInput;
@@ -19,7 +19,7 @@ export interface TaskInput {
   readonly bytes: number;
 }
 
-type Read = TaskInput | Finding | Skip | 'ended';
+type Read = CheckedInput | ReplayFinding | Skip | 'ended';
 
 /** How often a task is read that changes between its pages. */
 const READS_MAX = 5;

@@ -6,7 +6,7 @@ import { contextOf, type ContextOwner } from '../../runtime/agent/attempts/handl
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { assignedTaskOf } from '../../runtime/agent/attempts/running-task.ts';
 import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
-import type { ReplayVerdict } from '../fleet/check.ts';
+import type { ReplayVerdict } from './types.ts';
 import type { FleetSession } from '../fleet/session.ts';
 import { requireJournal } from '../steps/definition.ts';
 import { operationOf } from '../steps/journal/history.ts';
@@ -19,8 +19,8 @@ import { REMEDY } from '../steps/strict/strict-rule.ts';
 import { withSteps } from '../steps/with-steps.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 import { checkedAttemptOf, type CheckedAttempt } from './checked-attempt.ts';
-import { findingOf, type Finding, type Skip } from './findings.ts';
-import type { TaskInput } from './read-input.ts';
+import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
+import type { CheckedInput } from './read-input.ts';
 import { catchingStrays } from './stray-errors.ts';
 
 type Host = Pick<FleetSession, 'clock' | 'random' | 'log'>;
@@ -31,19 +31,19 @@ const over = Object.assign(new Error('the check has got as far as it can'), { na
 
 export class TaskReplay implements CheckListener {
   /** Never rejects. */
-  readonly result: Promise<Finding | Skip>;
+  readonly result: Promise<ReplayFinding | Skip>;
   readonly #host: Host;
-  readonly #input: TaskInput;
+  readonly #input: CheckedInput;
   readonly #attempt: CheckedAttempt;
   readonly #owner: ContextOwner;
-  #resolve!: (result: Finding | Skip) => void;
+  #resolve!: (result: ReplayFinding | Skip) => void;
   #rule: CheckingRule | undefined;
   #limit: TimerHandle | undefined;
   #isStrict = false;
   #hasThrown = false;
   #stray: string | undefined;
 
-  constructor(host: Host, input: TaskInput) {
+  constructor(host: Host, input: CheckedInput) {
     this.#host = host;
     this.#input = input;
     this.result = new Promise((resolve) => (this.#resolve = resolve));
@@ -79,7 +79,7 @@ export class TaskReplay implements CheckListener {
     this.#find('follows');
   }
 
-  adds(added: NonNullable<Finding['instead']>): void {
+  adds(added: NonNullable<ReplayFinding['instead']>): void {
     this.#find('adds', { instead: added, reason: `the handler first runs ${added.kind} ${added.name}` });
   }
 
@@ -132,12 +132,12 @@ export class TaskReplay implements CheckListener {
     });
   }
 
-  #find(verdict: ReplayVerdict, more: Partial<Finding> = {}): void {
+  #find(verdict: ReplayVerdict, more: Partial<ReplayFinding> = {}): void {
     this.#end(findingOf(verdict, { version: this.#attempt.version, isStrict: this.#isStrict, ...more }));
   }
 
   /** Only the first call counts. */
-  #end(result: Finding | Skip): void {
+  #end(result: ReplayFinding | Skip): void {
     const { clock } = this.#host;
     if (this.#attempt.isEnding) return;
     this.#attempt.end(over);
@@ -152,7 +152,7 @@ export class TaskReplay implements CheckListener {
   }
 
   /** An unhandled error would end an agent's process, so such a task cannot be said to go on. */
-  #withStray(result: Finding | Skip): Finding | Skip {
+  #withStray(result: ReplayFinding | Skip): ReplayFinding | Skip {
     if (this.#stray === undefined || typeof result === 'string') return result;
     if (result.verdict === 'diverges' || result.verdict === 'refused') return result;
     const reason = `the handler leaves an error unhandled: ${this.#stray}`;

@@ -1,64 +1,8 @@
-/** `fleet.check` for handlers: its options and its report. The check itself is in `../check`, which is loaded at its first use. */
-import type { NamedOperation } from '../../runtime/agent/attempts/divergence.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
-import { isTaskType, type TaskHandler } from '../tasks/task-type.ts';
+/** `fleet.check`. The check of handlers needs the journal, which other clients do not, so it is loaded at its first use. */
+import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from '../check/types.ts';
+import { isTaskType } from '../tasks/task-type.ts';
 import type { FleetSession } from './session.ts';
-import { checkMachine, type CheckOptions, type CheckReport } from './statecharts.ts';
-
-/** One result of `handle`, or what the option `tasks` of `joinFleet` takes. */
-export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Record<string, AnyHandler>>;
-
-export interface HandlerCheckOptions extends CheckOptions {
-  /** How long one replay may take before its task counts as `undecided`. Default one minute, or more if the task has recorded longer plain I/O. */
-  readonly taskTimeoutMs?: number | undefined;
-  /** Called after each task with the number that is done, and the number of open tasks at the start. Default none. */
-  readonly onProgress?: ((done: number, total: number) => void) | undefined;
-}
-
-/**
- * - `follows`: the handler begins every record.
- * - `adds`: it first runs a step or wait that is listed in `changed`. The check cannot see past that.
- * - `diverges`: it does not reach a record, or contradicts one.
- * - `refused`: the task needs a higher version, or its attempt would fail for a mistake in the handler.
- * - `undecided`: the handler hangs, defers or leaves an error unhandled, or the task could not be read.
- */
-export type ReplayVerdict = 'follows' | 'adds' | 'diverges' | 'refused' | 'undecided';
-
-/** Tasks for which a check has found the same. Names that differ only in numbers or ids count as equal. */
-export interface ReplayGroup {
-  readonly type: string;
-  /** Of the handler that would run them. Null if there is none, or if they could not be read. */
-  readonly version: number | null;
-  /** Whether that handler has `replay: 'strict'`. Otherwise a deployment may go on where the check diverges. */
-  readonly isStrict: boolean;
-  readonly verdict: ReplayVerdict;
-  /** The first record that the first example does not reach, as `{ kind, name }`, or null. */
-  readonly expected: NamedOperation | null;
-  /** What it begins in that place, or null. With `adds`, the added step. */
-  readonly instead: NamedOperation | null;
-  /** What happens to the first example. Null with `follows`. */
-  readonly reason: string | null;
-  readonly count: number;
-  /** Up to five tasks. */
-  readonly examples: readonly { readonly id: string; readonly name: string | null }[];
-}
-
-/** What `fleet.check` found for handlers. */
-export interface HandlerCheckReport {
-  /** No task diverges or is refused, and no instance is stuck. */
-  readonly ok: boolean;
-  /** The numbers of open workflows by verdict: `follows`, `adds`, `diverges`, `refused` and `undecided`. */
-  readonly counts: Readonly<Record<ReplayVerdict, number>>;
-  /** The numbers of open tasks that were not checked, since they use `save` or `saved` (`checkpoints`), or have no recorded step or wait (`withoutSteps`). */
-  readonly skipped: { readonly checkpoints: number; readonly withoutSteps: number };
-  /**
-   * The workflows in groups of `{ type, version, isStrict, verdict, expected, instead, reason, count, examples }`, the worst first. Each
-   * of up to five examples has `id` and `name`.
-   */
-  readonly groups: readonly ReplayGroup[];
-  /** The result for the stored states of the actors and machines among the handlers. */
-  readonly instances: CheckReport;
-}
+import { checkMachine, type CheckReport } from './statecharts.ts';
 
 export async function check(
   session: FleetSession,

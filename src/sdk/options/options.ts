@@ -1,13 +1,5 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
-import {
-  listedHandler,
-  migratesState,
-  versionOf,
-  withCompanions,
-  withHigher,
-} from '../tasks/handler-version.ts';
-import { HANDLERS_MAX } from '../../domain/versions/versions.ts';
-import { inheritedMembers, warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
+import { warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
 import {
   effectiveSettings,
   publicDefaults,
@@ -33,17 +25,9 @@ import { plain } from '../../wire/encoding/plain.ts';
 import { isReplyPrefix } from '../../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../../wire/validation/unknown-name.ts';
 import type { FleetOptions } from '../fleet/session.ts';
+import { handlersIn } from './handlers.ts';
 import { defaultLog } from './log.ts';
-import {
-  addresses,
-  duration,
-  flag,
-  callback,
-  ledgerBytes,
-  logger,
-  observer,
-  positiveNumber,
-} from './option-values.ts';
+import { addresses, duration, flag, callback, ledgerBytes, logger, observer } from './option-values.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import type { WhileLeading } from '../agent/while-leading.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';
@@ -237,69 +221,6 @@ export function profileFrom(options: JoinOptions): Profile {
   }
   if (fields.length > 0) throw invalidFields(fields);
   return { ...profile, capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
-}
-
-/** Returns the handlers by task type. `handlerFor` chooses among the versions of one type. Throws `INVALID`. */
-export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, AnyHandler>> {
-  const fields: FieldProblem[] = [];
-  const handlers = handlersIn(tasks, fields);
-  if (fields.length > 0) throw invalidFields(fields);
-  return handlers;
-}
-
-function handlersIn(
-  tasks: JoinOptions['tasks'] = {},
-  fields: FieldProblem[],
-): Readonly<Record<string, AnyHandler>> {
-  if (!Array.isArray(tasks)) {
-    if (!isRecord(tasks)) {
-      fields.push({ field: 'tasks', message: 'must be a list of handlers, or an object of them by type' });
-      return {};
-    }
-    for (const [type, handler] of Object.entries(tasks))
-      if (typeof handler !== 'function')
-        fields.push({ field: `tasks.${type}`, message: 'must be a function' });
-    if (Object.keys(tasks).length === 0)
-      for (const type of inheritedMembers(tasks))
-        fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
-    return withCompanions(tasks);
-  }
-  const handlers = new Map<string, [TaskHandler, ...TaskHandler[]]>();
-  for (const [i, each] of (tasks as readonly unknown[]).entries()) {
-    const field = `tasks.${i}`;
-    if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });
-    else if (each.version !== undefined && positiveNumber(each.version) !== null)
-      fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
-    else {
-      const others = handlers.get(each.type) ?? [];
-      const message = conflictOf(each, others);
-      if (message === null) handlers.set(each.type, [each, ...others]);
-      else fields.push({ field, message });
-    }
-  }
-  const entries = [...handlers].map(
-    ([type, [first, ...others]]) =>
-      [type, withHigher([listedHandler(first), ...others.map(listedHandler)])] as const,
-  );
-  return withCompanions(Object.fromEntries(entries));
-}
-
-/** Why a handler cannot be listed beside these others of its type, or null. */
-function conflictOf(added: TaskHandler, others: readonly TaskHandler[]): string | null {
-  if (others.length === 0) return null;
-  const { type } = added;
-  const second = `is a second handler for ${type}`;
-  if (type === '*') return `${second}, which has no versions`;
-  if ([added, ...others].some(({ handler }) => migratesState(type, handler)))
-    return `${second}: list only the newest version of an actor or a machine, which migrates the stored state`;
-  const version = versionOf(listedHandler(added));
-  if (others.some((each) => versionOf(listedHandler(each)) === version))
-    return `${second} with version ${version}: give the newer code a higher version`;
-  return others.length < HANDLERS_MAX ? null : `exceeds the limit of ${HANDLERS_MAX} versions of ${type}`;
-}
-
-function isTaskHandler(given: unknown): given is TaskHandler {
-  return isRecord(given) && typeof given['type'] === 'string' && typeof given['handler'] === 'function';
 }
 
 /** Throws `INVALID`. */

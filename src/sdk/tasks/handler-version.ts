@@ -6,16 +6,18 @@ import {
   type TypeVersion,
   type TypeVersions,
 } from '../../domain/versions/versions.ts';
-import type { MachineCheck } from '../fleet/statecharts.ts';
 import type { AnyHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
+
+/** A `MachineCheck`. Its parameters belong to the client, which imports this file. */
+type InstanceCheck = (session: never, options: never) => unknown;
 
 interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   /** The process's other handlers for the type, in ascending order of their versions. Only the lowest handler has this. */
   readonly higher?: readonly AnyHandler[];
   readonly isActor?: true;
   /** For an actor or a machine: checks the stored states of its instances. */
-  readonly check?: MachineCheck;
+  readonly check?: InstanceCheck;
   /** The handlers, by type, that an agent with this one needs too. */
   readonly companions?: Readonly<Record<string, AnyHandler>>;
 }
@@ -33,7 +35,7 @@ const machines = processWide('machineVersions', () => new Map<string, Code>());
 const actors = processWide('actorTypes', () => new Set<string>());
 
 /** By type, the check of the actor or machine whose handler this process made last. */
-const checks = processWide('instanceChecks', () => new Map<string, MachineCheck | undefined>());
+const checks = processWide('instanceChecks', () => new Map<string, InstanceCheck | undefined>());
 
 /** Undefined for a plain function. */
 export function codeOf(handler: AnyHandler): Code | undefined {
@@ -64,7 +66,7 @@ export function withActorCode<Given extends AnyHandler>(
 }
 
 /** Undefined unless it is the handler of an actor or a machine, or a plain function around one. */
-export function instanceCheckOf(type: string, handler: AnyHandler): MachineCheck | undefined {
+export function instanceCheckOf(type: string, handler: AnyHandler): InstanceCheck | undefined {
   const code = codeOf(handler);
   return code === undefined ? checks.get(type) : code.check;
 }

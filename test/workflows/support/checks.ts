@@ -1,14 +1,13 @@
 /** Gives the input of each strict replay to the check as well, and compares its verdict with what that attempt has done. */
 import { workflowOf } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
-import type { TaskInput } from '../../../src/sdk/check/read-input.ts';
+import type { CheckedInput } from '../../../src/sdk/check/read-input.ts';
 import { TaskReplay } from '../../../src/sdk/check/replay-task.ts';
 import { DEFAULT_FLEET } from '../../../src/sdk/options/defaults.ts';
-import type { Setting } from './handlers.ts';
 import { Run } from './run.ts';
 
 /** Call before the handler runs, since it may change the values. */
-export function inputOf(task, context): TaskInput {
+export function inputOf(task, context): CheckedInput {
   const { at, generation, shown, late, cancellation, format, version, ...attempt } = workflowOf(context);
   const text = (value) => JSON.stringify(value);
   const durable = {
@@ -26,7 +25,7 @@ export function inputOf(task, context): TaskInput {
 }
 
 /** The replays take place after the run, and on copies of its `Run`s, so that they do not disturb it. */
-export async function checkReplays(setting: Setting, handlers): Promise<void> {
+export async function checkReplays(setting, handlers): Promise<void> {
   const { simulation, runs } = setting;
   await simulation.joinFleet({ id: 'checker', fleet: 'apart' });
   const { clock, random } = simulation.hostOf('checker').ports(DEFAULT_FLEET);

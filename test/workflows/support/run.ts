@@ -1,5 +1,5 @@
 /** Everything that is observed of one task while it runs a generated program on Conclave. */
-import type { TaskInput } from '../../../src/sdk/check/read-input.ts';
+import type { CheckedInput } from '../../../src/sdk/check/read-input.ts';
 import type { Mode } from './features.ts';
 import type { Facts } from './interpret.ts';
 import type { Program } from './programs.ts';
@@ -53,7 +53,7 @@ export class Run {
   /** By the number of the attempt. */
   readonly finishes = new Map<number, Finish>();
   /** What the attempts of a strict task were given, from the second on. */
-  readonly replays: { readonly input: TaskInput; readonly isChanged: boolean }[] = [];
+  readonly replays: { readonly input: CheckedInput; readonly isChanged: boolean }[] = [];
   /** By the number of the attempt. One that was lost or has failed has none. */
   readonly attemptEnds = new Map<number, 'diverged' | 'went on'>();
   /** What the check says of those replays. */
