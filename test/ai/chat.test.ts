@@ -21,7 +21,7 @@ const ways = {
 
 /** Starts a conversation that ends after an hour of silence, and returns its messages. */
 async function converse(generate, call: (context) => object, options = {}) {
-  const simulation = await stage({
+  const tasks = {
     chat: async (_, context) => {
       const chat = chatSession(context);
       const messages: object[] = [];
@@ -33,7 +33,8 @@ async function converse(generate, call: (context) => object, options = {}) {
         messages.push(...(await chat.answer(result)));
       }
     },
-  });
+  };
+  const simulation = await stage(tasks);
   const task = await simulation.fleet.submit({ type: 'chat' });
   const chunks = async () => {
     await simulation.pass(5_000);
@@ -45,7 +46,7 @@ async function converse(generate, call: (context) => object, options = {}) {
     }
     return kept.map(({ value }) => value);
   };
-  return { ...simulation, task, chunks };
+  return { ...simulation, task, chunks, check: () => simulation.fleet.check(tasks) };
 }
 
 /** The parts that the SDK builds from the chunks of one answer, after its own check of each. */
@@ -75,15 +76,21 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
       broken: toolOf(() => Promise.reject(new Error('a secret'))),
       slow: toolOf((_, options) => sleep(`${stepOf(options).name}/rest`, 1_000).then(() => 'rested')),
     });
-    const { task, chunks } = await converse(generate, (context) => ({ model, tools: toolsIn(context) }), {
-      tools: { slow: { workflow: true } },
-    });
+    const { task, chunks, check } = await converse(
+      generate,
+      (context) => ({ model, tools: toolsIn(context) }),
+      {
+        tools: { slow: { workflow: true } },
+      },
+    );
     await task.send(question('q', text('Pay both.')));
     const [one, two] = (await chunks()).filter(({ type }) => type === 'tool-approval-request');
     await task.send({ type: two.approvalId, approved: true });
     await chunks();
+    expect((await check()).groups).toMatchObject([{ verdict: 'follows' }]);
     await task.send({ type: one.approvalId, approved: false });
     const all = await chunks();
+    expect((await check()).groups).toMatchObject([{ verdict: 'follows' }]);
     expect(all[0].data).toEqual({ id: 'q', role: 'user', parts: [text('Pay both.')] });
     expect(all.at(-1)).toEqual({ type: 'finish', finishReason: 'stop' });
     expect(await partsOf(all)).toMatchObject([
