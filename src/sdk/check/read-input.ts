@@ -74,7 +74,7 @@ async function readOnce(caller: Caller, query: Sendable<ReplayInputQuery>): Prom
   }
   const durable = { ...assignment.durable, ...withTexts(joined, texts) };
   const bytes = valueBytes(payload) + valueBytes(durable);
-  return { assignment: { ...assignment, payload, durable }, durable, format, bytes };
+  return { assignment: { ...assignment, payload } as Assignment, durable, format, bytes };
 }
 
 async function ask(caller: Caller, query: Sendable<ReplayInputQuery>): Promise<ReplayInput> {
