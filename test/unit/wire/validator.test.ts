@@ -224,7 +224,8 @@ describe('internal messages', () => {
       'reports.0.error': 'is required',
     });
     expect(problemsOf(validator, report({ kind: 'done', x: 1 }))).toEqual({
-      'reports.0.kind': 'must be one of started, completed, failed, returned, late, wrote, saved, suspended',
+      'reports.0.kind':
+        'must be one of started, completed, failed, diverged, returned, late, wrote, saved, suspended',
     });
     expect(problemsOf(validator, report({ kind: 'started', attempt: 0 }))).toHaveProperty([
       'reports.0.attempt',
