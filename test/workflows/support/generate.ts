@@ -142,7 +142,7 @@ export class ProgramGenerator {
    * decided by ends that Conclave has seen, and only a `deadline` is not.
    */
   #statement(place: Place): Node {
-    const isRefusable = mayBeRefused(this.#options.features);
+    const isRefusable = mayBeRefused(this.#options.features, 'lenient');
     if (this.#uses('inner', 0.25)) return this.#outerStep(place);
     if (this.#uses('helpers', 0.15)) return this.#repeatedHelper();
     if (isRefusable && this.#chance(0.2)) return this.#deadline();
