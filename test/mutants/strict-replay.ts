@@ -72,7 +72,7 @@ export const strictReplay: readonly Mutant[] = [
     file: 'src/sdk/steps/strict/notes.ts',
     find: 'isUnprompted ? Math.min(',
     replace: 'false ? Math.min(',
-    tests: of('workflows/strict', 'goes on: %s'),
+    tests: of('workflows/strict', 'the length of a plain timer is stored, so that a replay waits for it'),
   },
   {
     rule: 'workflows, strict replay',

@@ -157,7 +157,7 @@ const harmful = {
     async ({ act, wait, isNew }) => {
       const quick = act('quick', 1_000).then(() => (isNew ? act('check') : null));
       await Promise.race([quick, act('slow', 5_000)]);
-      await act('log');
+      await act('log', 10_000);
       await wait();
     },
   ],
@@ -204,6 +204,14 @@ test('a divergence after a stored error names the class that it has lost', async
     await act(error.constructor === Declined ? 'mail' : 'alert').then(wait);
   });
   expect(message).toContain('step card lacks its class, unless the step has { errors: [Declined] }');
+});
+
+test('the length of a plain timer is stored, so that a replay waits for it', async () => {
+  const { fleet, task } = await deploy(({ act, wait, io }) =>
+    Promise.race([act('slow', 3 * MINUTE), io(2 * MINUTE)]).then(wait),
+  );
+  const note = (await fleet.workflow(task.id)).saved.find(({ name }) => name === '(longest plain I/O)');
+  expect(note?.value).toBeGreaterThanOrEqual(2 * MINUTE);
 });
 
 test('a checkpoint is not written on a wrong path', async () => {
@@ -267,7 +275,7 @@ const harmless = {
     async ({ act, wait, isNew }) => {
       const quick = act('quick', 1_000).then(() => (isNew ? act('check', 20_000) : null));
       const winner = await Promise.race([quick, act('slow', 5_000)]);
-      await act('log');
+      await act('log', 10_000);
       await wait();
       await act(`${winner} won`);
     },
