@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { joinFleet } from '../../src/index.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
-import { conclave } from '../support/command.ts';
+import { startConclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
 
@@ -31,7 +31,7 @@ test('it survives the errors of handlers, and exits with 1 only if a task diverg
       module,
       `export const tasks = { order: async ({ payload }, { step, receive }) => { ${body} } };`,
     );
-    return conclave(['check', module, '--servers', servers, ...words]);
+    return startConclave(['check', module, '--servers', servers, ...words]).ended;
   };
 
   const troubled = await check(

@@ -129,7 +129,7 @@ test.each(Object.entries(deployments))(
     const { fleet, agent, worker, pass, tasks, effects, code } = await opened(work, {
       before: { replay: 'strict' },
     });
-    const handler = code({ replay: 'strict', ...options });
+    const handler = code(Object.assign({ replay: 'strict' }, options));
     const { ok, counts, groups } = await fleet.check(handler);
     expect({ ok, counts, effects }).toEqual({
       ok: verdict === 'follows' || verdict === 'adds',

@@ -50,7 +50,7 @@ export async function checkHandlers(
   // A list hides that a function is a wrapper, so this looks at what was given.
   const functions = Array.isArray(tasks)
     ? (tasks as TaskHandler[]).map(({ type, handler }) => [type, handler] as const)
-    : Object.entries(tasks as Handlers);
+    : Object.entries(tasks);
   const instanceChecks = new Map<string, MachineCheck>();
   for (const [type, handler] of functions) {
     const check = instanceCheckOf(type, handler) as MachineCheck | undefined;
@@ -115,6 +115,10 @@ class Check {
       groups,
       instances,
     };
+  }
+
+  get #hasFailed(): boolean {
+    return this.#failure !== null;
   }
 
   async #countOpen(replayed: readonly string[]): Promise<number> {
@@ -183,8 +187,8 @@ class Check {
     const result = await replay.result;
     this.#replays.delete(replay);
     this.#add('bytes', -bytes);
-    const isGood = typeof result === 'string' || result.verdict === 'follows';
-    return isGood || (this.#failure === null && (await this.#isOpen(id))) ? result : 'ended';
+    const isGood = this.#hasFailed || typeof result === 'string' || result.verdict === 'follows';
+    return isGood || (await this.#isOpen(id)) ? result : 'ended';
   }
 
   async #isOpen(id: string): Promise<boolean> {

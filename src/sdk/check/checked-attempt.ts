@@ -31,9 +31,18 @@ export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, 
   let isEnding = false;
   const setTimer = (ms: number, run: () => void): (() => void) => {
     if (isEnding) return nothing;
-    const timer = clock.setTimeout(() => (timers.delete(timer), run()), Math.max(0, ms));
+    const timer = clock.setTimeout(
+      () => {
+        timers.delete(timer);
+        run();
+      },
+      Math.max(0, ms),
+    );
     timers.add(timer);
-    return () => (timers.delete(timer), clock.clearTimeout(timer));
+    return () => {
+      timers.delete(timer);
+      clock.clearTimeout(timer);
+    };
   };
   const attempt: CheckedAttempt = {
     at: durable.at,
