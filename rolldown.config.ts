@@ -17,7 +17,6 @@ const server = defineConfig({
     command: 'src/cli/main.ts',
     // `index` requires each of these when a program first uses it.
     actors: 'src/plain-actors/define.ts',
-    'handler-text': 'src/sdk/steps/syntax/handler-text.ts',
     charts: 'src/sdk/protocol-charts.ts',
     errors: 'src/sdk/steps/errors/load-errors.ts',
     // Each runs in a thread of its own.
@@ -50,7 +49,13 @@ const browser = (['esm', 'cjs'] as const).map((format) =>
   }),
 );
 
-export default [server, ...browser];
+/** One file without imports. Its default export becomes `module.exports`, which is what both linters load. */
+const eslint = defineConfig({
+  input: 'src/eslint/index.ts',
+  output: { ...lean.output, format: 'cjs', exports: 'default', file: 'dist/lib/eslint.cjs' },
+});
+
+export default [server, ...browser, eslint];
 
 /** Puts `infra/lazy-modules.ts` in the place of the files that it replaces, and leaves its `require` for run time. */
 function lazyModules(): Plugin {
@@ -58,7 +63,7 @@ function lazyModules(): Plugin {
     name: 'lazy-modules',
     resolveId: {
       filter: {
-        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^(\.\/load-errors|\.\.\/syntax\/handler-text)\.ts|^\.\/(actors|handler-text|charts|errors)\.cjs)$/,
+        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\.\/(actors|charts|errors)\.cjs)$/,
       },
       handler: (id) =>
         id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),

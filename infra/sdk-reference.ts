@@ -28,6 +28,7 @@ const sources = [
   'src/sdk/fleet/lower-version.ts',
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
+  'src/sdk/check/types.ts',
   'src/sdk/tasks/task-type.ts',
   ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
@@ -132,6 +133,8 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Statechart filter', '', 'StatechartFilter'],
   ['Options of check', '', 'CheckOptions'],
   ['Result of check', '', 'CheckReport'],
+  ['Options of a check of handlers', '', 'CheckOptions', 'HandlerCheckOptions'],
+  ['Result of a check of handlers', '', 'HandlerCheckReport'],
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',

@@ -1,4 +1,4 @@
-/** The package's main entry point. The others are `conclave/machines`, `conclave/ai`, `conclave/browser` and `conclave/testing`. */
+/** The package's main entry point. The others are `conclave/machines`, `conclave/ai`, `conclave/browser`, `conclave/testing` and `conclave/eslint`. */
 export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/base/errors.ts';
 export type { Decision, Entry, Profile, Weighting } from './domain/base/events.ts';
 export type { FsyncPolicy } from './domain/health/durability.ts';
@@ -59,6 +59,13 @@ export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { Tick } from './domain/base/request-fields.ts';
 export type { ScheduleFilter, ScheduleSpec } from './sdk/fleet/schedules.ts';
+export type {
+  CheckedHandlers,
+  HandlerCheckOptions,
+  HandlerCheckReport,
+  ReplayGroup,
+  ReplayVerdict,
+} from './sdk/check/types.ts';
 export type { CheckOptions, CheckReport, StatechartFilter, StuckInstance } from './sdk/fleet/statecharts.ts';
 export type { StatechartView } from './wire/views/statecharts.ts';
 // Also in `conclave/machines`. Exported only there, the declarations of `conclave/testing` would import it, and so those of XState.

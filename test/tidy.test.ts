@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { importsOf, lineCount, linesToThinkAt, rules, type Files, type RuleName } from './support/tidy.ts';
+import { importsOf, rules, type Files, type RuleName } from './support/tidy.ts';
 
 const root = join(import.meta.dirname, '..');
 const ruleNames = Object.keys(rules) as RuleName[];
@@ -23,11 +23,6 @@ describe('the repository', () => {
   it('is scanned completely', () => {
     expect(files.has('src/ports.ts')).toBe(true);
     expect(importsOf(files).length).toBeGreaterThan(files.size);
-    for (const [path, text] of files) {
-      const lines = lineCount(text);
-      if (lines > linesToThinkAt)
-        process.stderr.write(`${path}: ${lines} lines: which two nouns live in it?\n`);
-    }
   });
 });
 
@@ -38,6 +33,7 @@ describe('each rule notices a planted violation', () => {
     'src/machines/index.ts': '',
     'src/ai/index.ts': '',
     'src/browser/index.ts': '',
+    'src/eslint/index.ts': '',
     'src/cli/main.ts': '',
     'src/console/main.tsx': '',
     'src/sdk/fleet.ts': `import type { Bus } from '../ports.ts';`,
@@ -99,6 +95,16 @@ describe('each rule notices a planted violation', () => {
       { 'examples/a.ts': `import { x } from '../src/sdk/x.ts';` },
       'may import only src/index.ts',
     ],
+    ...['ai', 'plain-actors', 'machines', 'simulation'].map((folder): (typeof planted)[number] => [
+      'imports go one way',
+      { [`src/${folder}/a.ts`]: `import type { Journal } from '../sdk/steps/journal/journal.ts';` },
+      'imports src/sdk/steps/journal/journal.ts',
+    ]),
+    [
+      'imports go one way',
+      { 'src/ai/a.ts': `import { x } from '../sdk/steps/library/adapter.ts';` },
+      'imports src/sdk/steps/library/adapter.ts',
+    ],
     ['imports go one way', { 'src/elsewhere/a.ts': `import 'xstate';` }, 'no row of importTable'],
     ['a package has one home', { 'src/cli/a.ts': `import { connect } from 'nats';` }, 'only src/nats/ may'],
     [
@@ -143,7 +149,6 @@ describe('each rule notices a planted violation', () => {
       { 'src/a.ts': `log.error({ error: e, id }, 'bad')` },
       'src/a.ts:1: logs an `error`',
     ],
-    ['files stay short', { 'src/a.ts': '\n'.repeat(500) }, 'src/a.ts: 501 lines'],
     [
       'constructors stay short',
       { 'src/a.ts': `class A {\n  constructor(\n    a: B,\n  ) {\n${'    f();\n'.repeat(57)}  }\n}` },

@@ -4,13 +4,13 @@ import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { checkInstances } from '../machines/check-instances.ts';
+import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import { marksOf } from '../machines/sent-values.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, positiveNumber } from '../sdk/options/option-values.ts';
-import { classesCheck, schemaCheck } from '../sdk/steps/kinds/options.ts';
-import { withCode } from '../sdk/tasks/handler-version.ts';
+import { classesCheck, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
+import { withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
 import { markingKey, type Marking } from '../sdk/tasks/marked-values.ts';
 import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
@@ -43,7 +43,7 @@ export function defineActor<State extends object, Methods extends ActorMethods<S
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   return {
     ...defineTask(type, { version, defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) } }),
-    handle: () => ({ type, handler: withCode(handler, { version }), version }),
+    handle: () => ({ type, handler: withActorCode(type, handler, { version, check }), version }),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
     [checkKey]: check,
@@ -61,6 +61,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     migrate: callback,
     defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
     errors: classesCheck,
+    ...replayChecks,
   });
   const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors = [] } = definition;
   if (typeof state !== 'function')
@@ -87,5 +88,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     schemas: new Map(Object.entries(schemas)),
     migrate,
     errors,
+    replay: definition.replay,
+    changed: [...(definition.changed ?? [])],
   } as ActorCode;
 }

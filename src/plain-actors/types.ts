@@ -95,6 +95,10 @@ export interface ActorDefinition<State, Methods> {
   readonly defaults?: NamedSendOptions['startOptions'];
   /** Classes of the errors whose name, code and message a page may see. Errors in a state or argument get these classes at once, and any other at the first `instanceof`. Default none. */
   readonly errors?: readonly ErrorClass[] | undefined;
+  /** With `'strict'`, a call that has begun steps must follow their records, as in `defineTask`. Default: steps match by name, and new ones run. */
+  readonly replay?: 'strict' | undefined;
+  /** Names of steps and waits that this code adds, removes or moves on purpose, as in `defineTask`. Default none. */
+  readonly changed?: readonly string[] | undefined;
 }
 
 type Replies<Methods> = {

@@ -1,5 +1,5 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
-import { asWrapperOf, codeOf, withCode } from '../sdk/tasks/handler-version.ts';
+import { codeOf, withCode } from '../sdk/tasks/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import type { AnyHandler } from '../sdk/tasks/handler.ts';
 import type { WhileLeading } from '../sdk/agent/while-leading.ts';
@@ -10,11 +10,15 @@ export function trackedHandlers(
   world: SimulatedWorld,
   handlers: Readonly<Record<string, AnyHandler>>,
 ): Record<string, AnyHandler> {
-  const tracked = (handler: AnyHandler): AnyHandler =>
-    asWrapperOf<AnyHandler>(handler, (task, context) => track(world, () => handler(task, context)));
-  return Object.fromEntries(
-    Object.entries(handlers).map(([type, handler]) => [type, withCode(tracked(handler), codeOf(handler))]),
-  );
+  const tracked = (handler: AnyHandler): AnyHandler => {
+    const code = codeOf(handler);
+    const wrapper: AnyHandler = (task, context) => track(world, () => handler(task, context));
+    return withCode(
+      wrapper,
+      code?.higher === undefined ? code : { ...code, higher: code.higher.map(tracked) },
+    );
+  };
+  return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, tracked(handler)]));
 }
 
 export function trackedVote(world: SimulatedWorld, vote: VoteHandler): VoteHandler {

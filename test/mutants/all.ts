@@ -6,6 +6,7 @@ import { accounts } from './accounts.ts';
 import { ai } from './ai.ts';
 import { answers } from './answers.ts';
 import { caches } from './caches.ts';
+import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
 import { instanceMessages } from './instance-messages.ts';
@@ -25,6 +26,7 @@ import { reading } from './reading.ts';
 import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
+import { strictReplay } from './strict-replay.ts';
 import { topology } from './topology.ts';
 import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
@@ -40,6 +42,7 @@ import { plainActors } from './plain-actors.ts';
 export const mutants: readonly Mutant[] = [
   ...writing,
   ...answers,
+  ...divergence,
   ...reading,
   ...failures,
   ...formats,
@@ -66,6 +69,7 @@ export const mutants: readonly Mutant[] = [
   ...instanceMessages,
   ...versions,
   ...steps,
+  ...strictReplay,
   ...output,
   ...ai,
   ...caches,

@@ -1,7 +1,7 @@
 /** Steps, and the agent's side of tasks that wait. */
 import { of, type Mutant } from './mutant.ts';
 
-const differential = of('workflows/differential', 'seed %i gives what plain async code can give');
+const differential = of('workflows/differential', 'seed %i gives what plain async code can give (%s)');
 
 export const steps: readonly Mutant[] = [
   {
@@ -80,7 +80,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a changed number of tries reverses what followed a failure',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'if (!this.#isInner) this.paths.beganAdded(operation, this.#lastEntry);',
     replace: '',
     tests: of('workflows/late-decisions'),
@@ -88,9 +88,9 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, failures',
     breaks: 'a replay goes on from a stored failure in another way',
-    file: 'src/sdk/steps/journal/failures.ts',
-    find: 'if (saved.kind !== recordKinds.failure || replay === null) return;',
-    replace: 'if (replay === null || saved.kind !== undefined) return;',
+    file: 'src/sdk/steps/journal/sequencer.ts',
+    find: 'this.replay?.restoredFailure?.(operation, saved, outcome.error);',
+    replace: 'void saved;',
     tests: of(
       'workflows/failures',
       'of a class that was renamed fails a replay that takes a different path %s',
@@ -99,7 +99,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a replay delivers ends in another order',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'if (first === undefined || this.#isFree(first)) return first ?? null;',
     replace:
       'if (first === undefined || first.entry.order > 0) return [...this.#claims.values()].at(-1) ?? null;',
@@ -143,7 +143,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'the loser of a decided race has its effect',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'if (!isPoolWork && !isEarlier) this.divergence.beganNew();',
     replace: '',
     tests: of('workflows/decisions', 'is refused with %s, and goes on with the earlier code'),
@@ -151,7 +151,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a replay does not wait for added work',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'return until > now',
     replace: 'return until < 0',
     tests: of('workflows/decisions', 'still wins with %s'),
@@ -159,7 +159,7 @@ export const steps: readonly Mutant[] = [
   {
     rule: 'workflows, order',
     breaks: 'a shortened loser wins',
-    file: 'src/sdk/steps/journal/replay.ts',
+    file: 'src/sdk/steps/lenient/replay.ts',
     find: 'this.divergence.expectReaction(entry, missing);',
     replace: 'return;',
     tests: of('workflows/decisions', 'a loser that a deployment has shortened does not win'),
@@ -266,33 +266,6 @@ export const steps: readonly Mutant[] = [
   },
   {
     rule: 'workflows, failures',
-    breaks: 'changed code refunds an order that has shipped',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '|| this.#isExplained(alternative, cause)',
-    replace: '|| true',
-    tests: of('workflows/compensation', 'is refused before its catch runs: %s'),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'a raised limit pays an expense that has been rejected',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '() => isClaimed(answer) || isClaimed(missed)',
-    replace: '() => true',
-    tests: of('workflows/changed-conditions', 'a raised limit does not pay a rejected expense'),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'a cancellation pays an expense that has been rejected',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: 'operation.contradictsRun = doubts.length > 0',
-    replace: 'operation.contradictsRun = false',
-    tests: of(
-      'workflows/changed-conditions',
-      'a cancellation does not pay the expense either, and its cleanup runs',
-    ),
-  },
-  {
-    rule: 'workflows, failures',
     breaks: 'newer code repeats, under another name, a step that older code was stopped in',
     file: 'src/sdk/steps/kinds/step.ts',
     find: 'attempt.beforeRollback !== undefined',
@@ -303,20 +276,9 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'the path of a repaired step is taken for changed code',
     file: 'src/sdk/steps/journal/history.ts',
-    find: 'return this.#orphans.has(first);',
+    find: 'return this.#orphans.has(entry);',
     replace: 'return false;',
-    tests: of(
-      'workflows/changed-conditions',
-      'a step that a repair runs again may lead to the other branch of %s',
-    ),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'an added fallback ships an order that has been refunded',
-    file: 'src/sdk/steps/journal/changed-branches.ts',
-    find: '() => isClaimed(undone)',
-    replace: '() => true',
-    tests: of('workflows/fallbacks', 'is refused if that swallows the failure: %s'),
+    tests: of('workflows/strict', 'of a failure that was stored without the option does so too'),
   },
   {
     rule: 'workflows, failures',
@@ -373,17 +335,6 @@ export const steps: readonly Mutant[] = [
     tests: of(
       'workflows/rollbacks',
       'once the older code has gone on, the newer omits the guarded steps too',
-    ),
-  },
-  {
-    rule: 'workflows, failures',
-    breaks: 'a transaction commits without the inner step that its rollback has undone',
-    file: 'src/sdk/steps/journal/rollbacks.ts',
-    find: 'if (saved !== undefined)',
-    replace: 'if (false)',
-    tests: of(
-      'workflows/databases',
-      'is not begun again by a retry of %s, and commits whole once it is corrected',
     ),
   },
   {

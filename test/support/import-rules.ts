@@ -72,6 +72,26 @@ function inOrder(
   );
 }
 
+/** The core of the journal, and the kinds of step. They know the rules of a replay only by the interface in `replay-rule.ts`. */
+const stepsCore = [
+  ...belowSdk,
+  'node:',
+  ...['tasks/', 'options/', 'fleet/proposal.ts'].map((name) => `src/sdk/${name}`),
+  ...['journal/', 'kinds/', 'warnings/', 'errors/', 'steps.ts', 'definition.ts', 'continuation.ts'].map(
+    (name) => `src/sdk/steps/${name}`,
+  ),
+];
+
+/** What code above the SDK may use of it. It reaches the journal only through `library.ts`, and otherwise has what users have. */
+const sdkForLibraries = [
+  ...['fleet/', 'options/', 'requests/', 'tasks/'].map((name) => `src/sdk/${name}`),
+  ...['library', 'steps', 'stored', 'continuation', 'errors/cancelled'].map(
+    (name) => `src/sdk/steps/${name}.ts`,
+  ),
+];
+/** The stored form of errors, which belongs with the codec of values and uses no journal. */
+const errorCodec = ['stored-error', 'reply-in'].map((name) => `src/sdk/steps/errors/${name}.ts`);
+
 const domainOrder = [
   'checks',
   'fleet',
@@ -85,6 +105,7 @@ const domainOrder = [
   'pauses',
   'limits',
   'votes',
+  'divergence',
   ['versions', 'output', 'retention'],
   'capacity',
   'cold',
@@ -157,31 +178,34 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     ...belowAdapters,
     'src/plain-actors/',
     'src/machines/sent-values.ts',
-    'src/sdk/',
+    ...sdkForLibraries,
+    // It builds a fleet and its agents, as `joinFleet` does.
+    ...['fleet.ts', 'agent/', 'steps/with-steps.ts'].map((name) => `src/sdk/${name}`),
     'npm:xstate',
     'type:pino',
     'node:crypto',
     'node:worker_threads',
   ],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
-  'src/sdk/steps/syntax/': [
-    'src/domain/workflows/step-kinds.ts',
-    'npm:acorn',
-    'npm:acorn-walk',
-    'npm:eslint-scope',
-  ],
-  'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
-  // These files of machines load no XState.
+  // The two rules may not import each other either.
+  ...Object.fromEntries(
+    ['journal', 'kinds', 'warnings', 'errors', 'lenient', 'strict'].map((folder) => [
+      `src/sdk/steps/${folder}/`,
+      stepsCore,
+    ]),
+  ),
+  'src/sdk/steps/library/': stepsCore,
+  'src/machines/': [...belowSdk, ...sdkForLibraries, ...errorCodec, 'npm:xstate', 'node:crypto'],
+  // Of machines, these two use only the codec of values, which loads no XState.
   'src/plain-actors/': [
     ...belowSdk,
-    'src/sdk/',
-    ...['values', 'deserialize', 'sent-values', 'stored', 'check-instances'].map(
-      (name) => `src/machines/${name}.ts`,
-    ),
+    ...sdkForLibraries,
+    ...errorCodec,
+    ...['values', 'deserialize', 'sent-values', 'stored'].map((name) => `src/machines/${name}.ts`),
   ],
   'src/ai/': [
     ...belowSdk,
-    'src/sdk/',
+    ...sdkForLibraries,
     'src/machines/values.ts',
     'src/machines/deserialize.ts',
     'src/machines/stored.ts',
@@ -190,6 +214,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'npm:ai',
   ],
   'src/browser/': ['type:xstate', 'type:src/runtime/output/', 'type:src/sdk/steps/stored.ts'],
+  'src/eslint/': ['type:eslint', 'type:estree'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],
   // It shows a chat as the handler and the page do.

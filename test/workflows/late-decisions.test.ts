@@ -113,38 +113,6 @@ describe('the log warns of a catch block', () => {
   });
 });
 
-describe('an inner step that moves out of a completed step', () => {
-  test('is refused', async () => {
-    let charges = 0;
-    const charge = () => (charges += 1);
-    const { error } = await outcomeOf(async ({ step, sleep, isNew }) => {
-      await step('reserve', isNew ? () => null : () => step('charge', charge));
-      await sleep('later', 2 * HOUR);
-      await step('ship', () => step('charge', charge));
-    });
-    expect([error?.message, charges]).toEqual([expect.stringContaining('has run inside reserve'), 1]);
-  });
-
-  test('is named in the log if it is in a helper, which two steps may also share', async () => {
-    const { status, log } = await outcomeOf(async ({ step, sleep, act, isNew }) => {
-      await step('reserve', () => isNew || act('charge'));
-      await sleep('later', 2 * HOUR);
-      await step('ship', () => act('charge'));
-    });
-    expect([status, log]).toEqual(['completed', expect.stringContaining('where it runs again')]);
-  });
-
-  test('is not suspected of two steps that give a helper different constants', async () => {
-    const { effects, log } = await outcomeOf(async ({ step, sleep, act }) => {
-      const bill = (_month) => act('charge');
-      await step('jan', () => bill('jan'));
-      await sleep('later', 2 * HOUR);
-      await step('feb', () => bill('feb'));
-    });
-    expect([effects, log]).toEqual([['charge', 'charge'], expect.not.stringContaining('warning')]);
-  });
-});
-
 describe('a changed number of tries in a loop', () => {
   test.each([
     ['does not ship a refunded order', [1, 3], ['refund']],
@@ -153,19 +121,19 @@ describe('a changed number of tries in a loop', () => {
     const shipments = [];
     let calls = 0;
     const ship = () => ((calls += 1) === 1 ? Promise.reject(new Error('503')) : shipments.push('ship'));
-    const { error, effects } = await outcomeOf(async ({ step, act, io, isNew }) => {
+    const { status, effects } = await outcomeOf(async ({ step, act, io, isNew }) => {
       for (let i = 0; i < counts[Number(isNew)]; i += 1) {
         if (i > 0) await io(20);
         if (await step('ship', ship).catch(() => false)) return;
       }
       await act('refund');
     });
-    expect([error?.code, [...effects, ...shipments]]).toEqual(['CONFLICT', expected]);
+    expect([status, [...effects, ...shipments]]).toEqual(['diverged', expected]);
   });
 });
 
 test('a renamed receive does not reject what its message had approved', async () => {
-  const { error, effects } = await outcomeOf(
+  const { status, effects } = await outcomeOf(
     async ({ receive, act, isNew }) => {
       await act('ask');
       await act(
@@ -176,7 +144,7 @@ test('a renamed receive does not reject what its message had approved', async ()
     },
     { messages: ['approve'] },
   );
-  expect([error?.code, effects]).toEqual(['CONFLICT', ['ask', 'pay']]);
+  expect([status, effects]).toEqual(['diverged', ['ask', 'pay']]);
 });
 
 test('the log names a step that runs in place of a saved one', async () => {

@@ -1,5 +1,5 @@
 /** Assembles an agent on its ports, starts it, and releases it when it ends. */
-import { versionsOfHandlers } from '../tasks/handler-version.ts';
+import { handlerTableOf, versionsOfHandlers } from '../tasks/handler-version.ts';
 import { DEFAULT_FLEET } from '../options/defaults.ts';
 import { errorOf, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
 import type { Profile } from '../../domain/base/events.ts';
@@ -10,7 +10,8 @@ import type { Log } from '../../runtime/messaging/log.ts';
 import { FleetNode } from '../../runtime/node.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { Fleet } from '../fleet.ts';
-import { fleetOptionsOf, handlersOf, type JoinOptions } from '../options/options.ts';
+import { handlersOf } from '../options/handlers.ts';
+import { fleetOptionsOf, type JoinOptions } from '../options/options.ts';
 import { withSteps } from '../steps/with-steps.ts';
 import { traced, untraced } from '../tasks/tracing.ts';
 import { VERSION } from '../version.ts';
@@ -57,7 +58,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     else ended.reject(errorOf(problem));
   };
   const plainHandlers = handlersOf(options.tasks);
-  const handlers = withSteps(plainHandlers);
+  const handlers = withSteps(handlerTableOf(plainHandlers));
   const node = new FleetNode({
     ports,
     subjects,

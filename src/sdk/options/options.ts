@@ -1,6 +1,5 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
-import { listedHandler, withCompanions } from '../tasks/handler-version.ts';
-import { inheritedMembers, warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
+import { warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
 import {
   effectiveSettings,
   publicDefaults,
@@ -26,17 +25,9 @@ import { plain } from '../../wire/encoding/plain.ts';
 import { isReplyPrefix } from '../../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../../wire/validation/unknown-name.ts';
 import type { FleetOptions } from '../fleet/session.ts';
+import { handlersIn } from './handlers.ts';
 import { defaultLog } from './log.ts';
-import {
-  addresses,
-  duration,
-  flag,
-  callback,
-  ledgerBytes,
-  logger,
-  observer,
-  positiveNumber,
-} from './option-values.ts';
+import { addresses, duration, flag, callback, ledgerBytes, logger, observer } from './option-values.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import type { WhileLeading } from '../agent/while-leading.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';
@@ -97,7 +88,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /**
    * The handlers: a list like `[scan.handle(…)]` (see `defineTask`), or an object with a function for each task type,
-   * whose payloads are `unknown`. `*` handles every other type. A handler may run more than once for a task.
+   * whose payloads are `unknown`. `*` handles every other type. A handler may run more than once for a task. A list may have
+   * several versions of one type: a task that has begun stays on its version, and new tasks get the highest.
    */
   readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, AnyHandler>> | undefined;
   /** Votes on proposals. Without this function the agent abstains. */
@@ -229,47 +221,6 @@ export function profileFrom(options: JoinOptions): Profile {
   }
   if (fields.length > 0) throw invalidFields(fields);
   return { ...profile, capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
-}
-
-/** Returns the handlers by task type. Throws `INVALID`. */
-export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, AnyHandler>> {
-  const fields: FieldProblem[] = [];
-  const handlers = handlersIn(tasks, fields);
-  if (fields.length > 0) throw invalidFields(fields);
-  return handlers;
-}
-
-function handlersIn(
-  tasks: JoinOptions['tasks'] = {},
-  fields: FieldProblem[],
-): Readonly<Record<string, AnyHandler>> {
-  if (!Array.isArray(tasks)) {
-    if (!isRecord(tasks)) {
-      fields.push({ field: 'tasks', message: 'must be a list of handlers, or an object of them by type' });
-      return {};
-    }
-    for (const [type, handler] of Object.entries(tasks))
-      if (typeof handler !== 'function')
-        fields.push({ field: `tasks.${type}`, message: 'must be a function' });
-    if (Object.keys(tasks).length === 0)
-      for (const type of inheritedMembers(tasks))
-        fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
-    return withCompanions(tasks);
-  }
-  const handlers = new Map<string, AnyHandler>();
-  for (const [i, each] of (tasks as readonly unknown[]).entries()) {
-    const field = `tasks.${i}`;
-    if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });
-    else if (each.version !== undefined && positiveNumber(each.version) !== null)
-      fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
-    else if (handlers.has(each.type)) fields.push({ field, message: `is a second handler for ${each.type}` });
-    else handlers.set(each.type, listedHandler(each));
-  }
-  return withCompanions(Object.fromEntries(handlers));
-}
-
-function isTaskHandler(given: unknown): given is TaskHandler {
-  return isRecord(given) && typeof given['type'] === 'string' && typeof given['handler'] === 'function';
 }
 
 /** Throws `INVALID`. */

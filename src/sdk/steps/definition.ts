@@ -2,7 +2,13 @@
 import type { StandardSchema } from '../tasks/standard-schema.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 
-export interface Definition {
+/** How the open tasks of a type meet changed code. */
+export interface ChangedCodeOptions {
+  readonly replay?: 'strict' | undefined;
+  readonly changed?: readonly string[] | undefined;
+}
+
+export interface Definition extends ChangedCodeOptions {
   readonly cleanupMs?: number | undefined;
   readonly hasPayloadSchema?: boolean;
   /** The default schema of `receive`. */
@@ -35,10 +41,25 @@ export function warningsIn(context: object): TypeWarnings | undefined {
 
 export interface TakesDefinition {
   readonly [warningsKey]: TypeWarnings;
-  readonly [definitionKey]: (definition: Definition) => void;
+  /** `context` is the one that the handler gets, which a wrapper may have copied. */
+  readonly [definitionKey]: (definition: Definition, context?: object) => void;
 }
 
 /** Does nothing for a context that was built by hand. */
 export function define(context: object, definition: Definition): void {
-  (context as Partial<TakesDefinition>)[definitionKey]?.(definition);
+  (context as Partial<TakesDefinition>)[definitionKey]?.(definition, context);
 }
+
+/** Call when a strict handler has ended. One that has begun nothing has no journal yet, and only that knows what it has left out. */
+export function requireJournal(context: object): void {
+  (context as { readonly [journalKey]?: () => unknown })[journalKey]?.();
+}
+
+/** The checks of `ChangedCodeOptions`, for `checkNames`. */
+export const replayChecks: Record<keyof ChangedCodeOptions, (value: unknown) => string | null> = {
+  replay: (value) => (value === 'strict' ? null : "must be 'strict', or left out"),
+  changed: (names) =>
+    Array.isArray(names) && names.every((name) => typeof name === 'string' && /[^*]/.test(name))
+      ? null
+      : "must be a list of names, such as ['audit', 'metric-*'], and none of them may be only *",
+};

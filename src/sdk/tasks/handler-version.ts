@@ -1,18 +1,29 @@
 /** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
-import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../../domain/versions/versions.ts';
+import { higherHandlerKey } from '../../runtime/agent/attempts/versions.ts';
+import {
+  chooseVersion,
+  FIRST_VERSION,
+  type TypeVersion,
+  type TypeVersions,
+} from '../../domain/versions/versions.ts';
 import type { AnyHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
 
-interface Code extends Omit<TypeVersion, 'type'> {
+/** A `MachineCheck`. Its parameters belong to the client, which imports this file. */
+type InstanceCheck = (session: never, options: never) => unknown;
+
+interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
+  /** The process's other handlers for the type, in ascending order of their versions. Only the lowest handler has this. */
+  readonly higher?: readonly AnyHandler[];
+  readonly isActor?: true;
+  /** For an actor or a machine: checks the stored states of its instances. */
+  readonly check?: InstanceCheck;
   /** The handlers, by type, that an agent with this one needs too. */
   readonly companions?: Readonly<Record<string, AnyHandler>>;
 }
 
 /** The same symbol in every copy of this package. */
 const codeKey: unique symbol = Symbol.for('conclave.version');
-const originalKey: unique symbol = Symbol.for('conclave.original');
-
-export type UserFunction = (...args: never[]) => unknown;
 
 /**
  * By type, the code of the machine whose handler this process made last. Machines had versions before agents announced them, so a
@@ -20,30 +31,87 @@ export type UserFunction = (...args: never[]) => unknown;
  */
 const machines = processWide('machineVersions', () => new Map<string, Code>());
 
+/** The types for which this process has made the handler of an actor, which a program may have wrapped too. */
+const actors = processWide('actorTypes', () => new Set<string>());
+
+/** By type, the check of the actor or machine whose handler this process made last. */
+const checks = processWide('instanceChecks', () => new Map<string, InstanceCheck | undefined>());
+
 /** Undefined for a plain function. */
 export function codeOf(handler: AnyHandler): Code | undefined {
   return (handler as { readonly [codeKey]?: Code })[codeKey];
-}
-
-/** The function that the user wrote, beneath Conclave's wrappers. */
-export function originalOf(handler: UserFunction): UserFunction {
-  return (handler as { readonly [originalKey]?: UserFunction })[originalKey] ?? handler;
-}
-
-export function asWrapperOf<Given extends AnyHandler>(wrapped: UserFunction, wrapper: Given): Given {
-  return Object.assign(wrapper, { [originalKey]: originalOf(wrapped) });
 }
 
 /** Leaves `handler` unchanged, since other types may share it. */
 export function withCode<Given extends AnyHandler>(handler: Given, code: Code | undefined): Given {
   if (code === undefined) return handler;
   const marked = ((task, context) => handler(task, context)) as Given;
-  return Object.assign(asWrapperOf(handler, marked), { [codeKey]: code });
+  return Object.assign(marked, { [codeKey]: code });
 }
 
 export function withMachineCode<Given extends AnyHandler>(type: string, handler: Given, code: Code): Given {
   machines.set(type, code);
+  checks.set(type, code.check);
   return withCode(handler, code);
+}
+
+export function withActorCode<Given extends AnyHandler>(
+  type: string,
+  handler: Given,
+  code: Pick<Code, 'version' | 'check'>,
+): Given {
+  actors.add(type);
+  checks.set(type, code.check);
+  return withCode(handler, { ...code, isActor: true });
+}
+
+/** Undefined unless it is the handler of an actor or a machine, or a plain function around one. */
+export function instanceCheckOf(type: string, handler: AnyHandler): InstanceCheck | undefined {
+  const code = codeOf(handler);
+  return code === undefined ? checks.get(type) : code.check;
+}
+
+/** Whether it is the handler of an actor or a machine, which continues from a stored state that it can migrate. */
+export function migratesState(type: string, handler: AnyHandler): boolean {
+  const code = codeOf(handler);
+  if (code === undefined) return machines.has(type) || actors.has(type);
+  return code.digest !== undefined || code.isActor === true;
+}
+
+export function versionOf(handler: AnyHandler): number {
+  return codeOf(handler)?.version ?? FIRST_VERSION;
+}
+
+/** The entry for a type in a record of handlers: its lowest handler, which carries the others. Their versions must differ. */
+export function withHigher(handlers: readonly [AnyHandler, ...AnyHandler[]]): AnyHandler {
+  const [lowest = handlers[0], ...higher] = handlers.toSorted((a, b) => versionOf(a) - versionOf(b));
+  return higher.length === 0 ? lowest : withCode(lowest, { version: versionOf(lowest), higher });
+}
+
+/**
+ * The handler that a process runs a task on. `entry` is the type's entry in `handlersOf`, and `ran` is the highest version that has run
+ * the task, or null if it has not begun. Undefined if all handlers are too low.
+ */
+export function handlerFor(entry: AnyHandler, ran: number | null): AnyHandler | undefined {
+  const version = chooseVersion(versionsOfEntry(entry), ran);
+  return handlersIn(entry).find((each) => versionOf(each) === version);
+}
+
+/** The versions of a type's handlers. */
+export function versionsOfEntry(entry: AnyHandler): number[] {
+  return handlersIn(entry).map(versionOf);
+}
+
+function handlersIn(entry: AnyHandler): AnyHandler[] {
+  return [entry, ...(codeOf(entry)?.higher ?? [])];
+}
+
+/** The table in which the runtime finds every handler. */
+export function handlerTableOf(handlers: Readonly<Record<string, AnyHandler>>): Record<string, AnyHandler> {
+  const higher = Object.entries(handlers).flatMap(([type, entry]) =>
+    (codeOf(entry)?.higher ?? []).map((each) => [higherHandlerKey(type, versionOf(each)), each] as const),
+  );
+  return { ...handlers, ...Object.fromEntries(higher) };
 }
 
 /** The handler of an item in a list of `tasks`, with the item's version. */
@@ -70,9 +138,13 @@ export function withCompanions(
 export function versionsOfHandlers(handlers: Readonly<Record<string, AnyHandler>>): TypeVersions {
   return Object.entries(handlers).flatMap(([type, handler]) => {
     const code = codeOf(handler) ?? machines.get(type);
-    const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);
-    return isDefault
-      ? []
-      : { type, version: code.version, ...(code.digest !== undefined && { digest: code.digest }) };
+    const { version = FIRST_VERSION, digest, higher } = code ?? {};
+    if (version === FIRST_VERSION && digest === undefined && higher === undefined) return [];
+    return {
+      type,
+      version,
+      ...(digest !== undefined && { digest }),
+      ...(higher && { higher: higher.map(versionOf) }),
+    };
   });
 }

@@ -12,9 +12,9 @@ import {
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
-import { asWrapperOf, withCode } from './handler-version.ts';
+import { withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
-import { define, warningsIn } from '../steps/definition.ts';
+import { define, replayChecks, requireJournal, warningsIn } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, TaskContext } from './handler.ts';
@@ -64,6 +64,16 @@ export interface TaskTypeOptions<
    * then costs a second write. Default: the task is cancelled at once.
    */
   readonly cleanupMs?: number | undefined;
+  /**
+   * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
+   * other code. Default: steps match by name, and new ones run.
+   */
+  readonly replay?: 'strict' | undefined;
+  /**
+   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
+   * holds nor requires them. `*` stands for any text. Default none.
+   */
+  readonly changed?: readonly string[] | undefined;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */
@@ -141,9 +151,11 @@ export function defineTask<
 ): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const { messages, answers, cleanupMs } = options;
+  const { messages, answers, cleanupMs, replay, changed = [] } = options;
   const forSteps = {
     hasPayloadSchema: payload !== null,
+    replay,
+    changed: [...changed],
     messages,
     answers,
     cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
@@ -177,7 +189,12 @@ export function defineTask<
         define(context, forSteps);
         if (payload !== null)
           warnings?.ofPayload(context, payload, { input: task.payload, output: taken.payload });
-        const returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
+        let returned: ResultInput | Continuation;
+        try {
+          returned = await run(taken, context as TaskContext<Message, PayloadInput, Answers>);
+        } finally {
+          if (replay === 'strict') requireJournal(context);
+        }
         if (returned instanceof Continuation) {
           const next = await received(payload, structuredClone(returned.payload), 'payload');
           if (payload !== null)
@@ -188,7 +205,7 @@ export function defineTask<
             warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
       };
-      return { type, handler: withCode(asWrapperOf(run, handler), { version }), version };
+      return { type, handler: withCode(handler, { version }), version };
     },
   };
   return definition;
@@ -213,6 +230,7 @@ function checkDefinition(type: string, options: object): void {
         ? null
         : 'must be an object with a Standard Schema for each type of request',
     cleanupMs: cleanupTime,
+    ...replayChecks,
   });
   const fields: FieldProblem[] = [];
   if (typeof type !== 'string' || !isTypeName(type))

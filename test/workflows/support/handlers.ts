@@ -2,14 +2,16 @@
 import {
   defineTask,
   DoNotRetry,
+  type RunningTask,
   type TaskHandler,
   type TryInfo,
   type WorkflowContext,
 } from '../../../src/index.ts';
 import type { Simulation } from '../../../src/simulation/index.ts';
 import { PADDING } from '../../support/caches.ts';
+import { inputOf } from './checks.ts';
 import { Interpreter, type Beginning, type Host } from './interpret.ts';
-import { LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
+import { changedNamesIn, LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
 import type { Effect, Run } from './run.ts';
 import { Declined, errorOf, fails, nameOf, Outage } from './step-errors.ts';
 
@@ -38,18 +40,32 @@ export const THROWN = 'the program threw ';
 /** Longer than any test waits. */
 const CLEANUP_MS = 86_400_000;
 
+/** A list of changed names belongs to one program. */
+export function flowTypeOf({ program, mode }: Run, index: number): string {
+  if (mode === 'listed') return `flow-${index}`;
+  return program.cancelAt === null ? 'flow' : 'flow-with-cleanup';
+}
+
 export function handlersOf(setting: Setting, agent: string, version: number): TaskHandler[] {
-  const flow = (type: string, options: { cleanupMs?: number }) =>
-    defineTask(type, { ...options, version }).handle(({ payload, attempt }, context) =>
-      new Attempt(setting, agent, (payload as Payload).run, attempt, context).flow(),
+  const replay = setting.runs[0]!.mode === 'lenient' ? undefined : 'strict';
+  const flow = (type: string, options: { cleanupMs?: number; changed?: string[] }) =>
+    defineTask(type, { ...options, replay, version }).handle((task, context) =>
+      new Attempt(setting, agent, (task.payload as Payload).run, task.attempt, context).flow(task),
     );
   const child = (type: string, options: { cleanupMs?: number }) =>
-    defineTask(type, options).handle(({ payload, attempt }, context) =>
+    defineTask(type, { ...options, replay }).handle(({ payload, attempt }, context) =>
       new Attempt(setting, agent, (payload as Payload).run, attempt, context).child(payload as Child),
     );
   return [
     flow('flow', {}),
     flow('flow-with-cleanup', { cleanupMs: CLEANUP_MS }),
+    ...setting.runs.flatMap((run, index) => {
+      const { mode, program } = run;
+      const cleanup = program.cancelAt === null ? {} : { cleanupMs: CLEANUP_MS };
+      return mode === 'listed'
+        ? flow(flowTypeOf(run, index), { ...cleanup, changed: changedNamesIn(program) })
+        : [];
+    }),
     child('child', {}),
     child('child-with-cleanup', { cleanupMs: CLEANUP_MS }),
     defineTask('started').handle(() => null),
@@ -79,11 +95,13 @@ class Attempt {
     this.#isAlive = () => host.isAlive && host.life === life;
   }
 
-  async flow(): Promise<unknown> {
+  async flow(task: RunningTask): Promise<unknown> {
     const run = this.#run;
     const { root, sharesState, changesAtAttempt, throws, successor } = run.program;
     const isChanged =
       changesAtAttempt !== null && (run.hasReachedLastSleep || this.#number >= changesAtAttempt);
+    if (run.mode !== 'lenient' && this.#number > 1)
+      run.replays.push({ input: inputOf(task, this.#context), isChanged });
     run.lastAttempt = Math.max(run.lastAttempt, this.#number);
     this.#log(`starts${isChanged ? ', isChanged' : ''}`);
     if (this.#setting.isPadded) void this.#context.save('padding', PADDING);

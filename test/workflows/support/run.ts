@@ -1,4 +1,6 @@
 /** Everything that is observed of one task while it runs a generated program on Conclave. */
+import type { CheckedInput } from '../../../src/sdk/check/read-input.ts';
+import type { Mode } from './features.ts';
 import type { Facts } from './interpret.ts';
 import type { Program } from './programs.ts';
 
@@ -36,6 +38,7 @@ export interface Finish {
 
 export class Run {
   readonly program: Program;
+  readonly mode: Mode;
   readonly timeline: Line[] = [];
   readonly effects: Effect[] = [];
   readonly differences: Difference[] = [];
@@ -49,6 +52,12 @@ export class Run {
   readonly holders = new Set<string>();
   /** By the number of the attempt. */
   readonly finishes = new Map<number, Finish>();
+  /** What the attempts of a strict task were given, from the second on. */
+  readonly replays: { readonly input: CheckedInput; readonly isChanged: boolean }[] = [];
+  /** By the number of the attempt. One that was lost or has failed has none. */
+  readonly attemptEnds = new Map<number, 'diverged' | 'went on'>();
+  /** What the check says of those replays. */
+  readonly verdicts: string[] = [];
   lastAttempt = 0;
   /** The stored value of the save `progress`. */
   progress = 0;
@@ -62,7 +71,8 @@ export class Run {
   outcome: unknown;
   readonly #now: () => number;
 
-  constructor(program: Program, now: () => number) {
+  constructor(program: Program, mode: Mode, now: () => number) {
+    this.mode = mode;
     this.program = program;
     this.#now = now;
   }

@@ -25,7 +25,7 @@ export function isRepairable({ status, retry_advice: advice }: Task): boolean {
 
 /** The alternatives to a plain Retry. */
 export function Repairs({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
-  if (task.status !== 'failed' || !isRepairable(task)) return null;
+  if ((task.status !== 'failed' && task.diverged === undefined) || !isRepairable(task)) return null;
   // A retry from the start would discard an actor's state.
   if (isActor(task)) {
     const call = currentCallOf({ task, workflow });

@@ -3,7 +3,7 @@
  * attempt that is running, or has ended here, is not started again.
  */
 import { ActorAttempts } from './actor-attempts.ts';
-import { versionNeededBy } from './versions.ts';
+import { handlerVersionFor, higherHandlerKey, versionNeededBy } from './versions.ts';
 import { shareOf } from '../../../domain/base/share.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -26,6 +26,8 @@ import {
   RESULT_DISCARDED,
   stop,
 } from './running-attempt.ts';
+import { divergenceOf, reportedDivergence } from './divergence.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 import { DoNotRetry } from './do-not-retry.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf } from './running-task.ts';
@@ -343,9 +345,14 @@ export class Attempts {
 
   #handle(running: RunningAttempt): unknown {
     const { assignment } = running;
-    const { handlers } = this.#options;
-    const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
-    if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
+    const { handlers, versions } = this.#options;
+    const { type, version } = assignment;
+    const higher =
+      version === undefined
+        ? undefined
+        : handlers[higherHandlerKey(type, handlerVersionFor(versions, assignment))];
+    const handler = higher ?? handlers[Object.hasOwn(handlers, type) ? type : '*'];
+    if (handler === undefined) throw new DoNotRetry(`no handler for ${type}`);
     return handler(assignedTaskOf(assignment), contextOf(running, this.#host));
   }
 
@@ -376,6 +383,10 @@ export class Attempts {
     if (needsVersion !== null) return { kind: 'returned', id, attempt, needsVersion };
     const error = taskErrorOf(thrown);
     this.#options.log.debug({ task: id, attempt, err: error }, 'the handler failed');
+    const divergence = divergenceOf(thrown);
+    const { format = FORMAT_UNKNOWN, reachableFormat = format } = running.formats;
+    if (divergence !== null && reachableFormat >= formatFor.divergence)
+      return { kind: 'diverged', id, attempt, error, ...reportedDivergence(divergence) };
     const report = { kind: 'failed', id, attempt, error, isFinal } as const;
     const retryLater = deferralOf(thrown);
     if (retryLater !== null) return { ...report, retryLater };

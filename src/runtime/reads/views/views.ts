@@ -1,6 +1,7 @@
 /** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
-import { neededVersion } from '../../../domain/versions/task-versions.ts';
-import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import { remediesFor } from '../../../domain/divergence/divergence-text.ts';
+import { begunVersion, neededVersion } from '../../../domain/versions/task-versions.ts';
+import { FIRST_VERSION, type TypeVersion } from '../../../domain/versions/versions.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { durabilityOf, type Broker } from '../../../domain/health/durability.ts';
 import type { People, TaskError } from '../../../domain/base/events.ts';
@@ -40,7 +41,7 @@ import { firstAttemptOf, runMsOf, waitedMsOf } from '../../../domain/tasks/durat
 import { previewInPlaceOf, previewOf } from './previews.ts';
 import { viewedOptions } from '../../../domain/tasks/stored-options.ts';
 import { outputOf, type OutputRecord } from '../../../domain/output/records.ts';
-import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
+import { isDiverged, unreadOf } from '../../../domain/workflows/workflow-state.ts';
 import { isRun } from '../../../domain/base/ended-tasks.ts';
 import { enteredAtOf } from '../../../domain/workflows/runs.ts';
 import { waitingView } from './workflow-views.ts';
@@ -94,6 +95,8 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   const [version, startVersion] = [neededVersion(task), task.versions?.start ?? null];
   if (version > FIRST_VERSION || task.versions !== undefined) Object.assign(view, { version });
   if (startVersion !== null) Object.assign(view, { startVersion });
+  const ranVersion = begunVersion(task) ?? version;
+  if (ranVersion < version) Object.assign(view, { ranVersion });
   if (spec.tick !== undefined) Object.assign(view, { tick: spec.tick });
   if (spec.parent !== undefined) Object.assign(view, { parent: spec.parent.id });
   if (task.durable !== undefined || task.status === 'suspended')
@@ -105,12 +108,28 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   return view;
 }
 
-function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup'> {
-  const { predecessor, successor, cleanup } = task.durable ?? {};
-  const until = cleanupDeadlineOf(task);
-  const links = given({ predecessor, successor });
+function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup' | 'diverged'> {
+  const { predecessor, successor, cleanup, cleanupMs = 0 } = task.durable ?? {};
+  const diverged = divergedView(task);
+  const until = cleanupDeadlineOf(task) ?? (diverged === undefined ? null : diverged.offerAt + cleanupMs);
+  const links = given({ predecessor, successor, diverged });
   if (cleanup === undefined || until === null) return links;
   return { ...links, cleanup: { since: cleanup.at, until, isExpiry: cleanup.expiry !== undefined } };
+}
+
+function divergedView(task: Task): TaskView['diverged'] {
+  const divergence = task.durable?.divergence;
+  if (divergence === undefined || !isDiverged(task)) return undefined;
+  const { since, expected = null, instead = null, message, agent, offerAt } = divergence;
+  return {
+    since,
+    expected,
+    instead,
+    message,
+    agent,
+    offerAt,
+    remedies: remediesFor(task.spec.id, divergence),
+  };
 }
 
 function outputView(
@@ -231,6 +250,16 @@ export function loadOf(member: Member, heartbeat: ReceivedHeartbeat | undefined)
   return heartbeat?.isLoadSet === true ? Math.max(heartbeat.load, used) : used;
 }
 
+function typeVersionView({
+  type,
+  version,
+  higher = [],
+}: TypeVersion): NonNullable<AgentView['versions']>[number] {
+  const highest = Math.max(version, ...higher);
+  const lower = [version, ...higher].filter((each) => each < highest);
+  return { type, version: highest, ...(lower.length > 0 && { lower }) };
+}
+
 /** `now`: monotonic. */
 export function agentView(
   { member, state, suspicion, heartbeat }: Seen,
@@ -246,7 +275,7 @@ export function agentView(
     capabilities: profile.capabilities,
     handles: profile.handles,
     ...(heartbeat?.versions !== undefined && {
-      versions: heartbeat.versions.map(({ type, version }) => ({ type, version })),
+      versions: heartbeat.versions.map(typeVersionView),
     }),
     priority: profile.priority,
     slots: profile.slots,

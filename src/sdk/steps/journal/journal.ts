@@ -13,12 +13,9 @@ import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflo
 import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { Definition } from '../definition.ts';
-import type { UserFunction } from '../../tasks/handler-version.ts';
 import { warnOfLostVersion, warnOfRollback } from '../warnings/changed-version.ts';
-import { ExaminedHandler } from '../warnings/examined-handler.ts';
-import { ChangedOrder } from '../warnings/changed-order.ts';
+import { HandlerWarnings } from '../warnings/handler-warnings.ts';
 import { GracefulCancellation } from './cancellation.ts';
-import { ChangedBranches } from './changed-branches.ts';
 import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -29,6 +26,7 @@ import { forever, Operation, type Behaviour, type OpenWait, type StepTry } from 
 import { PendingChanges } from './pending-changes.ts';
 import { Recorder } from './recorder.ts';
 import { StepRecords } from './records.ts';
+import type { ReplayMode } from './replay-rule.ts';
 import type { Scopes } from './scopes.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { WaitSignals } from './wait-signals.ts';
@@ -37,7 +35,7 @@ import type { NamedFormat } from '../../../domain/base/format-table.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
-  readonly handler: ExaminedHandler;
+  readonly warnings: HandlerWarnings;
   readonly work: OpenWork;
   readonly records: StepRecords;
   readonly names: StepNames;
@@ -48,20 +46,18 @@ export class Journal implements JournalParts {
   readonly late: LateBranches;
   readonly lifecycle: Lifecycle;
   readonly scopes: Scopes;
+  mode: ReplayMode;
   /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
   intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
   readonly #definition: () => Definition;
-  /** Null if the handler's text shows no alternatives, or there is nothing to replay. */
-  readonly #branches: ChangedBranches | null;
-  /** Null if there is nothing to replay. */
-  readonly #order: ChangedOrder | null;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
 
-  constructor(attempt: WorkflowAttempt, definition: () => Definition, code: UserFunction) {
+  constructor(attempt: WorkflowAttempt, definition: () => Definition, handler: object, mode: ReplayMode) {
+    this.mode = mode;
     this.#definition = definition;
     this.attempt = attempt;
-    this.handler = ExaminedHandler.of(code, attempt, definition());
+    this.warnings = new HandlerWarnings(attempt, handler);
     warnOfRollback(attempt);
     warnOfLostVersion(attempt, definition());
     this.work = new OpenWork(attempt);
@@ -73,21 +69,18 @@ export class Journal implements JournalParts {
       onStored: () => this.work.onProgress?.(),
       onRefused: (error, step) => this.lifecycle.refused(error, step),
     });
-    this.recorder = new Recorder(attempt, this.records, this.names, this.outbox);
+    this.recorder = new Recorder(attempt, this.records, this.names, this.outbox, (record, operation) =>
+      this.mode.notesOn?.(record, operation, this),
+    );
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
     this.cancellation = new GracefulCancellation(attempt, this.work.operations);
     this.late = new LateBranches(attempt);
-    this.lifecycle = new Lifecycle(this, this.handler);
+    this.lifecycle = new Lifecycle(this);
     this.scopes = this.lifecycle.scopes;
     attempt.supervisor = this.lifecycle;
     attempt.writer = () => this.scopes.current;
     attempt.runningSteps = () => [...this.work.executing];
     attempt.onCancellation = () => this.#cancelRunning();
-    const { alternatives } = this.handler.findings;
-    const isChecked = alternatives.length > 0 && attempt.saved.size > 0;
-    this.#branches = isChecked ? new ChangedBranches(attempt, alternatives) : null;
-    const { replay } = this.scopes.handler;
-    this.#order = replay && new ChangedOrder(attempt, replay.history, alternatives);
   }
 
   get mailbox(): Mailbox {
@@ -100,6 +93,17 @@ export class Journal implements JournalParts {
 
   get isOrdered(): boolean {
     return this.recorder.isOrdered;
+  }
+
+  /** A wrapper around a typed handler may use steps before the type has told its mode. */
+  changeMode(mode: ReplayMode): void {
+    if (mode === this.mode) return;
+    this.mode = mode;
+    if (!this.scopes.handler.changeRule())
+      this.attempt.warn(
+        "a wrapper has left a step or wait open around the handler, so this replay does not follow the type's option replay; await it first, or wrap the function that you give to handle",
+        { isAboutReplay: true },
+      );
   }
 
   /** Begins a step or wait, or replays it. `describe` throws for bad input. */
@@ -123,8 +127,7 @@ export class Journal implements JournalParts {
     }
     const intercepted = this.intercept?.(operation) ?? null;
     if (intercepted !== null) return intercepted;
-    const moved = operation.name === name ? null : this.names.refusalOfMove(name, operation);
-    const problem = moved ?? this.#claim(operation) ?? this.#open(operation, sequencer);
+    const problem = this.#claim(operation) ?? this.#open(operation, sequencer);
     if (problem instanceof DoNotRetry && this.lifecycle.abandonFor(problem)) return forever();
     return problem === null ? operation.promise : this.fail(problem, operation);
   }
@@ -187,7 +190,7 @@ export class Journal implements JournalParts {
 
   /** A conversion that changes nothing, and warns of the instances in a value that no schema restores. */
   noteLosses(field: string): (value: object) => void {
-    return (value) => this.handler.storingObject(this.attempt, field, value);
+    return (value) => this.warnings.storingObject(field, value);
   }
 
   cancelledAt(operation: Operation): number | null {
@@ -222,11 +225,10 @@ export class Journal implements JournalParts {
     this.failures.begun(operation, saved === undefined);
     sequencer.open(operation);
     if (saved !== undefined) this.#restore(operation, recordName, saved);
-    if (scope === null) {
-      this.#order?.begun(operation, sequencer.causingEnd);
-      this.#branches?.begun(operation);
-      this.lifecycle.begun(operation, saved);
-    } else this.#openInner(operation, scope, recordName);
+    const refusal = sequencer.replay?.began(operation, recordName, sequencer.cause) ?? null;
+    if (refusal !== null) return refusal;
+    if (scope === null) this.lifecycle.begun(operation, saved);
+    else this.#openInner(operation, scope, recordName);
     const { journal } = saved ?? {};
     const hasEnded =
       journal === undefined
@@ -234,11 +236,8 @@ export class Journal implements JournalParts {
           (saved !== undefined && behaviour.hasEnded?.(saved.value) !== false)
         : journal.order !== undefined;
     if (journal?.mark === 'dropped') sequencer.drop(operation);
-    else if (saved !== undefined && hasEnded) {
-      sequencer.replayEnd(operation, recordName, saved);
-      if (scope === null && saved.kind === recordKinds.failure)
-        this.#order?.failedBefore(operation, recordName);
-    } else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
+    else if (saved !== undefined && hasEnded) sequencer.replayEnd(operation, recordName, saved);
+    else if (!this.lifecycle.postponed.dropIfUnmarked(operation)) {
       operation.saved = saved;
       return this.#run(operation, sequencer);
     }
@@ -247,6 +246,8 @@ export class Journal implements JournalParts {
 
   #openInner(operation: Operation, scope: StepTry, recordName: string): void {
     scope.inner.push(operation);
+    if (this.records.get(recordName)?.kind === 'step' && this.records.ownerOf(recordName) === scope.step)
+      this.warnings.skippingInnerStep(scope.step, recordName);
     // A deployment may have moved one of the handler's steps into another step.
     this.scopes.handler.replay?.history.claim(recordName, 'done');
   }
@@ -274,11 +275,8 @@ export class Journal implements JournalParts {
       this.#signals ??= new WaitSignals((each) => sequencer.withdrawIfAborted(each));
       operation.release = this.#signals.listen(behaviour.signal, operation);
     }
-    if (scope === null && operation.saved === undefined && sequencer.replay !== null)
-      this.#branches?.beganNew(operation, sequencer.causingEnd, sequencer.replay);
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
-    if (scope === null && operation.isAdded) this.#order?.added(operation);
     if (operation.state === 'held') behaviour.readAhead?.();
     return null;
   }

@@ -1,19 +1,16 @@
 /** The handler's side of an attempt with steps, and how that ends: it suspends, returns or throws, or one of Conclave's own conditions stops it. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { hasEffect, isWait, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
+import { hasEffect, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { RESULT_DISCARDED } from '../../../runtime/agent/attempts/running-attempt.ts';
 import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../errors/cancelled.ts';
-import type { ExaminedHandler } from '../warnings/examined-handler.ts';
-import { warningOfInterruptedUndo } from '../warnings/hidden-effects.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
-import { warningOfCutOff, warningOfSkippedFinally, warningOfUnawaited } from '../warnings/abandoned-work.ts';
-import { refusalOfLostRounds } from './lost-rounds.ts';
+import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { misuse } from './names.ts';
-import { forever, type OpenWait, type Operation, type StepTry } from './operation.ts';
+import { forever, type OpenWait, type Operation, type StepOutcome, type StepTry } from './operation.ts';
 import { lost, PostponedEnd } from './postponed-end.ts';
 import { Saves } from './saves.ts';
 import { Scopes } from './scopes.ts';
@@ -42,8 +39,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
   onMistake: ((error: unknown) => void) | null = null;
   #isAbandoned = false;
   readonly #parts: JournalParts;
-  /** It serves only for warnings. */
-  readonly #code: ExaminedHandler;
   readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
   readonly #readLast: number[] = [];
@@ -56,11 +51,12 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #saves: Saves | undefined;
   /** The sent message that the handler took last, until something has come of it. */
   #lastMessage: number | undefined;
+  /** The handler has returned or thrown, and the rule of its replay holds that back. */
+  #heldEnd: { readonly outcome: StepOutcome; readonly end: () => void } | null = null;
   #hasBeenIdle = false;
   #onFinished: (() => void) | null = null;
 
-  constructor(parts: JournalParts, code: ExaminedHandler) {
-    this.#code = code;
+  constructor(parts: JournalParts) {
     this.#parts = parts;
     this.scopes = new Scopes(parts, this);
     this.#handler = this.scopes.handler;
@@ -154,7 +150,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** The error of a step or wait has rejected a promise that nothing handles. After a cancellation, that only ends its branch. */
   unhandled(reason: unknown): void {
     if (isCancellation(reason)) this.#parts.cancellation.unhandled(reason);
-    else if (this.#isActive && !this.abandonFor(reason)) this.#afterOtherBranches(() => this.#fail(reason));
+    else if (this.#isActive && !this.abandonFor(reason))
+      this.#whenEndIsDue({ error: reason }, () => this.#fail(reason));
   }
 
   /**
@@ -184,7 +181,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     cancellation.handlerReturned();
     late.stop();
     this.#result = result;
-    this.#afterOtherBranches(() => {
+    this.#whenEndIsDue({ value: result }, () => {
       this.#phase = 'returned';
       this.#handler.schedule();
     });
@@ -195,26 +192,40 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (this.#parts.attempt.isEnding) this.#parts.late.arrived('throw');
     else {
       this.postponed.noteUnawaited();
-      this.#afterOtherBranches(() => this.#fail(thrown));
+      this.#whenEndIsDue({ error: thrown }, () => this.#fail(thrown));
     }
-    return this.postponed.isPending ? 'postponed' : undefined;
+    return this.postponed.isPending || this.#heldEnd !== null ? 'postponed' : undefined;
   }
 
-  #afterOtherBranches(end: () => void): void {
-    if (this.#phase === 'running') this.postponed.request(end);
+  /** The handler's end waits for its other branches, and then for the rule of its replay. */
+  #whenEndIsDue(outcome: StepOutcome, end: () => void): void {
+    const endOrHold = (): void => {
+      if (!this.#isEndHeld(outcome)) end();
+      else {
+        this.#heldEnd ??= { outcome, end };
+        this.#handler.schedule();
+      }
+    };
+    if (this.#phase === 'running') this.postponed.request(endOrHold);
     else end();
+  }
+
+  /** An interruption or a deferral ends only the attempt, and says nothing about the code's path. */
+  #isEndHeld(outcome: StepOutcome): boolean {
+    const isDeferred = 'error' in outcome && deferralOf(outcome.error) !== null;
+    return this.#isActive && !isDeferred && this.#handler.replay?.holdsEnd?.(outcome) === true;
   }
 
   #fail(thrown: unknown): void {
     const { attempt, work, failures, outbox } = this.#parts;
-    attempt.settleWithheld(true);
-    const refusal = this.#refusalToEnd();
+    const refusal = this.#handler.refusalToEnd();
+    attempt.settleWithheld(refusal === null);
     if (refusal !== null) {
       void attempt.fail(Object.assign(refusal, { cause: thrown }));
       return;
     }
     this.releaseSaves();
-    this.#handler.warnOfReplacement();
+    this.#handler.replay?.stopped?.(false);
     const isOrdinary =
       attempt.interruption === null && attempt.cancellation === null && deferralOf(thrown) === null;
     const warning = warningOfCutOff([...work.operations].filter(({ scope }) => scope === null));
@@ -266,6 +277,11 @@ export class Lifecycle implements Supervisor, ScopeListener {
     }
     this.#parts.cancellation.releaseSteps();
     this.postponed.beforeTurn();
+    if (this.#heldEnd !== null && !attempt.isEnding && !this.#isEndHeld(this.#heldEnd.outcome)) {
+      const { end } = this.#heldEnd;
+      this.#heldEnd = null;
+      end();
+    }
     if (this.#phase === 'returned' && !attempt.isEnding) this.#dropLosers();
     if (attempt.isEnding) return false;
     this.releaseSaves();
@@ -292,10 +308,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
       cancellation.failed(operation, outcome.error);
     if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
-    if (record?.mark === 'cancelled' && !isReplayed && isWait(operation.kind)) {
-      const warning = warningOfInterruptedUndo(operation, this.#code.findings.alternatives);
-      if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
-    }
     const isOvertaken = operation.deliveries < this.#handler.deliveries - 1;
     if (isOvertaken && record?.message !== undefined && operation.behaviour.isBackground !== true)
       (this.#ignored ??= new IgnoredMessages()).add(operation);
@@ -352,19 +364,6 @@ export class Lifecycle implements Supervisor, ScopeListener {
     return false;
   }
 
-  /** The handler's end is a decision like a new step, and so is refused if the replay has diverged. */
-  #refusalToEnd(): Error | null {
-    const { replay } = this.#handler;
-    replay?.divergence.beganNew();
-    return replay?.divergence.refusal() ?? null;
-  }
-
-  #refusalToContinue(): Error | null {
-    const { replay } = this.#handler;
-    if (replay === null || !(this.#result instanceof Continuation)) return null;
-    return refusalOfLostRounds(replay.history, this.#parts.names.used, this.#result.payload);
-  }
-
   /** A handler may prepare a continuation and then return something else, but then it does not await it. */
   #hasForgottenReturn(result: unknown): boolean {
     if (this.#continued === undefined || result instanceof Continuation) return false;
@@ -378,7 +377,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #warnOfLosses(): void {
     const { attempt, cancellation } = this.#parts;
     this.#ignored?.actedOn(this.#cause);
-    const warning = this.#ignored?.warning(this.#code.source) ?? null;
+    const warning = this.#ignored?.warning() ?? null;
     if (warning !== null) attempt.warn(warning);
     if (attempt.cancellation !== null && !cancellation.hasThrown)
       attempt.warn(
@@ -389,23 +388,21 @@ export class Lifecycle implements Supervisor, ScopeListener {
   #dropLosers(): void {
     const { attempt, work, failures, recorder, outbox } = this.#parts;
     this.#phase = 'finishing';
-    attempt.settleWithheld(true);
+    const refusal = this.#handler.refusalToEnd(this.#result);
+    attempt.settleWithheld(refusal === null);
     attempt.isReplaying = false;
-    const refusal = this.#refusalToEnd() ?? this.#refusalToContinue();
     // An actor's driver checks its methods by itself, and a cancelled handler may end anywhere.
     const isChecked = this.onMistake === null && attempt.cancellation === null;
-    if (refusal === null) this.#handler.warnOfReplacement(isChecked);
+    if (refusal === null) this.#handler.replay?.stopped?.(isChecked);
     else void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
-    this.#handler.replay?.release();
+    this.#handler.replay?.release?.();
     for (const each of work.operations)
       if (each.behaviour.isBackground === true) this.scopes.drop(each, lost);
     const own = [...work.operations].filter(({ scope }) => scope === null);
     const losers = own.filter(isLoser);
     const maySuspend = losers.length < own.length;
-    const warning =
-      warningOfUnawaited(losers, this.#handler.deliveries, this.#code) ??
-      warningOfSkippedFinally(losers, this.#code.findings.alternatives, this.#parts.names);
+    const warning = warningOfUnawaited(losers, this.#handler.deliveries);
     if (warning !== null) attempt.warn(warning);
     // What is stored from here on follows from the return, and so from the failures that led to it.
     if (maySuspend) failures.storeHandled(null);

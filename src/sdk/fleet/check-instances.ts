@@ -1,0 +1,164 @@
+/** Finds the open instances of machines or plain actors that some code could not continue. It only reads. */
+import type { StateValue } from 'xstate';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { endStatuses } from '../../domain/base/statuses.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { statePaths } from '../../lib/state-paths.ts';
+import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
+import type { FleetSession } from './session.ts';
+import type { CheckReport, InstanceCheckOptions, StuckInstance } from './statecharts.ts';
+import { readTask } from './tasks.ts';
+import { MACHINE, type ReadableState } from '../../wire/messages/instances.ts';
+import { type TaskView, PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
+
+const EXAMPLES_MAX = 5;
+/** Instances that are read at once. */
+const READS_MAX = 16;
+
+interface Stuck {
+  readonly states: readonly string[];
+  readonly example: StuckInstance;
+}
+
+interface Group {
+  readonly type: string;
+  readonly states: readonly string[];
+  count: number;
+  readonly examples: StuckInstance[];
+}
+
+interface Instance<Stored> {
+  readonly name: string | null;
+  readonly stored: Stored | undefined;
+  readonly task: TaskView | undefined;
+  /** Of its unread messages and its next reminders. Empty without `readsMessages`. */
+  readonly messageTypes: readonly string[];
+}
+
+/** `task` is given if the instance has no state yet. */
+export type InstanceLoader<Stored> = (
+  id: string,
+  stored: Stored | undefined,
+  task: TaskView | undefined,
+  details: Pick<Instance<Stored>, 'name' | 'messageTypes'>,
+) => Promise<unknown>;
+
+/** Throws if the state is of a later version than the checked code. */
+export function checkNotNewer(stored: { readonly version: number }, version: number): void {
+  if (stored.version > version)
+    throw new Error(
+      `it was stored by version ${stored.version}, and waits for that until it is lowered to ${version}`,
+    );
+}
+
+/** `loaders` are by task type. Each throws what an agent would throw before the instance's next message. */
+export async function checkInstances<Stored extends ReadableState>(
+  session: FleetSession,
+  loaders: Iterable<readonly [string, InstanceLoader<Stored>]>,
+  { signal, checkedTypes, onChecked }: InstanceCheckOptions,
+  { readsMessages = false } = {},
+): Promise<CheckReport> {
+  const groups = new Map<string, Group>();
+  let [checked, stuck] = [0, 0];
+  for (const [type, load] of loaders) {
+    if (checkedTypes?.has(type) === true) continue;
+    checkedTypes?.add(type);
+    for await (const ids of openIds(session, type)) {
+      signal?.throwIfAborted();
+      for (const verdict of await Promise.all(ids.map((id) => verdictOn(session, load, id, readsMessages)))) {
+        if (verdict !== 'ended') checked += 1;
+        if (typeof verdict === 'string') continue;
+        const { states, example } = verdict;
+        stuck += 1;
+        const key = JSON.stringify([type, states]);
+        add(
+          getOrMake(groups, key, () => ({ type, states, count: 0, examples: [] })),
+          example,
+        );
+      }
+      onChecked?.(ids.length);
+    }
+  }
+  return { checked, stuck, states: [...groups.values()].sort((a, b) => b.count - a.count) };
+}
+
+/** The open tasks of a type, or of all types, in pages and without their values. */
+export async function* openTasks(
+  { caller }: FleetSession,
+  type: string | undefined,
+): AsyncGenerator<readonly TaskView[]> {
+  const query = { type, status: 'open', limit: PAGE_ITEMS_MAX, preview: 1 } as const;
+  for (let cursor: string | null | undefined; cursor !== null;) {
+    const page = await caller.call('tasks', { ...query, ...(cursor !== undefined && { cursor }) });
+    yield page.tasks;
+    cursor = page.next;
+  }
+}
+
+async function* openIds(session: FleetSession, type: string): AsyncGenerator<string[]> {
+  for await (const tasks of openTasks(session, type)) {
+    const ids = tasks.map(({ id }) => id);
+    while (ids.length > 0) yield ids.splice(0, READS_MAX);
+  }
+}
+
+/** Once there are enough examples, one with a new reason replaces one whose reason is repeated. */
+function add(group: Group, example: StuckInstance): void {
+  const { examples } = group;
+  const reasons = examples.map(({ reason }) => reason);
+  const repeated = reasons.findLastIndex((reason, i) => reasons.indexOf(reason) < i);
+  group.count += 1;
+  if (examples.length < EXAMPLES_MAX) examples.push(example);
+  else if (repeated >= 0 && !reasons.includes(example.reason)) examples[repeated] = example;
+}
+
+async function verdictOn<Stored extends ReadableState>(
+  session: FleetSession,
+  load: InstanceLoader<Stored>,
+  id: string,
+  readsMessages: boolean,
+): Promise<Stuck | 'fits' | 'ended'> {
+  const instance = await readInstance<Stored>(session, id, readsMessages);
+  if (instance === null) return 'ended';
+  const { name, stored, task } = instance;
+  try {
+    await session.wait(load(id, stored, task, instance));
+    return 'fits';
+  } catch (error) {
+    return {
+      states: stored === undefined ? [] : statePaths(stored.snapshot.value as StateValue),
+      example: { id, name, version: stored?.version ?? null, reason: taskErrorOf(error).message },
+    };
+  }
+}
+
+/** Null if the instance has ended since it was listed. `task` is read only if it has not started. */
+async function readInstance<Stored>(
+  session: FleetSession,
+  id: string,
+  readsMessages: boolean,
+): Promise<Instance<Stored> | null> {
+  try {
+    const view = await session.caller.call('workflow', { id, value: MACHINE });
+    if ((endStatuses as readonly string[]).includes(view.status)) return null;
+    const stored = view.saved[0]?.value as Stored | undefined;
+    const task = stored === undefined ? await readTask(session, id) : undefined;
+    const messageTypes = readsMessages ? await readMessageTypes(session, id) : [];
+    return { name: view.name, stored, task, messageTypes };
+  } catch (error) {
+    if (error instanceof ConclaveError && error.code === 'NOT_FOUND') return null;
+    throw error;
+  }
+}
+
+async function readMessageTypes({ caller }: FleetSession, id: string): Promise<string[]> {
+  const types: string[] = [];
+  const query = { id, saved: false, details: true, preview: 1 } as const;
+  for (let cursor: string | null | undefined; cursor !== null;) {
+    const page = await caller.call('workflow', { ...query, ...(cursor !== undefined && { cursor }) });
+    for (const { type } of [...page.messages, ...(page.reminders?.first ?? [])])
+      if (type !== null) types.push(type);
+    cursor = page.next;
+  }
+  return types;
+}
