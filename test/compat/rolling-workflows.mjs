@@ -112,7 +112,7 @@ const guestBook = defineActor?.('guest-book', {
   state: () => ({ opened: new Date(0), versions: [] }),
   methods: {
     sign: ({ state }) => state.versions.push(VERSION),
-    remind: ({ reminders }, name) => void reminders.set(name, { method: 'sign', delayMs: DAY_MS }),
+    remind: ({ reminders }, name) => reminders.set(name, { method: 'sign', delayMs: DAY_MS }),
     async visit({ state, step, call }, gate) {
       const before = await step('before', version);
       await call('wait', { type: 'gate', name: gate });

@@ -39,7 +39,7 @@ const namesOn = async (access: Access) =>
   (await managed(access, ({ streams }) => streams.names().next())).sort();
 const remove = (access: Access, stream: string) => managed(access, ({ streams }) => streams.delete(stream));
 const createdBy = async (access: Access, ...more: string[]) =>
-  (await answerOf<any>(wordsFor(access, ...more))).streams
+  (await answerOf<{ streams: { stream: string; isNew: boolean }[] }>(wordsFor(access, ...more))).streams
     .filter(({ isNew }) => isNew)
     .map(({ stream }) => stream);
 

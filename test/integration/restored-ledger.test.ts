@@ -88,7 +88,7 @@ test.concurrent('a worker aborts a workflow that is ahead of the restored ledger
   await until(() => ran.includes('charged'));
   isRestored = true;
   await fleet.restart(() => fleet.remove().then(fleet.restore));
-  await until(async () => (await fleet.leader.fleet.task(id))?.status === 'completed');
+  await until(async () => (await fleet.leader.fleet.task(id)).status === 'completed');
   expect(ran.filter((each) => each === 'charge')).toHaveLength(2);
   expect(ran.filter((each) => each === 'ship')).toHaveLength(1);
 });

@@ -17,7 +17,7 @@ function run(source: string, args = '') {
   const context = { signal: new AbortController().signal, progress: () => undefined, log: () => undefined };
   return {
     warnings,
-    result: handler({ id: 't', type: 'job' } as never, context as never) as Promise<unknown>,
+    result: handler({ id: 't', type: 'job' }, context) as Promise<unknown>,
   };
 }
 
