@@ -88,7 +88,12 @@ test('after the move from one server to three, every acknowledged call is there 
     expect((await streams.info(name)).cluster.replicas).toMatchObject([{ current: true }, { current: true }]);
   // The server that received the ledger's archive is not needed.
   await three.named((await streams.info('CONCLAVE_default')).cluster.leader).kill();
-  const after = await startAgent(three.urls(), { ...agentOptions, replicas: 3 });
+  // An append can be lost while JetStream replaces that server, so this agent must repeat one within the test's patience.
+  const after = await startAgent(three.urls(), {
+    ...agentOptions,
+    replicas: 3,
+    settings: { appendTimeoutMs: 20_000 },
+  });
 
   await caller.more();
   expect(await caller.stop()).toEqual(upTo(caller.acknowledged));

@@ -177,7 +177,11 @@ async function connectWith(
       useTransport(plainTransport);
     }
   };
+  const configured = [...protocol.servers.getServers()];
   await protocol.dialLoop();
+  // The library forgets the servers that it has tried in vain for the first connection, and would never reconnect to them.
+  const known = protocol.servers.getServers();
+  known.push(...configured.filter((server) => !known.includes(server)));
   nc.protocol = protocol;
   void forwardStatus(nc);
   return nc;
