@@ -406,7 +406,7 @@ export interface Ledger {
   /** Why the ledger cannot be reached or followed now, or null if no fault is known. */
   readonly trouble: string | null;
   /**
-   * Call when the fleet is known to have a ledger, which an opened connection implies. From then on this process never creates one, and
+   * Call when an electable agent has joined, and so knows that the fleet has a ledger. From then on this process never creates one, and
    * keeps others from doing so. Absent if the broker cannot lose a stream and find it again.
    */
   expect?(): void;

@@ -301,7 +301,6 @@ export class FleetNode {
       onJoined: () => {
         if (this.#brokenBy !== null) return;
         this.#hasJoined = true;
-        // An agent that is not a standby may never have read the ledger.
         if (this.elector !== null) this.ports.ledger.expect?.();
         this.#discovery ??= openDiscovery({
           ...shared,

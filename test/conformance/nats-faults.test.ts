@@ -223,7 +223,8 @@ describe('the inbox prefix', () => {
     await fill(world, ledger, ['one']);
     expect(await heard.until(1)).toEqual(['1 one']);
     await known(world, ports.bus);
-    expect([log.warn.mock.calls, log.error.mock.calls]).toEqual([[], []]);
+    const created = [expect.anything(), expect.stringContaining('created an empty ledger')];
+    expect([log.warn.mock.calls, log.error.mock.calls]).toEqual([[created], []]);
     await ports.close();
     await guarded.stop();
   });

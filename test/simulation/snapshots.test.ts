@@ -275,6 +275,8 @@ test('a standby does not compact a stream that was recreated without its knowled
   ledgerOf(stage).stream.recreate();
   // The operator removed the snapshots too, or no agent would start.
   for (const name of ledgerOf(stage).snapshots.names) ledgerOf(stage).snapshots.remove(name);
+  // The new leader's reply to a join would tell the standby.
+  stage.world.broker.mute('z', 'conclave.default.agent.join.b', 'lost');
   const anew = new SimulatedFleet(stage.world, { settings: { snapshotEntries: 100_000 } });
   anew.join('z', { slots: 4, handlers: { work: () => 'done' } });
   const client = anew.client('client-2');

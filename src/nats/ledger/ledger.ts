@@ -79,7 +79,7 @@ export class NatsLedger implements Ledger {
   readonly #followers = new Set<Follower>();
   /** Once the ledger has been opened, an unresponsive JetStream is treated as a restart or fail-over. */
   #hasOpened = false;
-  /** Open once this agent knows that the fleet has had a ledger. */
+  /** Open once this agent has joined the fleet. */
   #hold: Subscription | null = null;
   /** The latest objection to a new ledger, and for how long it has not been repeated, in monotonic time. */
   #objection: { readonly reason: string; readonly unopposed: Streak | null } | null = null;
@@ -293,7 +293,6 @@ export class NatsLedger implements Ledger {
     connection.bytesMax = Number(outcome.config['max_bytes']);
     this.#saw(nc.info?.version, outcome.config);
     this.#hasOpened = true;
-    this.expect();
     this.#redial.opened();
     this.#outage.end();
     this.#connections.add(connection);
