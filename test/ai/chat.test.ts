@@ -474,7 +474,7 @@ test('a fixed answer reaches the page and the history, and a response in its pla
   await expect(task.result()).rejects.toThrow('the result of the call itself');
 });
 
-test('a call that is renamed during its first turn is refused before its tool runs again', async () => {
+test('a call that is renamed during its first turn diverges before its tool runs again', async () => {
   const options = { name: 'first', tools: { wait: { workflow: true } } };
   let payments = 0;
   const { model } = scriptedModel((round) => [toolCall(round === 0 ? 'pay' : 'wait')]);
@@ -482,7 +482,7 @@ test('a call that is renamed during its first turn is refused before its tool ru
     pay: toolOf(() => (payments += 1)),
     wait: toolOf(() => sleep('pause', HOUR)),
   });
-  const { task, pass } = await converse(
+  const { task, pass, fleet } = await converse(
     ways.streamText,
     (context) => ({ model, tools: toolsIn(context) }),
     options,
@@ -490,7 +490,8 @@ test('a call that is renamed during its first turn is refused before its tool ru
   await task.send(question('a', { type: 'text', text: 'Pay.' }));
   await pass(MINUTE);
   options.name = 'second';
-  expect([(await task.outcome()).error.message, payments]).toEqual([
+  await pass(2 * HOUR);
+  expect([(await fleet.task(task.id)).diverged.message, payments]).toEqual([
     expect.stringContaining('is now named second'),
     1,
   ]);

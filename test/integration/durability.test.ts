@@ -22,11 +22,11 @@ afterEach(async () => {
 // Its agents leave before the proxy goes.
 const { join, client, freshName } = withFleets(server);
 
-/** Collects warnings. */
+/** Collects warnings, apart from the one that every new fleet gets. */
 function listening(): Log {
   const quiet = (): void => undefined;
   const hear = (_: object, message: string): void => {
-    said.push(message);
+    if (!message.startsWith('created an empty ledger')) said.push(message);
   };
   return { debug: quiet, info: quiet, warn: hear, error: hear };
 }

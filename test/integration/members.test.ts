@@ -60,6 +60,7 @@ test('a health or load out of range is clamped and logged, and shows at once', a
   const note = (fields: object): void => void warnings.push(fields);
   const log = { debug: () => undefined, info: () => undefined, warn: note, error: note };
   const ada = await join({ fleet, id: 'ada', log });
+  expect(warnings.splice(0)).toEqual([{ stream: `CONCLAVE_${fleet}` }]);
   ada.health = 7;
   ada.load = -0.5;
   expect(warnings).toEqual([

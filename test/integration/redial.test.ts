@@ -35,6 +35,7 @@ async function joinOn(server: RawServer, id: string): Promise<Watched> {
   const log = logTo(said);
   const login = { user: 'fleet', pass: 'first' };
   const agent = await joinFleet({ servers: server.url, ...login, id, handleSignals: false, log });
+  expect(said.splice(0)).toEqual([expect.stringContaining('created an empty ledger')]);
   return { agent, said };
 }
 

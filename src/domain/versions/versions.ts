@@ -99,3 +99,8 @@ export interface VersionFields {
 export function askedVersion(fields: VersionFields | undefined): number {
   return fields?.minVersion ?? fields?.machineVersion ?? FIRST_VERSION;
 }
+
+/** In an agent's table of handlers, the lowest version of a type is under the type's name, and each higher one under this key. */
+export function higherHandlerKey(type: string, version: number): string {
+  return `${type} v${version}`;
+}

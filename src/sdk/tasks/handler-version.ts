@@ -1,8 +1,8 @@
 /** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
-import { higherHandlerKey } from '../../runtime/agent/attempts/versions.ts';
 import {
   chooseVersion,
   FIRST_VERSION,
+  higherHandlerKey,
   type TypeVersion,
   type TypeVersions,
 } from '../../domain/versions/versions.ts';

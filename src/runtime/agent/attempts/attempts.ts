@@ -3,7 +3,8 @@
  * attempt that is running, or has ended here, is not started again.
  */
 import { ActorAttempts } from './actor-attempts.ts';
-import { handlerVersionFor, higherHandlerKey, versionNeededBy } from './versions.ts';
+import { handlerVersionFor, versionNeededBy } from './versions.ts';
+import { higherHandlerKey } from '../../../domain/versions/versions.ts';
 import { shareOf } from '../../../domain/base/share.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';

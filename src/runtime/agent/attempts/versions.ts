@@ -41,11 +41,6 @@ export function handlerVersionFor(versions: TypeVersions | undefined, assignment
   return chooseVersion(handlerVersionsIn(versions, type), version) ?? versionIn(versions, type);
 }
 
-/** In an agent's table of handlers, the lowest version of a type is under the type's name, and each higher one under this key. */
-export function higherHandlerKey(type: string, version: number): string {
-  return `${type} v${version}`;
-}
-
 /**
  * The version that is to run the task, if the leader assigned it before it had heard of this agent's versions, and otherwise undefined.
  * Such a task is handed back: it would get a wrong `startVersion`, and older code could continue it.
