@@ -53,11 +53,14 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: stream('purges the values of dropped tasks, but not before the grace has passed'),
   },
   {
-    breaks: 'a release is purged before it is committed',
+    breaks: 'a leader purges without the proof that its releases are in the ledger',
     file: keeper,
-    find: 'leader.committer.afterCommit(() => done(null))',
-    replace: 'done(null)',
-    tests: stream('a leader whose release is not stored purges nothing'),
+    find: 'yield* this.#usable();\n    yield* this.#proveLeadership();',
+    replace: 'yield* this.#usable();',
+    tests: of(
+      'integration/backup',
+      'is not harmed by a leader that outlives it, and has purged values since the backup',
+    ),
   },
   {
     breaks: 'a value leaves the state with its first holder',
