@@ -18,7 +18,7 @@ const server = defineConfig({
     // `index` requires each of these when a program first uses it.
     actors: 'src/plain-actors/define.ts',
     charts: 'src/sdk/protocol-charts.ts',
-    errors: 'src/sdk/steps/errors/load-errors.ts',
+    errors: 'src/values/errors/load-errors.ts',
     // Each runs in a thread of its own.
     bodies: 'src/http/requests/body-thread.ts',
     past: 'src/http/past/thread.ts',

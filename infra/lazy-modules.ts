@@ -5,7 +5,7 @@
 import type Pino from 'pino';
 import type * as Actors from '../src/plain-actors/define.ts';
 import type * as Charts from '../src/sdk/protocol-charts.ts';
-import type * as Errors from '../src/sdk/steps/errors/load-errors.ts';
+import type * as Errors from '../src/values/errors/load-errors.ts';
 
 declare function require(name: 'pino'): typeof Pino;
 declare function require(file: './charts.cjs'): Record<keyof typeof Charts, object>;
@@ -17,7 +17,7 @@ export function loadPino(): typeof Pino {
   return require('pino');
 }
 
-// In place of `src/sdk/steps/errors/load-errors.ts`.
+// In place of `src/values/errors/load-errors.ts`.
 export const restored: typeof Errors.restored = (...given) => require('./errors.cjs').restored(...given);
 
 // In place of `src/plain-actors/define.ts`.

@@ -7,7 +7,7 @@ export {
   type GivenPublicSettings as GivenSettings,
   type PublicSettings as Settings,
 } from './compat/settings.ts';
-export { DoNotRetry } from './runtime/agent/attempts/do-not-retry.ts';
+export { DoNotRetry } from './values/errors/do-not-retry.ts';
 export type { RunningTask } from './runtime/agent/attempts/running-task.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
 export type { AssignedTask } from './runtime/agent/attempts/running-task.ts';
@@ -132,7 +132,7 @@ export type {
   Workflow,
   WorkflowOptions,
 } from './sdk/tasks/named.ts';
-export type { StandardSchema } from './sdk/tasks/standard-schema.ts';
+export type { StandardSchema } from './values/standard-schema.ts';
 export type { EventKind, EventPattern } from './wire/views/event-kinds.ts';
 export type { EventPlace } from './sdk/requests/event-subscription.ts';
 export type { PageFilter } from './sdk/options/page.ts';
@@ -147,9 +147,9 @@ export type { TaskChoice } from './domain/tasks/filters.ts';
 export type { TaskOptionValues } from './domain/tasks/options.ts';
 export { RetryLater, type RetryLaterOptions } from './runtime/agent/attempts/retry-later.ts';
 export type { RetryPlan } from './domain/tasks/decide-retry.ts';
-export { ChildFailed } from './sdk/steps/errors/child-failed.ts';
-export { Cancelled } from './sdk/steps/errors/cancelled.ts';
-export { Unanswered } from './sdk/steps/errors/unanswered.ts';
+export { ChildFailed } from './values/errors/child-failed.ts';
+export { Cancelled } from './values/errors/cancelled.ts';
+export { Unanswered } from './values/errors/unanswered.ts';
 export type { Continuation } from './sdk/steps/continuation.ts';
 export type {
   AskResult,
@@ -168,7 +168,7 @@ export type {
   RequestFunctions,
   SendStepOptions,
 } from './sdk/steps/steps.ts';
-export type { Stored } from './sdk/steps/stored.ts';
+export type { Stored } from './values/stored.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';
 export { defineActor } from './plain-actors/define.ts';
 export type {

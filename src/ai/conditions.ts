@@ -1,7 +1,7 @@
 /** Keeps Conclave's own conditions apart from the errors and messages of a conversation. */
 import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
-import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
-import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import { Cancelled } from '../values/errors/cancelled.ts';
+import type { StandardSchema } from '../values/standard-schema.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 
 /** Whether the error is Conclave's own, which neither a model nor a page may get. */

@@ -1,7 +1,7 @@
 /** One call of a function of the AI SDK: its name and rounds, its steps, and what ends it early. */
 import { getOrMake } from '../lib/get-or-make.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
+import { Cancelled } from '../values/errors/cancelled.ts';
 import { journalOf } from '../sdk/steps/library.ts';
 import type { StepOptions, TryInfo } from '../sdk/steps/steps.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';

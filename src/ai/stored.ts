@@ -1,9 +1,9 @@
 /** What a model or a tool has returned, as a step's result: dates, bytes and errors come back as they were. */
 import { wellFormed } from '../lib/cut-text.ts';
 import { isPlainObject } from '../wire/encoding/plain.ts';
-import type { Serialized } from '../machines/stored.ts';
-import { put, serialize } from '../machines/values.ts';
-import { withoutActors, deserialize } from '../machines/deserialize.ts';
+import type { Serialized } from '../values/marks.ts';
+import { put, serialize } from '../values/serialize.ts';
+import { withoutActors, deserialize } from '../values/deserialize.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 
 const serializer = { referenceIn: () => undefined, losesClass: () => undefined, prefersJson: true } as const;

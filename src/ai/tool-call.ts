@@ -3,7 +3,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { VALUE_BYTES_MAX } from '../domain/values/references.ts';
 import { isWait } from '../domain/workflows/step-kinds.ts';
-import { DoNotRetry } from '../runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../values/errors/do-not-retry.ts';
 import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
 import { plain } from '../wire/encoding/plain.ts';
 import type { Approvals } from './approvals.ts';

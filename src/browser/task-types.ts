@@ -2,7 +2,7 @@
  * What a page learns from `typeof` a task type or an actor's type. These types match by structure, because the declarations of
  * `conclave/browser` stand alone: a copy of the SDK's types would have other unique symbols, and need those of Node.
  */
-import type { Stored } from '../sdk/steps/stored.ts';
+import type { Stored } from '../values/stored.ts';
 
 type Field<Holder, Name> = Name extends keyof Holder ? NonNullable<Holder[Name]> : unknown;
 

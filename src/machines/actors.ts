@@ -16,6 +16,7 @@ import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from 
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
+import { isAddress as hasAddress } from '../values/addresses.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');
@@ -114,7 +115,7 @@ export function versionFieldsAt(address: TaskAddress): VersionFields {
 }
 
 export function isAddress(value: unknown): value is TaskAddress {
-  return isRecord(value) && isRecord(value[ADDRESS_KEY]);
+  return hasAddress(value);
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Lets a machine answer the request whose event it is taking. */
 import type { AnyStateMachine } from 'xstate';
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
-import { storedRejection } from '../sdk/steps/errors/stored-error.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { storedRejection } from '../values/errors/stored-error.ts';
+import { asSent } from '../values/standard-schema.ts';
 import { addEffect } from './action-effects.ts';
 import type { StepEffect } from './effects.ts';
 import { unsupported } from './unsupported.ts';

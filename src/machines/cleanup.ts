@@ -3,7 +3,7 @@ import type { AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled } from '../sdk/steps/errors/cancelled.ts';
+import { Cancelled } from '../values/errors/cancelled.ts';
 import type { CleanupSettings } from './chart.ts';
 import { isReserved } from './events.ts';
 import type { Input } from './inputs.ts';

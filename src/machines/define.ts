@@ -12,7 +12,7 @@ import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';
 import { extendNamed, type NamedHandle, type NamingType } from '../sdk/tasks/named.ts';
 import { callback, flag, wholeNumber } from '../sdk/options/option-values.ts';
-import { isStandardSchema, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import { isStandardSchema, type StandardSchema } from '../values/standard-schema.ts';
 import {
   type TypedTask,
   cleanupTime,
@@ -35,8 +35,8 @@ import { runActorTask } from './actor-task.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { createHash } from 'node:crypto';
 import { instanceOf, type InstanceHandle } from './instance.ts';
-import { markingKey, type Marking } from '../sdk/tasks/marked-values.ts';
-import { marksOf, receivedWithMarks } from './sent-values.ts';
+import { markingKey, type Marking } from '../values/marking.ts';
+import { marksOf, receivedWithMarks } from '../values/sent-values.ts';
 import { checkedSnapshot } from './start.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {

@@ -35,7 +35,7 @@ import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
 import { startOf } from './start.ts';
 import { answerAmong } from './answers.ts';
 import { isAboutToForget, withIgnored, type IgnoredRuns } from '../wire/messages/ignored-events.ts';
-import { rejection } from '../sdk/steps/errors/stored-error.ts';
+import { rejection } from '../values/errors/stored-error.ts';
 
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;

@@ -6,7 +6,8 @@ import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
 import { statePaths } from '../lib/state-paths.ts';
-import { MACHINE, needsTreeFormat, reportable, type Serialized, type StoredMachine } from './stored.ts';
+import { MACHINE, needsTreeFormat, reportable, type StoredMachine } from './stored.ts';
+import type { Serialized } from '../values/marks.ts';
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
 
 type ItemOf<Field extends keyof Changes> =

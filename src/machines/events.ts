@@ -3,13 +3,13 @@ import { isXStateType, ROUTE_EVENT } from '../domain/base/actor-tasks.ts';
 import type { AnyEventObject } from 'xstate';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
-import { received } from '../sdk/tasks/standard-schema.ts';
+import { received } from '../values/standard-schema.ts';
 import type { MailboxMessage } from '../wire/messages/workflows.ts';
 import { ActorError, type ActorWork } from './actors.ts';
 import type { ErrorCause } from '../domain/base/events.ts';
 import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { CompiledChart } from './chart.ts';
-import { receivedWithMarks } from './sent-values.ts';
+import { receivedWithMarks } from '../values/sent-values.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
 export async function checkedEvent(

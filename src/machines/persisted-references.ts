@@ -5,7 +5,7 @@
 import type { AnyActor } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { isPlainObject } from '../wire/encoding/plain.ts';
-import { flattened } from './values.ts';
+import { flattened } from '../values/serialize.ts';
 import { isAddress } from './actors.ts';
 
 const PATH = 'conclave$$actor';

@@ -1,17 +1,18 @@
 /** References to actors in the values of an instance: how they are stored, and what they become when they leave it. */
-import { forEachAddress, withoutStarts } from './outside-data.ts';
+import { forEachAddress, withoutStarts } from '../values/addresses.ts';
 import type { AnyActor, AnyEventObject } from 'xstate';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { asSent } from '../values/standard-schema.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import { isAddress, type TaskAddress } from './actors.ts';
-import { ROOT, type Serialized } from './stored.ts';
+import { ROOT } from './stored.ts';
+import type { Serialized } from '../values/marks.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
-import { serialize, type Serializer } from './values.ts';
-import { lostClassAt, deserialize, withoutMembers, type Deserializer } from './deserialize.ts';
+import { serialize, type Serializer } from '../values/serialize.ts';
+import { lostClassAt, deserialize, withoutMembers, type Deserializer } from '../values/deserialize.ts';
 import { isRunning } from './xstate-internals.ts';
 
 /** The key of an actor that the instance no longer has. */

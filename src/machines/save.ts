@@ -2,7 +2,7 @@
 import type { AnyActor, AnyMachineSnapshot, Snapshot } from 'xstate';
 import { OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
 import { given } from '../domain/base/fields.ts';
-import { received } from '../sdk/tasks/standard-schema.ts';
+import { received } from '../values/standard-schema.ts';
 import type { MachineTransition } from './effects.ts';
 import { tablesOfLogic } from './sources.ts';
 import { cancelOf } from './stand-ins.ts';

@@ -14,7 +14,7 @@ import { taskSnapshot, type References } from './references.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
 import { deliver, STOP } from './xstate-internals.ts';
-import { eventMarksFor } from '../sdk/tasks/marked-values.ts';
+import { eventMarksFor } from '../values/marking.ts';
 
 interface Host extends TreeView {
   readonly references: References;

@@ -6,7 +6,7 @@ import type { InstanceInput } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { unknownIn } from './known.ts';
 import { historyIn } from './restore.ts';
-import { receivedWithMarks } from './sent-values.ts';
+import { receivedWithMarks } from '../values/sent-values.ts';
 import { tablesOfLogic, unknownActor, type MachineTables } from './sources.ts';
 import { isStateValue, type PersistedState } from './stored.ts';
 import type { ActorTree } from './tree.ts';

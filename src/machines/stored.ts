@@ -4,30 +4,12 @@ import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts'
 import { isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
 import { statePaths } from '../lib/state-paths.ts';
+import type { Mark, Serialized } from '../values/marks.ts';
 
 export { MACHINE } from '../wire/messages/instances.ts';
 
 /** The key of the instance's own machine among its actors. */
 export const ROOT = '';
-
-export type Path = readonly (string | number)[];
-
-/** Says what the JSON at a path stands for. See `values.ts`. */
-export type Mark = readonly [
-  path: Path,
-  kind:
-    | ('undefined' | 'number' | 'bigint' | 'actor' | 'same' | 'instance' | 'primitive')
-    | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array'),
-  data?: unknown,
-  /** Of an error: `instanceof` cannot give it its class. */
-  needsListing?: true,
-];
-
-/** A value as JSON, with marks where it is more than that. */
-export interface Serialized {
-  readonly value: unknown;
-  readonly marks?: readonly Mark[];
-}
 
 /** Of an actor or timer that an agent started well after the event that asked for it. See `agenda.ts`. */
 export interface Lateness {

@@ -23,7 +23,7 @@ import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts
 import * as xstate from './xstate-internals.ts';
 import { withDeadlines, type NewTimer } from './deadlines.ts';
 import { atEventTime } from './event-time.ts';
-import { marksIn, marksOf } from './sent-values.ts';
+import { marksIn, marksOf } from '../values/sent-values.ts';
 import { collectingEffects } from './action-effects.ts';
 
 /** Leaves room in a key for its unique suffix. */

@@ -3,6 +3,8 @@ import { ConclaveError } from '../domain/base/errors.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
 
+export { unsupported } from '../values/unsupported.ts';
+
 export const advice = {
   madeAtRunTime:
     'has logic that no other agent could find, because it is not in the definition of the machine: create the logic once, ' +
@@ -21,10 +23,6 @@ export const advice = {
     "if it is that of the instance's own machine, give it to defineMachine as the option systemId",
   late: 'was sent after its action had returned, and is lost: return a promise from the action, or use a delay or fromCallback',
 } as const;
-
-export function unsupported(message: string): ConclaveError {
-  return new ConclaveError('INVALID', message);
-}
 
 export function needsFormat(features: string): ConclaveError {
   return new ConclaveError(

@@ -3,7 +3,7 @@ import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { present } from '../lib/assert.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { asSent } from '../values/standard-schema.ts';
 import type { CompiledChart, OldInstance } from './chart.ts';
 import type { MachineTransition } from './effects.ts';
 import { checkKnown } from './known.ts';
@@ -14,8 +14,8 @@ import { ROOT, type StoredActor, type StoredMachine } from './stored.ts';
 import { ownerOf } from './timers.ts';
 import { type TreeNode, type StepSite } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
-import { serialize, type Serializer } from './values.ts';
-import { deserialize, type Deserializer } from './deserialize.ts';
+import { serialize, type Serializer } from '../values/serialize.ts';
+import { deserialize, type Deserializer } from '../values/deserialize.ts';
 import { activeNodes, newActor } from './xstate-internals.ts';
 
 /**

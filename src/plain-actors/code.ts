@@ -1,13 +1,13 @@
 /** The code of an actor's type, and how it meets stored states and calls. Agents, clients and the fake all go through it. */
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { deserialize, withoutActors } from '../machines/deserialize.ts';
-import { withMarks } from '../machines/sent-values.ts';
-import type { Serialized } from '../machines/stored.ts';
-import { serialize } from '../machines/values.ts';
+import { deserialize, withoutActors } from '../values/deserialize.ts';
+import { withMarks } from '../values/sent-values.ts';
+import type { Serialized } from '../values/marks.ts';
+import { serialize } from '../values/serialize.ts';
 import type { ChangedCodeOptions } from '../sdk/steps/library.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { received, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import { received, type StandardSchema } from '../values/standard-schema.ts';
 import type { ReadableState } from '../wire/messages/instances.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
 import type { MethodContext } from './types.ts';

@@ -22,9 +22,9 @@ import {
   type OmittedWork,
   type StepOutcome,
 } from '../sdk/steps/library.ts';
-import { rejection } from '../sdk/steps/errors/stored-error.ts';
+import { rejection } from '../values/errors/stored-error.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { asSent } from '../values/standard-schema.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import { CallBatch, type TakenCall } from './call-batch.ts';

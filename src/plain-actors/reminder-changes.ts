@@ -1,9 +1,9 @@
 /** What one call does to its actor's own reminders. It goes into the write that has the call's state, so the two never disagree. */
 import { invalidField } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
-import { marksOf } from '../machines/sent-values.ts';
+import { marksOf } from '../values/sent-values.ts';
 import { reminderFieldsOf, reminderName } from '../sdk/tasks/reminders.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { asSent } from '../values/standard-schema.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import type { ActorCode } from './code.ts';

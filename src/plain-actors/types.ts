@@ -1,10 +1,10 @@
 /** The public types of plain actors. */
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
-import type { Stored } from '../sdk/steps/stored.ts';
+import type { Stored } from '../values/stored.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
-import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
+import type { StandardSchema } from '../values/standard-schema.ts';
 import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';

@@ -23,7 +23,7 @@ export { lowerInSteps } from './fleet/lower-version.ts';
 export { openInstanceClient, type InstanceClient } from './instance-client.ts';
 export { decoded, NoInstance, untilTaken, type InstanceConnection } from './requests/instances.ts';
 export { Answers, Waits };
-export { Unanswered } from './steps/errors/unanswered.ts';
+export { Unanswered } from '../values/errors/unanswered.ts';
 export { answered } from '../runtime/messaging/answered.ts';
 export { inSteps, type BulkOptions, type TaskSelection } from './fleet/bulk.ts';
 export type { Answer, Caller } from './requests/caller.ts';

@@ -1,6 +1,6 @@
 /** A plain actor in memory, for unit tests of its methods without a fleet. */
 import { invalidField, ConclaveError } from '../domain/base/errors.ts';
-import { marksOf } from '../machines/sent-values.ts';
+import { marksOf } from '../values/sent-values.ts';
 import { actorCodeKey, boundMethod, stateIn, storedStateOf, type ActorCode } from '../plain-actors/code.ts';
 import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
@@ -8,7 +8,7 @@ import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
 import { StepGuard } from '../plain-actors/step-guard.ts';
 import { fakeStepScopes } from '../sdk/steps/library.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { asSent } from '../values/standard-schema.ts';
 import { fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
 

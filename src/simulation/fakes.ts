@@ -5,7 +5,7 @@ import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import type { AttemptContext, Tagging } from '../runtime/agent/attempts/handler-context.ts';
 import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent, received } from '../sdk/tasks/standard-schema.ts';
+import { asSent, received } from '../values/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
 import type {
   WorkflowFunctions,

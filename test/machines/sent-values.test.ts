@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { withoutNewerFields } from '../../src/compat/older-versions.ts';
 import { invalidField } from '../../src/domain/base/errors.ts';
 import { fromTask, named } from '../../src/machines/index.ts';
-import { withMarks } from '../../src/machines/sent-values.ts';
+import { withMarks } from '../../src/values/sent-values.ts';
 import { note, running, typeOf, withoutAgents } from './support/in-fleet.ts';
 
 const at = new Date(5);

@@ -45,8 +45,8 @@ const notForClients = [
   'src/sdk/steps/kinds/',
   'src/nats/server/server-process.ts',
 ];
-/** The package exports these two error classes. */
-const exempt = ['do-not-retry', 'retry-later'].map((name) => `src/runtime/agent/attempts/${name}.ts`);
+/** The package exports this error class. */
+const exempt = ['src/runtime/agent/attempts/retry-later.ts'];
 
 const server = withServer();
 let agent: Agent;

@@ -2,7 +2,15 @@
 
 const anything = ['actors/', 'src/', 'node:', 'npm:'];
 const belowAdapters = ['src/coroutine.ts', 'src/snapshots/'];
-const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/compat/', 'src/wire/', 'src/runtime/'];
+const belowSdk = [
+  'src/domain/',
+  'actors/',
+  'src/ports.ts',
+  'src/compat/',
+  'src/wire/',
+  'src/values/',
+  'src/runtime/',
+];
 
 const belowRuntime = [
   'src/domain/',
@@ -11,6 +19,7 @@ const belowRuntime = [
   'src/coroutine.ts',
   'src/compat/',
   'src/wire/',
+  'src/values/',
   'npm:xstate',
   'type:pino',
   'node:crypto',
@@ -49,13 +58,10 @@ const command = [
     'agent/signals',
     'options/load-pino',
   ].map((name) => `src/sdk/${name}.ts`),
-  // For the same reason: `DoNotRetry`, and the texts of events.
-  ...[
-    'agent/attempts/do-not-retry',
-    'agent/attempts/running-task',
-    'agent/attempts/retry-later',
-    'reads/events/event-lines',
-  ].map((name) => `src/runtime/${name}.ts`),
+  // For the same reason: what handlers use, and the texts of events.
+  ...['agent/attempts/running-task', 'agent/attempts/retry-later', 'reads/events/event-lines'].map(
+    (name) => `src/runtime/${name}.ts`,
+  ),
 ];
 
 /** Rows for the folders of `root`, from the top down: each may import those after it. Folders in one list may not import each other. */
@@ -77,7 +83,7 @@ const stepsCore = [
   ...belowSdk,
   'node:',
   ...['tasks/', 'options/', 'fleet/proposal.ts'].map((name) => `src/sdk/${name}`),
-  ...['journal/', 'kinds/', 'warnings/', 'errors/', 'steps.ts', 'definition.ts', 'continuation.ts'].map(
+  ...['journal/', 'kinds/', 'warnings/', 'steps.ts', 'definition.ts', 'continuation.ts'].map(
     (name) => `src/sdk/steps/${name}`,
   ),
 ];
@@ -85,12 +91,8 @@ const stepsCore = [
 /** What code above the SDK may use of it. It reaches the journal only through `library.ts`, and otherwise has what users have. */
 const sdkForLibraries = [
   ...['fleet/', 'options/', 'requests/', 'tasks/'].map((name) => `src/sdk/${name}`),
-  ...['library', 'steps', 'stored', 'continuation', 'errors/cancelled'].map(
-    (name) => `src/sdk/steps/${name}.ts`,
-  ),
+  ...['library', 'steps', 'continuation'].map((name) => `src/sdk/steps/${name}.ts`),
 ];
-/** The stored form of errors, which belongs with the codec of values and uses no journal. */
-const errorCodec = ['stored-error', 'reply-in'].map((name) => `src/sdk/steps/errors/${name}.ts`);
 
 const domainOrder = [
   'checks',
@@ -152,6 +154,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:crypto',
     'node:zlib',
   ],
+  'src/values/': ['src/domain/', 'src/compat/', 'src/wire/'],
   'src/runtime/': belowRuntime,
   ...inOrder('src/runtime/', belowRuntime, [
     'election',
@@ -177,7 +180,6 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     ...belowSdk,
     ...belowAdapters,
     'src/plain-actors/',
-    'src/machines/sent-values.ts',
     ...sdkForLibraries,
     // It builds a fleet and its agents, as `joinFleet` does.
     ...['fleet.ts', 'agent/', 'steps/with-steps.ts'].map((name) => `src/sdk/${name}`),
@@ -189,31 +191,16 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
   // The two rules may not import each other either.
   ...Object.fromEntries(
-    ['journal', 'kinds', 'warnings', 'errors', 'lenient', 'strict'].map((folder) => [
+    ['journal', 'kinds', 'warnings', 'lenient', 'strict'].map((folder) => [
       `src/sdk/steps/${folder}/`,
       stepsCore,
     ]),
   ),
   'src/sdk/steps/library/': stepsCore,
-  'src/machines/': [...belowSdk, ...sdkForLibraries, ...errorCodec, 'npm:xstate', 'node:crypto'],
-  // Of machines, these two use only the codec of values, which loads no XState.
-  'src/plain-actors/': [
-    ...belowSdk,
-    ...sdkForLibraries,
-    ...errorCodec,
-    ...['values', 'deserialize', 'sent-values', 'stored'].map((name) => `src/machines/${name}.ts`),
-  ],
-  'src/ai/': [
-    ...belowSdk,
-    ...sdkForLibraries,
-    'src/machines/values.ts',
-    'src/machines/deserialize.ts',
-    'src/machines/stored.ts',
-    'src/machines/placeholders.ts',
-    'node:async_hooks',
-    'npm:ai',
-  ],
-  'src/browser/': ['type:xstate', 'type:src/runtime/output/', 'type:src/sdk/steps/stored.ts'],
+  'src/machines/': [...belowSdk, ...sdkForLibraries, 'npm:xstate', 'node:crypto'],
+  'src/plain-actors/': [...belowSdk, ...sdkForLibraries],
+  'src/ai/': [...belowSdk, ...sdkForLibraries, 'node:async_hooks', 'npm:ai'],
+  'src/browser/': ['type:xstate', 'type:src/runtime/output/', 'type:src/values/stored.ts'],
   'src/eslint/': ['type:eslint', 'type:estree'],
   'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
   'src/http/': [...http, 'src/files/'],

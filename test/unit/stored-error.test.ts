@@ -8,7 +8,7 @@ import {
   storedError,
   storedInResult,
   unmatchedClassOf,
-} from '../../src/sdk/steps/errors/stored-error.ts';
+} from '../../src/values/errors/stored-error.ts';
 import { plain } from '../../src/wire/encoding/plain.ts';
 
 const again = (error, listed = []) => restored(plain(storedError(error)), listed);

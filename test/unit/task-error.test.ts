@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { errorText } from '../../src/domain/base/error-text.ts';
 import { taskErrorOf } from '../../src/runtime/agent/attempts/task-error.ts';
-import { DoNotRetry } from '../../src/runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../../src/values/errors/do-not-retry.ts';
 import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { CAUSES_MAX, ReportSchema, STACK_MAX } from '../../src/wire/messages/work.ts';
 

@@ -4,9 +4,9 @@
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { behind } from '../../machines/placeholders.ts';
-import { flattened, put } from '../../machines/values.ts';
-import { isError } from '../../runtime/agent/errors/copy.ts';
+import { behind } from '../../values/placeholders.ts';
+import { flattened, put } from '../../values/serialize.ts';
+import { isError } from '../../values/errors/copy.ts';
 import { isPlainObject } from '../../wire/encoding/plain.ts';
 import { contextOptions, valueAt, type SdkOptions, type ValuePath } from '../sdk.ts';
 import { loaded, stored, withMarks } from '../stored.ts';

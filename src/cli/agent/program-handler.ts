@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync, closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { invalidField } from '../../domain/base/errors.ts';
 import type { Handler, HandlerContext } from '../../index.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
 import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseCommandLine } from '../../lib/parse/command-line.ts';

@@ -12,7 +12,7 @@ import { join, resolve } from 'node:path';
 import type { Stats } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Handler } from '../../index.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
 import type { HandlerSet } from '../agent/handler-module.ts';
 import { codeOf } from '../input/values.ts';
 

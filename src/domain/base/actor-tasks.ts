@@ -33,7 +33,7 @@ const SLOTLESS_PROMISES_MAX = 100;
 export const LATE_ACTOR_MS = 50;
 /** The longest time that an event waits for a late actor, and that an actor waits for its turn to start. */
 export const ACTOR_WAIT_MS = 10_000;
-/** Characters of the marks of one input or event: see `src/machines/sent-values.ts`. */
+/** Characters of the marks of one input or event: see `src/values/sent-values.ts`. */
 export const MARKS_LENGTH_MAX = 65_536;
 
 /** Whether a message of this type is one of XState's own, which agents before release 0.4.0 would drop. */

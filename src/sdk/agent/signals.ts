@@ -6,7 +6,7 @@
  * sees the others before they run: a `once` listener is no longer registered afterwards.
  */
 import { constants } from 'node:os';
-import { processWide } from '../tasks/process-wide.ts';
+import { processWide } from '../../lib/process-wide.ts';
 
 interface Leaver {
   readonly ended: Promise<void>;

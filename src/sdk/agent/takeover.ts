@@ -4,7 +4,7 @@
  * processes are never affected.
  */
 import { ConclaveError, problem, type Problem } from '../../domain/base/errors.ts';
-import { processWide } from '../tasks/process-wide.ts';
+import { processWide } from '../../lib/process-wide.ts';
 
 interface LocalAgent {
   /** May be a getter, since an agent can take a new incarnation. */

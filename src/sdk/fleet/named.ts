@@ -31,11 +31,11 @@ import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, signalIn, taskHandle, checkedMessage } from './tasks.ts';
 import { flag } from '../options/option-values.ts';
-import { eventMarksFor } from '../tasks/marked-values.ts';
+import { eventMarksFor } from '../../values/marking.ts';
 import { replyTo } from './request.ts';
 import { waitChecks } from '../requests/wait-limit.ts';
 import { answerSchemaFor } from '../tasks/answers.ts';
-import { received } from '../tasks/standard-schema.ts';
+import { received } from '../../values/standard-schema.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {

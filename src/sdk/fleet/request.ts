@@ -3,7 +3,7 @@ import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { StoredRequest } from '../requests/answers.ts';
 import { atCall } from '../requests/stack.ts';
 import { waitChecks, withinLimit, type WaitForOptions } from '../requests/wait-limit.ts';
-import { replyIn } from '../steps/errors/reply-in.ts';
+import { replyIn } from '../../values/errors/reply-in.ts';
 import type { TaskRequestOptions } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 

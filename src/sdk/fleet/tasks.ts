@@ -5,7 +5,7 @@ import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
-import { asSent, received, type StandardSchema } from '../tasks/standard-schema.ts';
+import { asSent, received, type StandardSchema } from '../../values/standard-schema.ts';
 import { atCall } from '../requests/stack.ts';
 import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../tasks/task-type.ts';
 import {
@@ -31,7 +31,7 @@ import { plainAwait, untilAborted } from '../requests/awaiter.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
 import { present } from '../../lib/assert.ts';
-import { eventMarksFor } from '../tasks/marked-values.ts';
+import { eventMarksFor } from '../../values/marking.ts';
 import { readFiltered } from './slow-reads.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 

@@ -1,5 +1,5 @@
 /** What a task's type tells the steps of its handler. */
-import type { StandardSchema } from '../tasks/standard-schema.ts';
+import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 
 /** How the open tasks of a type meet changed code. */

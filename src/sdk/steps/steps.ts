@@ -3,12 +3,13 @@ import type { TaskError } from '../../domain/base/events.ts';
 import type { ProposalOutcome } from '../../domain/base/proposal.ts';
 import type { AskBallot } from '../../wire/messages/workflows.ts';
 import type { ProposalInput } from '../fleet/proposal.ts';
-import type { StandardSchema } from '../tasks/standard-schema.ts';
+import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { taskType } from '../tasks/task-type-key.ts';
 import type { TaskInput, TaskOptions, ReminderOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
-import type { Stored } from './stored.ts';
+import type { Stored } from '../../values/stored.ts';
 import type { AnswerFor, MessageType } from '../tasks/answers.ts';
+import type { ErrorClass } from '../../values/errors/error-class.ts';
 
 export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
@@ -132,7 +133,7 @@ interface Step {
   ): Promise<Stored<Awaited<Result>>>;
 }
 
-export type ErrorClass = abstract new (...args: never[]) => Error;
+export type { ErrorClass };
 
 export interface CancellableOptions {
   /** False: in a type with `cleanupMs`, a cancellation neither stops it nor makes it throw `Cancelled`. Default true. */

@@ -1,6 +1,6 @@
 /** The schemas and types of the answers to requests. */
 import { isRecord } from '../../domain/base/fields.ts';
-import type { StandardSchema } from './standard-schema.ts';
+import type { StandardSchema } from '../../values/standard-schema.ts';
 
 /** The schemas of a task type's answers, by the `type` of the request. */
 export type AnswerSchemas = Readonly<Record<string, StandardSchema>>;

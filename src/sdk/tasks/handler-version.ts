@@ -7,7 +7,7 @@ import {
   type TypeVersions,
 } from '../../domain/versions/versions.ts';
 import type { AnyHandler } from './handler.ts';
-import { processWide } from './process-wide.ts';
+import { processWide } from '../../lib/process-wide.ts';
 
 /** A `MachineCheck`. Its parameters belong to the client, which imports this file. */
 type InstanceCheck = (session: never, options: never) => unknown;

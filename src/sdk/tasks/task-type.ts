@@ -22,11 +22,11 @@ import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
-import { asSent, isStandardSchema, received, type StandardSchema } from './standard-schema.ts';
+import { asSent, isStandardSchema, received, type StandardSchema } from '../../values/standard-schema.ts';
 import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
-import { checkSentPayload } from './marked-values.ts';
+import { checkSentPayload } from '../../values/marking.ts';
 import type { AnswerSchemas } from './answers.ts';
 
 export interface TaskTypeOptions<

@@ -14,7 +14,7 @@ import type {
 } from '../../../src/index.ts';
 import { markDivergence } from '../../../src/runtime/agent/attempts/divergence.ts';
 import { workflowOf } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled } from '../../../src/sdk/steps/errors/cancelled.ts';
+import { Cancelled } from '../../../src/values/errors/cancelled.ts';
 import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';

@@ -1,6 +1,6 @@
 /** The workload of a simulated fleet under faults: handlers with random behaviour, and a client that uses every operation. */
 import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler-context.ts';
-import { DoNotRetry } from '../../../src/runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../../../src/values/errors/do-not-retry.ts';
 import type { RunningTask } from '../../../src/runtime/agent/attempts/running-task.ts';
 import type { Range, SeededRandom, SimulatedFleet } from '../../../src/simulation/index.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';

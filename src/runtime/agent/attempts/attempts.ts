@@ -29,7 +29,7 @@ import {
 } from './running-attempt.ts';
 import { divergenceOf, reportedDivergence } from './divergence.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
-import { DoNotRetry } from './do-not-retry.ts';
+import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';

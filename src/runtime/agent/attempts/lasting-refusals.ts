@@ -1,6 +1,6 @@
 /** An instance of a statechart that is tried again repeats the plain actions of its event. So a refusal that cannot pass is final. */
 import { ConclaveError, type Problem } from '../../../domain/base/errors.ts';
-import { DoNotRetry } from './do-not-retry.ts';
+import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 
 export function isLasting(code: Problem['code']): boolean {
   return code === 'INVALID' || code === 'TOO_LARGE';

@@ -4,8 +4,8 @@ import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts'
 import { THROWN_BYTES_MAX } from '../../../wire/messages/work.ts';
 import type { Log } from '../../messaging/log.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
-import { copyOfThrown } from './copy.ts';
-import { CLASSES } from './marks.ts';
+import { copyOfThrown } from '../../../values/errors/copy.ts';
+import { CLASSES } from '../../../values/errors/marks.ts';
 
 const reportedAnyway = new Set(['name', 'message', 'code', 'stack', CLASSES]);
 

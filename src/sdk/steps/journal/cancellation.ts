@@ -5,7 +5,7 @@
 import { hasEffect, isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
-import { Cancelled, isCancellation } from '../errors/cancelled.ts';
+import { Cancelled, isCancellation } from '../../../values/errors/cancelled.ts';
 import { patternOf } from '../../../domain/workflows/step-names.ts';
 import { warningOfHiddenEffects, warningOfUnawaitedChildren } from '../warnings/hidden-effects.ts';
 import type { Mailbox } from './mailbox.ts';

@@ -2,12 +2,12 @@
 import { given } from '../../../domain/base/fields.ts';
 import { recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { Cancelled, isCancellation } from '../errors/cancelled.ts';
-import { methodsOf } from '../errors/classes.ts';
-import { lossOf } from '../errors/losses.ts';
+import { Cancelled, isCancellation } from '../../../values/errors/cancelled.ts';
+import { methodsOf } from '../../../values/errors/classes.ts';
+import { lossOf } from '../../../values/errors/losses.ts';
 import type { FailureRecord } from './failures.ts';
 import type { End, Operation, StepOutcome } from './operation.ts';
-import { restored, storedError } from '../errors/stored-error.ts';
+import { restored, storedError } from '../../../values/errors/stored-error.ts';
 
 /** Upper bound of a stored error's size. */
 const ERROR_BYTES = 40_000;

@@ -8,7 +8,7 @@ import { isRecord } from '../../../domain/base/fields.ts';
 import { workflowBoundsIn } from '../../../domain/base/workflow-bounds.ts';
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { plain } from '../../../wire/encoding/plain.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';

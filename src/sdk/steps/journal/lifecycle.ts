@@ -6,7 +6,7 @@ import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { SavedValue, Supervisor } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { RESULT_DISCARDED } from '../../../runtime/agent/attempts/running-attempt.ts';
 import { Continuation } from '../continuation.ts';
-import { isCancellation } from '../errors/cancelled.ts';
+import { isCancellation } from '../../../values/errors/cancelled.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
 import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { misuse } from './names.ts';

@@ -9,7 +9,7 @@ import {
   isWait,
 } from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
+import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { DIGEST_LENGTH, digestOf } from '../../../wire/encoding/digest.ts';

@@ -3,7 +3,7 @@ import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts'
 import type { StepKind, TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
-import { Cancelled } from '../errors/cancelled.ts';
+import { Cancelled } from '../../../values/errors/cancelled.ts';
 import type { StepScope } from './step-scope.ts';
 import { TrackedPromise, type PromiseUse } from './tracked-promise.ts';
 import type { ErrorClass } from '../steps.ts';

@@ -5,7 +5,7 @@
  * listeners, which often exit, would still be called. So this wraps `process.emit`, once a step or wait has failed, and takes out only the
  * events whose reason came from the journal.
  */
-import { chainOf } from '../errors/error-chain.ts';
+import { chainOf } from '../../../values/errors/error-chain.ts';
 
 type Owner = (reason: unknown) => void;
 

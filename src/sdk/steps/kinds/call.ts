@@ -7,7 +7,7 @@ import { OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
-import { received } from '../../tasks/standard-schema.ts';
+import { received } from '../../../values/standard-schema.ts';
 import { typeOf } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type SavedCall,
   type SavedOutcome,
 } from './call-record.ts';
-import { ChildFailed } from '../errors/child-failed.ts';
+import { ChildFailed } from '../../../values/errors/child-failed.ts';
 import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import { changed, misuse } from '../journal/names.ts';
@@ -31,7 +31,7 @@ import type { ChildOptions, ChildOutcome } from '../steps.ts';
 import { waitFields } from './waits.ts';
 import { createHash } from 'node:crypto';
 import { formatFor } from '../../../domain/base/format-table.ts';
-import { childErrorOf } from '../errors/child-error.ts';
+import { childErrorOf } from '../../../values/errors/child-error.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 
 type Child = NonNullable<Changes['children']>[number];

@@ -3,7 +3,7 @@ import { invalidField } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { checkNames } from '../../../wire/validation/unknown-name.ts';
-import { asSent, received } from '../../tasks/standard-schema.ts';
+import { asSent, received } from '../../../values/standard-schema.ts';
 import { asStart, isTaskType, versionFieldsOf } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
 import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
@@ -20,7 +20,7 @@ import type {
   SendStepOptions,
   TaskReference,
 } from '../steps.ts';
-import { eventMarksFor } from '../../tasks/marked-values.ts';
+import { eventMarksFor } from '../../../values/marking.ts';
 import { defaultStartOf } from '../../tasks/named.ts';
 import { reminderFieldsOf, reminderName, reminderNames } from '../../tasks/reminders.ts';
 import { readOnce } from './read-once.ts';

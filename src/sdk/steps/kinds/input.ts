@@ -5,10 +5,10 @@ import { VALUE_DEPTH_MAX, type PlainOptions } from '../../../wire/encoding/plain
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
 import { TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
-import { asSent } from '../../tasks/standard-schema.ts';
+import { asSent } from '../../../values/standard-schema.ts';
 import { isTaskType, typeOf, untyped } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
-import { checkSentPayload, markingKey } from '../../tasks/marked-values.ts';
+import { checkSentPayload, markingKey } from '../../../values/marking.ts';
 import type { Journal } from '../journal/journal.ts';
 
 const taskValidator = validatorFor(TaskSchema);

@@ -2,7 +2,7 @@
 import { invalidField } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { checkNames } from '../../../wire/validation/unknown-name.ts';
-import { isStandardSchema } from '../../tasks/standard-schema.ts';
+import { isStandardSchema } from '../../../values/standard-schema.ts';
 import type { StepOptions, WaitOptions } from '../steps.ts';
 import { WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
 

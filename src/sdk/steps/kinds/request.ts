@@ -9,9 +9,9 @@ import { formatFor, type NamedFormat } from '../../../domain/base/format-table.t
 import type { AnswerView } from '../../../wire/messages/waits.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
-import { received } from '../../tasks/standard-schema.ts';
-import { replyIn } from '../errors/reply-in.ts';
-import { storedError } from '../errors/stored-error.ts';
+import { received } from '../../../values/standard-schema.ts';
+import { replyIn } from '../../../values/errors/reply-in.ts';
+import { storedError } from '../../../values/errors/stored-error.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
 import type { Behaviour, End, Operation } from '../journal/operation.ts';

@@ -2,7 +2,7 @@
 import { NAME_LENGTH_MAX, WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { received } from '../../tasks/standard-schema.ts';
+import { received } from '../../../values/standard-schema.ts';
 import { checkRecordedEnd, deadlineOf, isWanted, type Waiting } from './changed-receive.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
@@ -18,7 +18,7 @@ import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { duration } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
-import { rejection } from '../errors/stored-error.ts';
+import { rejection } from '../../../values/errors/stored-error.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
 
 /** About 30 years. A longer sleep was most likely given a timestamp. */

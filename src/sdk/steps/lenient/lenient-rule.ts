@@ -7,7 +7,7 @@ import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Continuation } from '../continuation.ts';
-import { unmatchedClassOf } from '../errors/stored-error.ts';
+import { unmatchedClassOf } from '../../../values/errors/stored-error.ts';
 import type { FailureRecord } from '../journal/failures.ts';
 import { dormantRecordOf, isClaimed, type RecordedWork } from '../journal/history.ts';
 import type { Operation, Value } from '../journal/operation.ts';

@@ -10,7 +10,7 @@ import { errorMessage } from '../../../lib/error-message.ts';
 import { Heap } from '../../../lib/heap.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { unmatchedClassOf } from '../errors/stored-error.ts';
+import { unmatchedClassOf } from '../../../values/errors/stored-error.ts';
 import type { FailureRecord } from '../journal/failures.ts';
 import {
   dormantRecordOf,

@@ -1,7 +1,7 @@
 /** Warns of a `receive` for a type that its schema rules out, which is most likely misspelt and would wait for ever. */
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { StandardSchema } from '../../tasks/standard-schema.ts';
+import type { StandardSchema } from '../../../values/standard-schema.ts';
 
 /** Types may be computed, so only this many answers are kept for one schema. */
 const KNOWN_MAX = 1_000;

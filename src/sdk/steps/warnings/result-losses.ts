@@ -1,5 +1,5 @@
 /** What a value loses without an error when a step returns it. Each text completes "the result of the step …". */
-import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
+import { prototypesFrom } from '../../../values/errors/prototypes.ts';
 import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
 
 /** Methods that the language or a library calls only if they exist, such as `toString`, or `toPostgres` in a query's parameter. */

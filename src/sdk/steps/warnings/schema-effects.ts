@@ -1,7 +1,7 @@
 /** Warns of schemas that do more than check. Only their input is stored, and they run again in every attempt and in every successor. */
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { StandardSchema } from '../../tasks/standard-schema.ts';
+import type { StandardSchema } from '../../../values/standard-schema.ts';
 
 interface Sample {
   readonly input: unknown;

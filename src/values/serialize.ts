@@ -8,12 +8,12 @@
 import { fieldNameOf } from '../compat/values.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { reservedKeys } from '../lib/reserved-keys.ts';
-import { asSent } from '../sdk/tasks/standard-schema.ts';
-import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { isError, lostClassOf, storedError } from '../sdk/steps/errors/stored-error.ts';
+import { asSent } from './standard-schema.ts';
+import type { ErrorClass } from './errors/error-class.ts';
+import { isError, lostClassOf, storedError } from './errors/stored-error.ts';
 import { hasLoneSurrogate } from '../lib/cut-text.ts';
 import { hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
-import type { Mark, Serialized, Path } from './stored.ts';
+import type { Mark, Serialized, Path } from './marks.ts';
 import { unsupported } from './unsupported.ts';
 import { behind, convertibleOf, type Convertible, type OmittedValue } from './placeholders.ts';
 

@@ -1,5 +1,5 @@
 /** The errors behind an error. */
-import { isRecord } from '../../../domain/base/fields.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 
 /** Bounds the search through causes. */
 const CAUSES_MAX = 100;

@@ -1,9 +1,9 @@
 /** What an answer means for its caller. */
-import type { AnswerView } from '../../../wire/messages/waits.ts';
+import type { AnswerView } from '../../wire/messages/waits.ts';
 import { restored } from './load-errors.ts';
 import { Unanswered } from './unanswered.ts';
-import { isRecord } from '../../../domain/base/fields.ts';
-import { PUBLIC_KEY } from '../../../wire/messages/send.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { PUBLIC_KEY } from '../../wire/messages/send.ts';
 
 /** Returns the reply, or throws the rejection or `Unanswered`. The value must be parsed. */
 export function replyIn({ id, status, value }: AnswerView): unknown {

@@ -1,8 +1,8 @@
 /** Restores the error of a failed child, as the `cause` of its parent's `ChildFailed`, or the `error` of a settled outcome. */
-import type { TaskError } from '../../../domain/base/events.ts';
-import { isRecord } from '../../../domain/base/fields.ts';
-import { CLASSES, methodReturning } from '../../../runtime/agent/errors/marks.ts';
-import { defineHidden } from '../../../runtime/agent/errors/prototypes.ts';
+import type { TaskError } from '../../domain/base/events.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { CLASSES, methodReturning } from './marks.ts';
+import { defineHidden } from './prototypes.ts';
 import { restored } from './stored-error.ts';
 
 /**

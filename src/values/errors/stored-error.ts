@@ -1,20 +1,20 @@
 /** Converts what a step throws, and the errors in what it returns, to plain data and back. */
-import { ConclaveError } from '../../../domain/base/errors.ts';
-import { isRecord } from '../../../domain/base/fields.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { DoNotRetry } from './do-not-retry.ts';
 import { Cancelled } from './cancelled.ts';
 import { ChildFailed } from './child-failed.ts';
-import type { ErrorClass } from '../steps.ts';
+import type { ErrorClass } from './error-class.ts';
 import { giveClass } from './classes.ts';
-import { prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
-import { copyOfThrown } from '../../../runtime/agent/errors/copy.ts';
-import { CLASSES, MARKS, withMarksApplied, type FieldMark } from '../../../runtime/agent/errors/marks.ts';
+import { prototypesFrom } from './prototypes.ts';
+import { copyOfThrown } from './copy.ts';
+import { CLASSES, MARKS, withMarksApplied, type FieldMark } from './marks.ts';
 import { Unanswered } from './unanswered.ts';
-import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
-import { PUBLIC_KEY } from '../../../wire/messages/send.ts';
+import type { GivenAnswer } from '../../domain/answers/answers-model.ts';
+import { PUBLIC_KEY } from '../../wire/messages/send.ts';
 
 export { unmatchedClassOf } from './classes.ts';
-export { isError } from '../../../runtime/agent/errors/copy.ts';
+export { isError } from './copy.ts';
 
 /** Fields that an error has without listing them. */
 const hidden: ReadonlySet<string> = new Set(['message', 'stack', 'cause', 'errors']);

@@ -2,8 +2,8 @@
  * Support for any library that implements Standard Schema (https://standardschema.dev), such as zod, valibot and arktype. The
  * interface is declared here from the specification to avoid a dependency.
  */
-import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
-import { plain, VALUE_DEPTH_MAX, type PlainOptions } from '../../wire/encoding/plain.ts';
+import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/base/errors.ts';
+import { plain, VALUE_DEPTH_MAX, type PlainOptions } from '../wire/encoding/plain.ts';
 
 /** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {

@@ -1,12 +1,12 @@
-/** Makes a value again from its JSON and marks: see `values.ts`. */
+/** Makes a value again from its JSON and marks: see `serialize.ts`. */
 import { isRecord } from '../domain/base/fields.ts';
-import { lostClassOf, restored } from '../sdk/steps/errors/stored-error.ts';
-import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { isAddress } from './actors.ts';
+import { lostClassOf, restored } from './errors/stored-error.ts';
+import type { ErrorClass } from './errors/error-class.ts';
+import { isAddress } from './addresses.ts';
 import { placeholderFor } from './placeholders.ts';
-import type { Mark, Path, Serialized } from './stored.ts';
+import type { Mark, Path, Serialized } from './marks.ts';
 import { unsupported } from './unsupported.ts';
-import { RESPONSE, flattened, HEADERS, put } from './values.ts';
+import { RESPONSE, flattened, HEADERS, put } from './serialize.ts';
 
 export interface Deserializer {
   /** `key` is undefined for a reference that has no mark. */

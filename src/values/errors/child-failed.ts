@@ -1,7 +1,6 @@
-import { CHILD_FAILED } from '../../../domain/base/events.ts';
-import { errorText } from '../../../domain/base/error-text.ts';
-import { DoNotRetry } from '../../../runtime/agent/attempts/do-not-retry.ts';
-import type { ChildOutcome } from '../steps.ts';
+import { CHILD_FAILED, type TaskError } from '../../domain/base/events.ts';
+import { errorText } from '../../domain/base/error-text.ts';
+import { DoNotRetry } from './do-not-retry.ts';
 
 /**
  * What `call` throws if a child failed or was cancelled. Unless it is caught, the parent fails at once: the child has used its own
@@ -18,7 +17,11 @@ export class ChildFailed extends DoNotRetry {
   /** @internal */
   constructor(
     step: string,
-    { id, status, error }: Exclude<ChildOutcome, { status: 'completed' }>,
+    {
+      id,
+      status,
+      error,
+    }: { readonly id: string; readonly status: 'failed' | 'cancelled'; readonly error?: TaskError },
     cause?: Error,
   ) {
     const end = status === 'failed' ? `failed: ${errorText(error)}` : 'was cancelled';

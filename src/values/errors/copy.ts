@@ -1,7 +1,7 @@
 /** Copies a thrown value to plain data of a bounded size, with marks for what JSON lacks. */
-import { isRecord } from '../../../domain/base/fields.ts';
-import { firstCharacters } from '../../../lib/cut-text.ts';
-import { isPlainObject } from '../../../wire/encoding/plain.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { isPlainObject } from '../../wire/encoding/plain.ts';
 import { classNamesFrom, prototypesFrom } from './prototypes.ts';
 import { CLASSES, isStoredMethod, MARKS, type FieldMark, type FieldPath, type MarkedKind } from './marks.ts';
 

@@ -2,8 +2,8 @@
  * Gives a restored error its class. Only the names of its classes are stored, and a name cannot be looked up: the class becomes known
  * when the user lists it in `errors`, or tests the error with `instanceof`. Until then, an empty class of the same name stands in for it.
  */
-import { processWide } from '../../tasks/process-wide.ts';
-import { classNamesFrom, defineHidden, prototypesFrom } from '../../../runtime/agent/errors/prototypes.ts';
+import { processWide } from '../../lib/process-wide.ts';
+import { classNamesFrom, defineHidden, prototypesFrom } from './prototypes.ts';
 
 /** For each restored error that lacks a class: takes the class with this prototype if it is a missing one, and says whether it did. */
 type Matchers = WeakMap<object, (prototype: object) => boolean>;

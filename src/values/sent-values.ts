@@ -1,14 +1,14 @@
 /**
- * Inputs and events on their way to an instance. They travel as the JSON that every reader gets. The marks of `values.ts` go beside
+ * Inputs and events on their way to an instance. They travel as the JSON that every reader gets. The marks of `serialize.ts` go beside
  * that JSON as one text, which the leader stores unread.
  */
 import { MARKS_LENGTH_MAX } from '../domain/base/actor-tasks.ts';
 import { ConclaveError, invalidField, invalidFields } from '../domain/base/errors.ts';
-import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { asSent, received, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
-import { withoutStarts } from './outside-data.ts';
-import type { Mark } from './stored.ts';
-import { serialize, type Serializer } from './values.ts';
+import type { ErrorClass } from './errors/error-class.ts';
+import { asSent, received, type StandardSchema } from './standard-schema.ts';
+import { withoutStarts } from './addresses.ts';
+import type { Mark } from './marks.ts';
+import { serialize, type Serializer } from './serialize.ts';
 import { deserialize, withoutActors } from './deserialize.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
 

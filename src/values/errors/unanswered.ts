@@ -1,6 +1,6 @@
 /** What a request throws if its task gives no answer. */
-import type { UnansweredReason } from '../../../domain/answers/answers-model.ts';
-import { ConclaveError } from '../../../domain/base/errors.ts';
+import type { UnansweredReason } from '../../domain/answers/answers-model.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 
 const texts: Readonly<Record<UnansweredReason, string>> = {
   completed: 'has completed without answering the request',

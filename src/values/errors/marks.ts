@@ -1,5 +1,5 @@
 /** What JSON cannot say about the fields of a stored error. A reader that ignores the marks still finds plain data in every field. */
-import { DoNotRetry } from '../attempts/do-not-retry.ts';
+import { DoNotRetry } from './do-not-retry.ts';
 import { defineHidden } from './prototypes.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */

@@ -1,5 +1,10 @@
 /** Keeps data from outside a machine from starting tasks. An address is plain data, so anyone can write one with `orStart`. */
-import { isAddress } from './actors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { ADDRESS_KEY } from '../wire/messages/send.ts';
+
+export function isAddress(value: unknown): value is Readonly<Record<typeof ADDRESS_KEY, object>> {
+  return isRecord(value) && isRecord(value[ADDRESS_KEY]);
+}
 
 /** Calls `visit` for each address in a value. */
 export function forEachAddress(

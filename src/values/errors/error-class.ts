@@ -1,0 +1,1 @@
+export type ErrorClass = abstract new (...args: never[]) => Error;
