@@ -6,6 +6,7 @@ import { present } from '../../lib/assert.ts';
 import { bytesWithGate, taskBytes } from './bytes.ts';
 import { isEnded, savedCountOf, type FleetState, type Task } from './state.ts';
 import { formatFor } from './format-table.ts';
+import { kindOf } from './task-kind.ts';
 
 /** The fields of `FleetState` that hold them. */
 export const endedQueues = ['ended', 'failed', 'runs', 'failedRuns'] as const;
@@ -32,8 +33,8 @@ export function markSmallRun({ format }: Pick<FleetState, 'format'>, task: Task)
 }
 
 /** Such a task stays until it is retried, cancelled or deleted. */
-export function isFailedActor({ status, durable }: Task): boolean {
-  return status === 'failed' && durable?.isActor === true;
+export function isFailedActor(task: Task): boolean {
+  return task.status === 'failed' && kindOf(task) === 'actor';
 }
 
 /** The field of `FleetState` that lists an ended task. */

@@ -4,11 +4,13 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 /** The ended tasks of type `TYPE:actor` that ran the promises and listeners of this instance. They hold its inputs and outputs. */
-export function endedActorsOf({ tasks }: FleetState, { spec, durable }: Task): TaskId[] {
+export function endedActorsOf({ tasks }: FleetState, task: Task): TaskId[] {
+  const { spec, durable } = task;
   if (durable === undefined) return [];
-  const isMachine = durable.saved.get('machine')?.kind === 'machine';
+  const isMachine = kindOf(task) === 'machine';
   return tasks.actorsOf(spec.id).flatMap((actor) => {
     // Below format 4 an actor has no role, and only the types tell it from a child that a workflow called.
     const isOwn =

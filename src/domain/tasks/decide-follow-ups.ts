@@ -11,6 +11,7 @@ import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { isEnd, wakingMessage } from '../workflows/workflow-state.ts';
 import type { WakeCause } from '../workflows/workflows-model.ts';
 import { lacksItsName } from '../workflows/names.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 export function hasFollowUps({ orphans, waking }: FleetState): boolean {
   return orphans.size + waking.size > 0;
@@ -38,13 +39,20 @@ export function cancelOrphan(context: DecisionContext, id: TaskId | ProposalId):
 
 const orphaned = { reason: 'its parent no longer waits for it' };
 
-/** Whether the task is an actor that, as in XState, must still start or take its messages. A cleanup gives it the time. */
-function hasLastWork({ format }: FleetState, { spec, durable, status }: Task): boolean {
+/** Whether the task must still start or take its messages, as an actor of XState does. A cleanup gives it the time. */
+function hasLastWork({ format }: FleetState, task: Task): boolean {
+  const { spec, durable, status } = task;
   if (format < formatFor.actorTrees || durable?.cleanup !== undefined || status === 'cancelling')
     return false;
   if (runningRoleOf(spec) !== undefined) return true;
-  const isMachine = spec.parent?.actor === 'machine' || durable?.saved.get('machine')?.kind === 'machine';
-  return isMachine && (durable?.sent ?? 0) > 0;
+  switch (kindOf(task)) {
+    case 'machine':
+    case 'actor':
+      return (durable?.sent ?? 0) > 0;
+    case 'plain':
+    case 'workflow':
+      return false;
+  }
 }
 
 /** Wakes a suspended task whose time has come, unless it still waits for its name. */

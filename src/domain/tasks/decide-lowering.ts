@@ -6,6 +6,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { noTask } from './missing-task.ts';
 import { remindedAbove } from './reminders.ts';
 import { neededVersion, ranVersion } from '../versions/task-versions.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 /** Tasks that one decision lowers. */
 export const LOWERED_MAX = 1_000;
@@ -75,9 +76,14 @@ export function decideLowering(context: DecisionContext, lowering: Lowering): Ve
   return accepted({ count, ranAbove });
 }
 
-/** Machines and actors continue from a state, and do not replay their steps. */
 function isWorkflowRunAbove(task: Task, { version }: Lowering): boolean {
-  const { durable } = task;
-  const isWorkflow = durable !== undefined && durable.states.length === 0 && durable.isActor !== true;
-  return isWorkflow && ranVersion(task) > version;
+  switch (kindOf(task)) {
+    case 'workflow':
+      return ranVersion(task) > version;
+    // Machines and actors continue from a state, and do not replay their steps.
+    case 'machine':
+    case 'actor':
+    case 'plain':
+      return false;
+  }
 }

@@ -24,6 +24,7 @@ import {
 } from './retry-advice.ts';
 import { repairWarningsOf } from './repair-warnings.ts';
 import { refusalOfRetry, type RetryRequest } from './retry-refusals.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 /** The task gets a fresh retry budget. Returns warnings. */
 export function decideRetry(
@@ -111,7 +112,7 @@ function effectsAroundMessages(
 function keyWarningsOf(task: Task, { dropped = [], fresh }: Discards): string[] {
   const { step, message } = currentAttempt(task)?.blame ?? {};
   // Each call of an actor has keys of its own.
-  const isActor = (task.durable?.call ?? task.durable?.isActor) !== undefined;
+  const isActor = kindOf(task) === 'actor';
   if (step === undefined || message === undefined || !dropped.includes(message) || fresh === true || isActor)
     return [];
   return [

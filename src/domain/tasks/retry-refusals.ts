@@ -11,6 +11,7 @@ import { recordKinds } from '../workflows/step-kinds.ts';
 import { given } from '../base/fields.ts';
 import { needsRead } from '../base/stored-value.ts';
 import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED } from './retry-advice.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 export type RetryRequest = Omit<Discards, 'dropped'>;
 
@@ -41,7 +42,7 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   if (only !== undefined && (from !== undefined || fresh === true || skip === true))
     return wrongField('only', 'must not be given with from, fresh or skip');
   if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
-  if (fresh === true && task.durable?.isActor === true)
+  if (fresh === true && kindOf(task) === 'actor')
     return wrongField(
       'fresh',
       'would discard the state of this actor; use from to repeat steps of its call, or skip to drop that call',

@@ -4,6 +4,7 @@
  */
 import { currentAttempt, type Task } from '../base/state.ts';
 import { waitsIn } from './wait-notes.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 const none: readonly string[] = [];
 
@@ -14,6 +15,14 @@ export function recordedStepsOf(task: Task): readonly string[] {
     const step = currentAttempt(task)?.blame?.step;
     return step === undefined ? none : [step];
   }
-  if (status !== 'suspended' || durable === undefined || durable.states.length > 0) return none;
-  return durable.note === null ? none : waitsIn(durable.note);
+  const note = status === 'suspended' ? (durable?.note ?? null) : null;
+  if (note === null) return none;
+  switch (kindOf(task)) {
+    case 'workflow':
+    case 'actor':
+      return waitsIn(note);
+    case 'plain':
+    case 'machine':
+      return none;
+  }
 }

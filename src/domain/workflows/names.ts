@@ -2,6 +2,7 @@
 import type { TaskSpec } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { NameRecord } from './workflows-model.ts';
+import { kindOf } from '../base/task-kind.ts';
 
 type Named = Pick<TaskSpec, 'type' | 'options'>;
 type NameState = Pick<FleetState, 'names' | 'tasks'>;
@@ -37,9 +38,10 @@ export function noNamedTask(type: string, name: string): string {
 }
 
 /** Why a failed task's name cannot be used, and the remedies. */
-export function failedHolderText({ spec, durable }: Task): string {
+export function failedHolderText(task: Task): string {
+  const { spec } = task;
   // A sender that addresses the task by its id may not be allowed to read the name.
-  if (durable?.isActor === true)
+  if (kindOf(task) === 'actor')
     return `actor ${spec.id} has failed and keeps its state: fix the cause in its error and retry it, or retry it with skip to drop only the failed call`;
   return `task ${spec.id} has failed and keeps its name: retry it, or submit a task with that name and replaces`;
 }

@@ -63,8 +63,8 @@ export class FailingTypes {
     };
   }
 
-  /** The error of an actor goes to its machine. If no `onError` takes it, the instance fails, and counts under its own type. */
-  #isActor(stored: StoredTask): boolean {
+  /** The error of an invoked actor goes to its machine. If no `onError` takes it, the instance fails, and counts under its own type. */
+  #isInvoked(stored: StoredTask): boolean {
     const { tasks, statecharts } = this.#state;
     const parent = tasks.peek(idOf(stored))?.spec.parent;
     if (parent === undefined) return false;
@@ -76,7 +76,7 @@ export class FailingTypes {
   #count(task: StoredTask): void {
     const { status, endedAt } = task;
     if (endedAt === null || (status !== 'completed' && status !== 'failed')) return;
-    if (status === 'failed' && this.#isActor(task)) return;
+    if (status === 'failed' && this.#isInvoked(task)) return;
     const outcomes = this.#types.at(endedAt, typeOf(task));
     if (status === 'failed') outcomes.failed.add(idOf(task));
     else outcomes.completed += 1;

@@ -15,6 +15,7 @@ import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
 import { failureRows } from './failure-rows.ts';
+import { kindOf } from '../../../domain/base/task-kind.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];
@@ -111,9 +112,10 @@ function stuckIn(
     if (since > before) break;
     examined += 1;
     if (examined > Math.min(usual, EXAMINED_MAX)) return null;
-    const { spec, status, dueAt, durable } = catalog.taskAt(ordinal);
+    const task = catalog.taskAt(ordinal);
+    const { spec, status, dueAt, durable } = task;
     // An actor may rest between two calls for any time.
-    if (status === 'suspended' && durable?.isActor === true && durable.call === undefined) continue;
+    if (status === 'suspended' && kindOf(task) === 'actor' && durable?.call === undefined) continue;
     // A diverged task is among the reasons for `degraded`.
     if (durable?.divergence !== undefined) continue;
     // A task that waits for a child is stuck only because that child is.
@@ -180,7 +182,7 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
 
 function hasActors(catalog: Catalog, type: string): boolean {
   return [...catalog.runs.lanesOf(type)].some(
-    (lane) => lane.states.length === 0 && catalog.taskAt(oldestIn(lane).ordinal).durable?.isActor === true,
+    (lane) => lane.states.length === 0 && kindOf(catalog.taskAt(oldestIn(lane).ordinal)) === 'actor',
   );
 }
 

@@ -12,6 +12,7 @@ import { REPLACED } from '../../../domain/tasks/decide-names.ts';
 import { isStopping } from '../../../domain/workflows/workflow-state.ts';
 import { isCancellation } from '../events/bulk-lines.ts';
 import { nameOf } from '../events/task-lines.ts';
+import { kindOf } from '../../../domain/base/task-kind.ts';
 
 /** The cancellation or deletion of one task. Only a cancellation that no client requested has a `reason`. */
 export interface Removal extends Asked {
@@ -126,7 +127,7 @@ function factsOf(state: FleetState, task: Task): RemovedTask {
     title: nameOf(spec),
     parent: spec.parent?.id,
     hasName,
-    isInstance: durable?.isActor === true || (hasName && (durable?.numbered ?? 0) > 0),
+    isInstance: kindOf(task) === 'actor' || (hasName && (durable?.numbered ?? 0) > 0),
     hasFailed: status === 'failed',
     stoppedBy: isStopping(task) && cleanup?.expiry === undefined ? given({ by: cleanup?.by }) : null,
     isLeftBehind: isLeftBehind(state, task),

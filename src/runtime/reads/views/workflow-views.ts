@@ -36,6 +36,7 @@ import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { encodedFor } from '../../../wire/encoding/json-text.ts';
+import { kindOf } from '../../../domain/base/task-kind.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
@@ -55,14 +56,15 @@ export function wrongAddress({ id, type, name }: Addressed): FieldProblem[] {
   return name === undefined ? [{ field: 'name', message: 'is required with type' }] : [];
 }
 
-export function waitingView({ status, dueAt, durable }: Task): NonNullable<TaskView['waiting']> {
+export function waitingView(task: Task): NonNullable<TaskView['waiting']> {
+  const { status, dueAt, durable } = task;
   return {
     note: durable?.note ?? null,
     wakeAt: status === 'suspended' ? dueAt : null,
     unread: durable?.sent ?? 0,
     openChildren: durable?.open ?? 0,
     states: durable?.states ?? [],
-    ...(durable?.isActor === true && { actor: { call: durable.call ?? null } }),
+    ...(kindOf(task) === 'actor' && { actor: { call: durable?.call ?? null } }),
   };
 }
 
