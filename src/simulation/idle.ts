@@ -5,6 +5,9 @@
  * something is due. Monotonic clocks stand still, so heartbeats and probes go on afterwards as if nothing had happened. Every timer in
  * ledger time therefore fires when it should, but retries and failure detection, which use monotonic time, must have finished first.
  */
+import { taskOf, type LedgerEvent } from '../domain/base/events.ts';
+import { departureText } from '../domain/divergence/divergence-text.ts';
+import { isDiverged } from '../domain/workflows/workflow-state.ts';
 import { supportedFormat } from '../domain/formats/format.ts';
 import { isEnded, isPresent, type Task } from '../domain/base/state.ts';
 import { counted } from '../lib/counted.ts';
@@ -48,6 +51,17 @@ export class FleetIdlePolicy implements IdlePolicy {
     return agents.some(({ node }) => node?.worker.attempts.count !== 0) ? QUIET_RUNNING_MS : QUIET_MS;
   }
 
+  hasDivergedTasks(): boolean {
+    return [...this.fleets].some((fleet) => (this.#leaderOf(fleet)?.state.diverged.size ?? 0) > 0);
+  }
+
+  /** Whether one of these events, which the fleet's leader has applied, concerns a task that has not diverged. */
+  changesTask(fleet: string, events: readonly LedgerEvent[]): boolean {
+    const ids = events.flatMap((event) => taskOf(event) ?? []);
+    const diverged = ids.length === 0 ? undefined : this.#leaderOf(fleet)?.state.diverged;
+    return ids.some((id) => diverged?.has(id) !== true);
+  }
+
   describe(): string {
     return [...this.fleets].map((fleet) => this.#describe(fleet)).join('; ');
   }
@@ -87,7 +101,10 @@ export class FleetIdlePolicy implements IdlePolicy {
   }
 }
 
-function lineOf({ spec, status, durable }: Task): string {
+function lineOf(task: Task): string {
+  const { spec, status, durable } = task;
+  if (durable?.divergence !== undefined && isDiverged(task))
+    return `${spec.type} ${spec.id} has diverged (${departureText(durable.divergence)})`;
   const reason = status === 'pending' ? 'no agent takes it' : (durable?.note ?? null);
   return `${spec.type} ${spec.id} is ${status}${reason === null ? '' : ` (${reason})`}`;
 }

@@ -117,6 +117,7 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   });
   const historyOf = checkedHistories(world, (fleet, events) => {
     idle.hasLongWaits ||= events.some(({ type }) => type === 'task.suspended' || type === 'schedule.set');
+    if (idle.changesTask(fleet, events)) world.noteChange();
     crashes.stored(fleet, events);
   });
   const join = (joining: JoinOptions, waiting: Awaiter): Promise<Agent> => {

@@ -25,6 +25,8 @@ const RECOVERY_MS = 10_000;
 const READ_MS = 100;
 /** A wait without a limit is deadlocked if nothing is due, and only heartbeats have been sent for this long. */
 const DEADLOCK_MS = 600_000;
+/** The offers of a diverged task never end, so a wait is also deadlocked if nothing else has happened for this long. */
+const ONLY_OFFERS_MS = 86_400_000;
 /** The event loop turns after this many steps, so that the test runner's own timeout can end a wait. */
 const STEPS_PER_TURN = 2_000;
 
@@ -34,6 +36,7 @@ export interface IdlePolicy {
   quietMs(): number;
   /** The lowest value of `quietMs`. */
   readonly quietMsMin: number;
+  hasDivergedTasks(): boolean;
   /** What is left waiting, for the error of a deadlock. */
   describe(): string;
 }
@@ -80,6 +83,8 @@ export class SimulatedWorld {
   #progressAt = 0;
   #lookAt = 0;
   #readAt = 0;
+  /** `now` when something other than the offer of a diverged task last happened, or was still to come. */
+  #changedAt = 0;
 
   constructor(options: WorldOptions) {
     const { seed, faults = {}, trace = null, onError = fail, ...constants } = options;
@@ -169,7 +174,10 @@ export class SimulatedWorld {
 
   /** Runs `run` after `delayMs`, outside any process, so that no pause or crash affects it. */
   after(delayMs: number, run: () => void): void {
-    this.#laws.scheduler.appoint(delayMs, run);
+    this.#laws.scheduler.appoint(delayMs, () => {
+      this.noteChange();
+      run();
+    });
   }
 
   /** @internal Notes activity other than heartbeats. Only `work` may end a wait. A `disturbance` leaves requests to time out. */
@@ -183,6 +191,11 @@ export class SimulatedWorld {
   /** @internal Notes an empty entry, which a client's poll may cause every second. It delays a skip only until every replica has it. */
   noteRead(): void {
     this.#readAt = this.#laws.scheduler.now;
+  }
+
+  /** @internal Notes an act of the test, or an event of a task that has not diverged. */
+  noteChange(): void {
+    this.#changedAt = this.now;
   }
 
   /** Runs the next event. False when there is none. */
@@ -213,6 +226,7 @@ export class SimulatedWorld {
     { withinMs }: { readonly withinMs: number } = { withinMs: 60_000 },
   ): Promise<T> {
     this.stir();
+    this.noteChange();
     await new Promise<void>((resolve, reject) => {
       const wait = { untilMs: this.now + withinMs, withinMs, isSettled: false, resolve, reject };
       const settled = (): void => {
@@ -316,7 +330,16 @@ export class SimulatedWorld {
 
   #isDeadlocked(): boolean {
     const { now, appointedAt, nextAppointment } = this.#laws.scheduler;
-    return nextAppointment === Infinity && now - Math.max(this.#progressAt, appointedAt) >= DEADLOCK_MS;
+    if (nextAppointment === Infinity) return now - Math.max(this.#progressAt, appointedAt) >= DEADLOCK_MS;
+    return this.#hasOnlyOffers();
+  }
+
+  /** Offers are at most an hour apart, so a timer that is half a day away is another one. A nearer one fires before the day is over. */
+  #hasOnlyOffers(): boolean {
+    if (this.now - this.#changedAt < ONLY_OFFERS_MS / 4) return false;
+    const isLater = this.#laws.scheduler.hasAppointmentAfter(this.now + ONLY_OFFERS_MS / 2);
+    if (isLater || this.idlePolicy?.hasDivergedTasks() !== true) this.noteChange();
+    return this.now - this.#changedAt >= ONLY_OFFERS_MS;
   }
 
   #deadlock(): SimulationFailed {

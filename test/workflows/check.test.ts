@@ -358,3 +358,13 @@ test.each([
   const { fleet } = await stage({});
   await expect(fleet.check(code, options)).rejects.toMatchObject({ code: 'INVALID', fields: [{ field }] });
 });
+
+test('a simulation does not skip to the end of a task while its replay stalls', async () => {
+  const { fleet, code, effects } = await opened(async ({ act, sleep, isNew }) => {
+    await act(isNew ? 'capture' : 'charge');
+    await sleep('cool off', 10 * DAY);
+    await act('ship');
+  });
+  expect(await fleet.check(code())).toMatchObject({ ok: false, counts: { ...none, diverges: 1 } });
+  expect(effects).toEqual([]);
+});

@@ -25,7 +25,8 @@ export interface CheckedAttempt extends WorkflowAttempt {
 const nothing = (): void => undefined;
 
 export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, host: Host): CheckedAttempt {
-  const { clock } = host;
+  // A simulation skips no time past the timers of this clock. Otherwise a task could run to its end while its replay stalls.
+  const clock = host.clock.ledgerClock ?? host.clock;
   const loadedAt = clock.now();
   const timers = new Set<TimerHandle>();
   let isEnding = false;
@@ -92,8 +93,9 @@ export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, 
     fail: (error) => (host.fail(error), forever()),
     renewSignal: host.renewSignal,
     randomness: () => host.random.next(),
-    afterMicrotasks: (run) => (clock.afterMicrotasks ? clock.afterMicrotasks(run) : void setTimer(0, run)),
-    expectRejections: () => clock.expectRejections?.(),
+    afterMicrotasks: (run) =>
+      host.clock.afterMicrotasks ? host.clock.afterMicrotasks(run) : void setTimer(0, run),
+    expectRejections: () => host.clock.expectRejections?.(),
     setTimer: (ms, _clock, run) => setTimer(ms, run),
     get isEnding() {
       return isEnding;

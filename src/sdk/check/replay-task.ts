@@ -66,7 +66,8 @@ export class TaskReplay implements CheckListener {
     // Without records the journal has no rule, and nothing shows that the handler keeps its effects in steps.
     if (records.namesIn(null) === undefined) return this.#resolve('withoutSteps');
     const ms = timeoutMs ?? plainWaitMsOf(records) + UNPROMPTED_GRACE_MS;
-    this.#limit = this.#host.clock.setTimeout(() => this.#timedOut(ms), ms);
+    const { clock } = this.#host;
+    this.#limit = (clock.ledgerClock ?? clock).setTimeout(() => this.#timedOut(ms), ms);
     this.#asHandler(() => void this.#run(handler));
   }
 

@@ -41,6 +41,10 @@ export class Scheduler {
     return firstOf(this.#appointments)?.atMs ?? Infinity;
   }
 
+  hasAppointmentAfter(elapsedMs: number): boolean {
+    return [...this.#appointments.values()].some(({ atMs, run }) => run !== null && atMs > elapsedMs);
+  }
+
   disturb(): void {
     this.disturbedAt = this.#nowMs;
   }

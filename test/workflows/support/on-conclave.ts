@@ -58,6 +58,8 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
   const { problems } = simulation.report();
   if (problems.length > 0) throw new Error(`the ledger is wrong: ${JSON.stringify(problems)}`);
   if (mode !== 'lenient') await checkReplays(setting, handlersOf);
+  // A call that is still open would keep this world running beside the next test.
+  for (const host of world.hosts) if (host.isAlive) host.crash();
   return runs.filter(({ status }) => status !== 'unsubmitted');
 }
 
