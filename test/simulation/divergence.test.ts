@@ -142,7 +142,7 @@ describe('a diverged task', () => {
     });
     expect((await fleet.tasks({ diverged: true })).tasks.map(({ id }) => id)).toEqual([task.id]);
     const { text } = await fleet.explain(task.id);
-    for (const part of [where, 'roll back', '`changed`', 'old handler', `retry ${task.id} --from reserve`])
+    for (const part of [where, 'roll back', '`changed`', 'beside the new', `retry ${task.id} --from reserve`])
       expect(text).toContain(part);
     await deploy('fixed', good());
     await pass(3 * SECOND);
@@ -150,6 +150,15 @@ describe('a diverged task', () => {
       'healthy',
       0,
     ]);
+  });
+
+  test('deadlocks a simulation that waits for it, but not one that waits for later work', async () => {
+    const { fleet, deploy, task } = await diverged();
+    await deploy('other', [defineTask('nap').handle((_, { sleep }) => sleep('nap', 30 * HOUR))]);
+    await (await fleet.submit({ type: 'nap' })).result();
+    await expect(task.result()).rejects.toThrow(
+      /deadlock.*has diverged \(the replay did not reach step reserve/,
+    );
   });
 
   test('fails below format 6', async () => {
@@ -200,11 +209,18 @@ describe('versions', () => {
     const second = await deploy('second', good(2));
     await wake();
     await second.leave();
-    await deploy('bad', bad(3));
+    const third = await deploy('bad', bad(3));
     await task.send({ type: 'more' });
     await deploy('old', good());
     await pass(MINUTE);
     expect([offeredTo('old'), (await view()).version]).toEqual([0, 2]);
+    await third.leave();
+    await pass(2 * MINUTE);
+    expect((await view()).diverged.remedies[0]).toContain('conclave lower-version work 1');
+    expect(JSON.stringify(await fleet.status())).toMatch(/lower-version work 1/);
+    expect((await fleet.explain(task.id)).text).toContain(
+      'offered to no agent, and waits: it needs version 2',
+    );
     await fleet.lowerVersion('work', 1);
     await pass(SECOND);
     expect((await view()).status).toBe('completed');

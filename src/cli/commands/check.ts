@@ -58,20 +58,24 @@ const verbs: Readonly<Record<ReplayVerdict, readonly [string, string]>> = {
   undecided: ['is undecided', 'are undecided'],
 };
 
-const remedies: Readonly<Record<ReplayVerdict, string | null>> = {
-  follows: null,
-  adds: 'the check cannot see past an added step, so such a task may still diverge after it',
-  diverges:
-    'to change a workflow, keep the old handler beside a new version, guard the change with startVersion, or list the names in changed',
-  refused:
+const remedies: Readonly<Record<ReplayVerdict, readonly string[]>> = {
+  follows: [],
+  adds: ['the check cannot see past an added step, so such a task may still diverge after it'],
+  diverges: [
+    'to change a workflow, keep the old handler beside a new version, or guard the change with startVersion',
+    'list only added and removed work in changed: a renamed step would run again',
+  ],
+  refused: [
     'for a refused task, correct the handler, add the version that it needs, or run conclave lower-version',
-  undecided:
+  ],
+  undecided: [
     'for an undecided task, move its I/O into steps, or check again, perhaps with a longer --task-timeout',
+  ],
 };
 
 function textOf(report: HandlerCheckReport): Printable {
   const { groups, instances } = report;
-  const advice = new Set(groups.flatMap(({ verdict }) => remedies[verdict] ?? []));
+  const advice = new Set(groups.flatMap(({ verdict }) => remedies[verdict]));
   if (groups.some(({ verdict, isStrict }) => verdict === 'diverges' && !isStrict))
     advice.add("a type without replay: 'strict' may not stop where it diverges, and may run the new steps");
   if (instances.stuck > 0) advice.add('for an actor or a machine, raise its version and give it migrate');

@@ -1,5 +1,6 @@
 /** The words for a divergence, which the command, the console and the fleet's health share. */
 import { shellQuoted } from '../../lib/suggestions.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
 import type { NamedOperation } from '../workflows/workflows-model.ts';
 
 interface Departure {
@@ -21,13 +22,27 @@ export function departureText({ message, expected = null, instead = null }: Depa
   return `the replay did not reach ${operationText(expected)}: ${rest}`;
 }
 
+interface Remedied {
+  readonly id: string;
+  readonly type: string;
+  /** The version that an agent needs to be offered the task. */
+  readonly version: number;
+}
+
+/** A version that the task needs keeps it from older code, so a rollback alone would not help it. */
+export function rollbackRemedy({ type, version }: Remedied): string {
+  if (version === FIRST_VERSION) return 'roll back or fix the code';
+  const lowering = `conclave lower-version ${shellQuoted(type)} ${version - 1}`;
+  return `deploy a fix with at least version ${version}, or roll back and run \`${lowering}\``;
+}
+
 /** The most common remedy comes first. Code and commands are in backticks. */
-export function remediesFor(id: string, { expected = null }: Pick<Departure, 'expected'>): string[] {
+export function remediesFor(task: Remedied, { expected = null }: Pick<Departure, 'expected'>): string[] {
   const from = expected === null ? 'STEP' : shellQuoted(expected.name);
   return [
-    'roll back or fix the code, and the task goes on by itself',
-    "if the change is harmless and the type has `replay: 'strict'`, list the names that it adds or removes in `changed`",
-    'keep the old handler beside the new one, and give the new one a higher `version`',
-    `forget the records from there on, and repeat their work: \`conclave retry ${id} --from ${from}\``,
+    `${rollbackRemedy(task)}, and the task goes on by itself`,
+    'run the code that began it beside the new: as a handler with a lower `version`, or in an agent of its own',
+    "with `replay: 'strict'`, list added or removed work in `changed`, but no renamed step, which would run again",
+    `forget the records from there on, and repeat their work: \`conclave retry ${task.id} --from ${from}\``,
   ];
 }

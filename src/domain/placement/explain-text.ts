@@ -3,6 +3,7 @@ import { departureText, remediesFor } from '../divergence/divergence-text.ts';
 import { isDiverged, type DivergenceRecord } from '../workflows/workflow-state.ts';
 import { NAMES_MAX, namesAndRest } from '../../lib/name-list.ts';
 import { presentAbilities, type Announcements, lackOf, tooLargeText } from './ability.ts';
+import { neededVersion } from '../versions/task-versions.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
 import { FIRST_VERSION, versionIn, type AnnouncedVersions } from '../versions/versions.ts';
 import { assertNever } from '../../lib/assert.ts';
@@ -60,23 +61,28 @@ function divergedText(facts: Facts): string {
   const { task, state, now } = facts;
   const cleanup = task.durable?.cleanup;
   const divergence = task.durable?.divergence as DivergenceRecord;
-  const { agent, since, offerAt } = divergence;
-  const pause = pauseOfTask(state, task.spec);
+  const { agent, since } = divergence;
   const expiry = expiryOf(state, task);
-  const offer = offerAt > now ? `again in ${span(offerAt - now)}` : 'again once a capable agent has room';
+  const remedies = remediesFor({ ...task.spec, version: neededVersion(task) }, divergence);
   const clauses = [
     `has been diverged from its code for ${span(now - since)}: on ${agent}, ${departureText(divergence)}`,
-    task.status !== 'suspended'
-      ? `it ${statusText(facts)}`
-      : pause === undefined
-        ? `it is offered to each agent that has not declined it, and ${offer}`
-        : `it is offered to no agent while ${pause.name} is paused`,
+    task.status !== 'suspended' ? `it ${statusText(facts)}` : offersText(facts, divergence),
     cleanup === undefined
       ? []
       : `it ${cleanup.expiry === undefined ? 'was cancelled' : 'has expired'}, and cleans up once some code follows it, unless \`conclave cancel ${task.spec.id} --force\` ends it`,
     expiry === null ? [] : `it expires in ${span(expiry - now)}`,
   ];
-  return `${clauses.flat().join('; ')}. To fix: ${remediesFor(task.spec.id, divergence).join('; or ')}`;
+  return `${clauses.flat().join('; ')}. To fix: ${remedies.join('; or ')}`;
+}
+
+function offersText(facts: Facts, { offerAt }: DivergenceRecord): string {
+  const { task, state, now } = facts;
+  const pause = pauseOfTask(state, task.spec);
+  if (pause !== undefined) return `it is offered to no agent while ${pause.name} is paused`;
+  if (lackOf(requirementOf(task), presentAbilities(state, facts)) !== null)
+    return `it is offered to no agent, and ${pendingText(facts)}`;
+  const again = offerAt > now ? `in ${span(offerAt - now)}` : 'once a capable agent has room';
+  return `it is offered to each agent that has not declined it, and again ${again}`;
 }
 
 function statusText(facts: Facts): string {

@@ -128,7 +128,7 @@ function divergedView(task: Task): TaskView['diverged'] {
     message,
     agent,
     offerAt,
-    remedies: remediesFor(task.spec.id, divergence),
+    remedies: remediesFor({ ...task.spec, version: neededVersion(task) }, divergence),
   };
 }
 
