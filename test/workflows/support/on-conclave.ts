@@ -59,7 +59,9 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
   if (problems.length > 0) throw new Error(`the ledger is wrong: ${JSON.stringify(problems)}`);
   if (mode !== 'lenient') await checkReplays(setting, handlersOf);
   // A call that is still open would keep this world running beside the next test.
-  for (const host of world.hosts) if (host.isAlive) host.crash();
+  world.after(0, () => {
+    throw new Error('the run is over');
+  });
   return runs.filter(({ status }) => status !== 'unsubmitted');
 }
 
