@@ -19,6 +19,7 @@ const server = defineConfig({
     actors: 'src/plain-actors/define.ts',
     charts: 'src/sdk/protocol-charts.ts',
     errors: 'src/values/errors/load-errors.ts',
+    exact: 'src/values/load-exact.ts',
     // Each runs in a thread of its own.
     bodies: 'src/http/requests/body-thread.ts',
     past: 'src/http/past/thread.ts',
@@ -63,7 +64,7 @@ function lazyModules(): Plugin {
     name: 'lazy-modules',
     resolveId: {
       filter: {
-        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\.\/(actors|charts|errors)\.cjs)$/,
+        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|\/load-exact\.ts|^\.\/(actors|charts|errors|exact)\.cjs)$/,
       },
       handler: (id) =>
         id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),

@@ -6,11 +6,13 @@ import type Pino from 'pino';
 import type * as Actors from '../src/plain-actors/define.ts';
 import type * as Charts from '../src/sdk/protocol-charts.ts';
 import type * as Errors from '../src/values/errors/load-errors.ts';
+import type * as Exact from '../src/values/load-exact.ts';
 
 declare function require(name: 'pino'): typeof Pino;
 declare function require(file: './charts.cjs'): Record<keyof typeof Charts, object>;
 declare function require(file: './actors.cjs'): typeof Actors;
 declare function require(file: './errors.cjs'): typeof Errors;
+declare function require(file: './exact.cjs'): typeof Exact;
 
 // In place of `src/sdk/options/load-pino.ts`.
 export function loadPino(): typeof Pino {
@@ -19,6 +21,12 @@ export function loadPino(): typeof Pino {
 
 // In place of `src/values/errors/load-errors.ts`.
 export const restored: typeof Errors.restored = (...given) => require('./errors.cjs').restored(...given);
+
+// In place of `src/values/load-exact.ts`.
+let exact: typeof Exact | undefined;
+export const packed: typeof Exact.packed = (...given) => (exact ??= require('./exact.cjs')).packed(...given);
+export const unpacked: typeof Exact.unpacked = (...given) =>
+  (exact ??= require('./exact.cjs')).unpacked(...given);
 
 // In place of `src/plain-actors/define.ts`.
 export const defineActor: typeof Actors.defineActor = (type, definition) =>

@@ -168,7 +168,10 @@ export type {
   RequestFunctions,
   SendStepOptions,
 } from './sdk/steps/steps.ts';
-export type { Stored } from './values/stored.ts';
+export type { Exact, Stored } from './values/stored.ts';
+export type { ExactTaskType } from './sdk/tasks/task-type.ts';
+export type { ExactContext } from './sdk/tasks/handler.ts';
+export type { ExactMethodContext } from './plain-actors/types.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';
 export { defineActor } from './plain-actors/define.ts';
 export type {

@@ -59,8 +59,15 @@ export function explainOlderPoll(error: unknown): unknown {
 
 /** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. */
 export function explainOlderRequest(error: unknown): unknown {
+  if (error instanceof ConclaveError && error.fields.some(isUnknownValues))
+    return needsUpgrade("a type with values: 'exact'", error);
   if (rejects(error, 'delayMs') || rejects(error, 'cancelReminder')) return needsUpgrade('a reminder', error);
   return rejects(error, 'ticket') ? needsUpgrade('a request with an answer', error) : error;
+}
+
+/** A leader before 0.6.0 knows `values` neither in a message nor in the task that it starts. */
+function isUnknownValues({ field, message }: ConclaveError['fields'][number]): boolean {
+  return field.split('.').at(-1) === 'values' && message.startsWith('is unknown');
 }
 
 /** Whether the error is the reply of a leader before 0.5.0 to a request of a wait session. */

@@ -133,7 +133,7 @@ export function named<Type extends TaskType | string>(
   const to = { type: definition.type, name };
   let address: TaskAddress = { conclave$$to: to };
   if (options.orStart !== undefined) {
-    const start = asStart(definition.task(options.orStart));
+    const start = asStart({ ...definition.task(options.orStart), payload: null });
     address = { ...address, orStart: { ...start, payload: options.orStart } };
   }
   // Not enumerable, so not stored: an address in a context would still ask for this version after a rollback.

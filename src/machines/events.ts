@@ -3,13 +3,13 @@ import { isXStateType, ROUTE_EVENT } from '../domain/base/actor-tasks.ts';
 import type { AnyEventObject } from 'xstate';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
-import { received } from '../values/standard-schema.ts';
 import type { MailboxMessage } from '../wire/messages/workflows.ts';
 import { ActorError, type ActorWork } from './actors.ts';
 import type { ErrorCause } from '../domain/base/events.ts';
 import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { CompiledChart } from './chart.ts';
 import { receivedWithMarks } from '../values/sent-values.ts';
+import { marksFor, receivedExactly } from '../values/typed-values.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
 export async function checkedEvent(
@@ -62,11 +62,9 @@ export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<
     return failed(end.error.message, end.error.code, errorOf([end.error, ...(end.error.causes ?? [])]));
   }
   try {
-    const output = await received(
-      work?.kind === 'task' ? work.type.result : null,
-      end.result ?? null,
-      'result',
-    );
+    const type = work?.kind === 'task' ? work.type : null;
+    const sent = { json: end.result ?? null, marks: marksFor(type, { marks: end.exactMarks }) };
+    const output = await receivedExactly(type?.result ?? null, sent, 'result');
     return { status: 'done', output };
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;

@@ -81,7 +81,9 @@ export class References implements Serializer, Deserializer {
         `${[field, ...path].join('.')} is stored as JSON until the fleet has ledger format ${formatFor.actorTrees}`,
       );
     return {
-      value: asSent(value, field, VALUE_DEPTH_MAX, (each) => this.referenceIn(each, () => field)?.json),
+      value: asSent(value, field, VALUE_DEPTH_MAX, (each) =>
+        typeof each === 'bigint' ? undefined : this.referenceIn(each, () => field)?.json,
+      ),
     };
   }
 

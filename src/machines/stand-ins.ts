@@ -15,6 +15,8 @@ import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
 import { deliver, STOP } from './xstate-internals.ts';
 import { eventMarksFor } from '../values/marking.ts';
+import { isExact, messageFields, sendable } from '../values/typed-values.ts';
+import { packedMarks } from '../values/exact.ts';
 
 interface Host extends TreeView {
   readonly references: References;
@@ -104,7 +106,9 @@ function fleetWork(tree: Host, node: TreeNode, work: ActorWork, input: unknown):
   const child = childOf(tree, node);
   const payload = tree.references.sent(input, `${nameOf(node)}.input`);
   if (work.kind === 'vote') return { kind: 'vote', child: { ...child, proposal: payload } } as StepEffect;
-  const task = { ...untyped(work.type.task(input, work.optionsFor(input))), payload };
+  const typed = { ...work.type.task(input, work.optionsFor(input)), payload: null };
+  const marks = isExact(work.type) ? packedMarks(input, `${nameOf(node)}.input`) : undefined;
+  const task = { ...untyped(typed), payload: sendable({ json: payload, marks }) };
   const isMachine = 'machine' in work.type && tree.site.hasTreeFormat;
   return { kind: 'task', child: { ...child, task, ...(isMachine && { actor: 'machine' }) } } as StepEffect;
 }
@@ -142,9 +146,12 @@ function send(tree: Host, node: TreeNode, work: ActorWork | null, event: AnyEven
     if (isReserved(event.type))
       throw unsupported(`sendTo cannot send ${event.type}: types that start with xstate. are reserved`);
     const message = tree.references.sent(event, 'event');
+    const fields = isExact(work.type)
+      ? messageFields({ json: message, marks: packedMarks(event, 'event') })
+      : { message, ...eventMarksFor(work.type, event) };
     tree.effects.push({
       kind: 'send',
-      send: { to, message, ...eventMarksFor(work.type, event), ...versionFieldsOf(work.type) },
+      send: { to, ...fields, ...versionFieldsOf(work.type) },
     });
   }
 }

@@ -25,6 +25,8 @@ import { withDeadlines, type NewTimer } from './deadlines.ts';
 import { atEventTime } from './event-time.ts';
 import { marksIn, marksOf } from '../values/sent-values.ts';
 import { collectingEffects } from './action-effects.ts';
+import { isExact, sendable } from '../values/typed-values.ts';
+import { packedMarks } from '../values/exact.ts';
 
 /** Leaves room in a key for its unique suffix. */
 const KEY_ID_LENGTH_MAX = Math.floor((NAME_LENGTH_MAX - 32) / 2);
@@ -313,6 +315,10 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
     if (local !== undefined) {
       this.relay(undefined, local.actor, event);
       return;
+    }
+    if (isExact(orStart)) {
+      const marks = packedMarks((target as TaskAddress).orStart?.payload, 'orStart');
+      Object.assign(orStart as object, { payload: sendable({ json: orStart?.payload, marks }) });
     }
     const sent = this.references.sent(event, 'event');
     const { actor, ...to } = { actor: undefined, ...address };

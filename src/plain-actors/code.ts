@@ -1,17 +1,19 @@
 /** The code of an actor's type, and how it meets stored states and calls. Agents, clients and the fake all go through it. */
 import { invalidField } from '../domain/base/errors.ts';
-import { isRecord } from '../domain/base/fields.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
 import { deserialize, withoutActors } from '../values/deserialize.ts';
-import { withMarks } from '../values/sent-values.ts';
+import { marksOf, withMarks } from '../values/sent-values.ts';
 import type { Serialized } from '../values/marks.ts';
 import { serialize } from '../values/serialize.ts';
 import type { ChangedCodeOptions } from '../sdk/steps/library.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
-import { received, type StandardSchema } from '../values/standard-schema.ts';
+import { asSent, received, type StandardSchema } from '../values/standard-schema.ts';
 import type { ReadableState } from '../wire/messages/instances.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
 import type { MethodContext } from './types.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
+import { unpacked } from '../values/exact.ts';
+import { exactMessage, isExact, receivedOrJson, sentExactly } from '../values/typed-values.ts';
 
 export interface ActorCode extends ChangedCodeOptions {
   readonly version: number;
@@ -19,6 +21,7 @@ export interface ActorCode extends ChangedCodeOptions {
   readonly methods: ReadonlyMap<string, (context: MethodContext, argument: unknown) => unknown>;
   readonly schemas: ReadonlyMap<string, StandardSchema>;
   readonly migrate: ((old: unknown, fromVersion: number) => unknown) | undefined;
+  readonly values: 'exact' | undefined;
   readonly errors: readonly ErrorClass[];
 }
 
@@ -117,18 +120,47 @@ export function methodNamed(
   return method;
 }
 
+/** A call as its actor gets it. */
+export interface SentCall {
+  readonly data: unknown;
+  /** From a sender that does not know the actor as exact. */
+  readonly marks?: string | undefined;
+  readonly exactMarks?: string | undefined;
+}
+
+/** The fields that carry this call to the actor. Throws `INVALID` or `TOO_LARGE`. */
+export function callFields(
+  code: ActorCode,
+  message: object,
+): { readonly message: unknown; readonly eventMarks?: string; readonly values?: 'exact' } {
+  if (isExact(code)) return exactMessage(message);
+  return { ...given({ eventMarks: marksOf(message, 'message') }), message: asSent(message, 'message') };
+}
+
+/** A method's result as it is sent. Throws `INVALID` or `TOO_LARGE`. */
+export function sentResult(code: ActorCode, result: unknown): unknown {
+  return isExact(code) ? sentExactly(result, 'result') : asSent(result, 'result');
+}
+
 /** The method that this message calls, bound to its validated argument. Throws `INVALID`. */
 export async function boundMethod(
   code: ActorCode,
-  json: unknown,
-  marks: string | undefined,
+  { data: json, marks, exactMarks }: SentCall,
 ): Promise<(context: MethodContext) => unknown> {
-  const message = withMarks({ json, marks, field: 'message' }, code.errors);
+  const { errors } = code;
+  const message =
+    exactMarks === undefined
+      ? withMarks({ json, marks, field: 'message' }, errors)
+      : unpacked({ json, marks: exactMarks }, 'message', { errors });
   const { type, argument, ...others } = isRecord(message) ? message : {};
   const method = methodNamed(code, type);
   const [stray] = Object.keys(others);
   if (stray !== undefined)
     throw invalidField(`message.${stray}`, 'is unknown: a call has only type and argument');
-  const checked = await received(code.schemas.get(type as string) ?? null, argument, 'argument');
+  const schema = code.schemas.get(type as string) ?? null;
+  const mayTakeJson = isExact(code) && (exactMarks ?? marks) !== undefined && isRecord(json);
+  const checked = await (mayTakeJson
+    ? receivedOrJson(schema, { exact: argument, json: json['argument'] }, 'argument')
+    : received(schema, argument, 'argument'));
   return (context) => method(context, checked);
 }

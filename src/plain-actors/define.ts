@@ -20,8 +20,9 @@ import { actorLoader } from './check.ts';
 import { actorCodeKey, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
-import type { ActorDefinition, ActorMethods, ActorType } from './types.ts';
+import type { ActorDefinition, ActorMethods, ActorType, ExactMethods } from './types.ts';
 import { actorDefaults } from '../wire/messages/calls.ts';
+import { valuesCheck } from '../values/typed-values.ts';
 
 const marking: Marking = {
   eventMarks: (message) => marksOf(message, 'message'),
@@ -32,23 +33,31 @@ const marking: Marking = {
  * Defines a type of actors: objects that have a name, a durable state and methods. The calls to one name run one at a time, in order, and
  * each changes the state exactly once. A throw rejects only its own call. Needs ledger format 5. Throws `INVALID`.
  */
-export function defineActor<State extends object, Methods extends ActorMethods<State>>(
+export function defineActor<
+  State extends object,
+  Methods extends ActorMethods<State, Values>,
+  Values extends 'exact' | undefined = undefined,
+>(
   type: string,
-  definition: ActorDefinition<State, Methods>,
-): ActorType<State, Methods> {
+  definition: ActorDefinition<State, Methods, Values>,
+): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods> {
   const code = codeOf(definition);
-  const { version } = code;
+  const { version, values } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
   const check: MachineCheck = (session, options) =>
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   return {
-    ...defineTask(type, { version, defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) } }),
+    ...defineTask(type, {
+      version,
+      values,
+      defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) },
+    }),
     handle: () => ({ type, handler: withActorCode(type, handler, { version, check }), version }),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
     [checkKey]: check,
     [markingKey]: marking,
-  } as unknown as ActorType<State, Methods>;
+  } as never;
 }
 
 /** Throws `INVALID`. */
@@ -61,6 +70,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     migrate: callback,
     defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
     errors: classesCheck,
+    values: valuesCheck,
     ...replayChecks,
   });
   const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors = [] } = definition;
@@ -88,6 +98,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     schemas: new Map(Object.entries(schemas)),
     migrate,
     errors,
+    values: definition.values,
     replay: definition.replay,
     changed: [...(definition.changed ?? [])],
   } as ActorCode;

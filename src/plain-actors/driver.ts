@@ -24,13 +24,13 @@ import {
 } from '../sdk/steps/library.ts';
 import { rejection } from '../values/errors/stored-error.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent } from '../values/standard-schema.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import { CallBatch, type TakenCall } from './call-batch.ts';
 import {
   boundMethod,
   checkNewFields,
+  sentResult,
   stateIn,
   storedStateOf,
   upToDate,
@@ -57,6 +57,8 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
   attempt.blame({});
   if (attempt.reachableFormat < formatFor.actorCalls)
     await journalOf(context).requireFormat(formatFor.actorCalls, 'an actor');
+  if (code.values === 'exact' && attempt.reachableFormat < formatFor.exactValues)
+    await journalOf(context).requireFormat(formatFor.exactValues, "values: 'exact'");
   if (stored !== undefined && stored.version > code.version && !attempt.isLowered)
     throw new NeedsVersion(stored.version);
   const state = await upToDate(code, task.name ?? task.id, stored);
@@ -142,7 +144,7 @@ class ActorAttempt {
       return;
     }
     try {
-      const answer = { number: call.number, value: asSent(outcome.value, 'result') };
+      const answer = { number: call.number, value: sentResult(code, outcome.value) };
       const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
       checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
@@ -205,7 +207,7 @@ class ActorAttempt {
       };
     let method: Awaited<ReturnType<typeof boundMethod>>;
     try {
-      method = await boundMethod(code, call.data, call.marks);
+      method = await boundMethod(code, call);
     } catch (error) {
       // Other code has begun the call, and may have had effects.
       if (!this.#isResumed) return { error };
@@ -267,8 +269,8 @@ class ActorAttempt {
   /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
   #beginSteps({ number }: Call, state: object): StepGuard {
     const { code, task, context, attempt, batch } = this.#parts;
-    const { replay, changed } = code;
-    const journal = journalOf(context, { keyPrefix: `${task.id}-${number}`, replay, changed });
+    const { replay, changed, values } = code;
+    const journal = journalOf(context, { keyPrefix: `${task.id}-${number}`, replay, changed, values });
     const first = this.#isResumed ? null : { call: number, ...batch.take() };
     const steps = journal.beginCall(first, (error) => {
       this.#mistake = { error };

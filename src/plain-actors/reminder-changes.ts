@@ -1,12 +1,9 @@
 /** What one call does to its actor's own reminders. It goes into the write that has the call's state, so the two never disagree. */
 import { invalidField } from '../domain/base/errors.ts';
-import { given } from '../domain/base/fields.ts';
-import { marksOf } from '../values/sent-values.ts';
 import { reminderFieldsOf, reminderName } from '../sdk/tasks/reminders.ts';
-import { asSent } from '../values/standard-schema.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
-import type { ActorCode } from './code.ts';
+import { callFields, type ActorCode } from './code.ts';
 import { callMessage } from './handle.ts';
 import type { ActorReminderOptions, ActorReminders } from './types.ts';
 
@@ -14,6 +11,7 @@ export interface OwnReminder {
   readonly delayMs: number;
   readonly message: unknown;
   readonly eventMarks?: string;
+  readonly values?: 'exact';
 }
 
 /** By name, the last thing that the call has done. Null cancels the reminder. */
@@ -35,8 +33,7 @@ export function remindersFor(
       const delay = reminderFieldsOf(options);
       if (delay === null) throw invalidField('delayMs', 'is required');
       const message = callMessage(code, options.method ?? name, options.argument);
-      const marks = given({ eventMarks: marksOf(message, 'message') });
-      record(reminderName(name), { ...delay, ...marks, message: asSent(message, 'message') });
+      record(reminderName(name), { ...delay, ...callFields(code, message) });
     },
     cancel: (name) => record(reminderName(name), null),
   };

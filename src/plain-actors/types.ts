@@ -1,7 +1,7 @@
 /** The public types of plain actors. */
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
-import type { ErrorClass } from '../sdk/steps/steps.ts';
-import type { Stored } from '../values/stored.ts';
+import type { ErrorClass, ExactFunctions } from '../sdk/steps/steps.ts';
+import type { Exact, Stored } from '../values/stored.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
@@ -56,12 +56,32 @@ export interface ActorReminderOptions {
   readonly argument?: unknown;
 }
 
-export type ActorMethods<State> = Readonly<
-  Record<string, (context: MethodContext<State>, argument: never) => unknown>
+/** The first argument of a method in a type with `values: 'exact'`. */
+export type ExactMethodContext<State = object> = ExactFunctions & MethodContext<State>;
+
+export type ActorMethods<State, Values = undefined> = Readonly<
+  Record<
+    string,
+    (
+      context: [Values] extends ['exact'] ? ExactMethodContext<State> : MethodContext<State>,
+      argument: never,
+    ) => unknown
+  >
 >;
 
+interface ReturnsExactly {
+  readonly values: 'exact';
+}
+
+/** The methods of a type with `values: 'exact'`. The added field exists only in the type, where it selects the type of their results. */
+export type ExactMethods<Methods> = { readonly [Name in keyof Methods]: Methods[Name] & ReturnsExactly };
+
 type ArgumentOf<Method> = Method extends (context: never, ...rest: infer Rest) => unknown ? Rest[0] : never;
-type ResultOf<Method> = Method extends (...all: never[]) => infer Result ? Stored<Awaited<Result>> : never;
+type ResultOf<Method> = Method extends (...all: never[]) => infer Result
+  ? Method extends ReturnsExactly
+    ? Exact<Awaited<Result>>
+    : Stored<Awaited<Result>>
+  : never;
 /** The compiler checks `schemas` once before it has inferred the methods, when every argument is still `never`. */
 type SchemaOf<Argument> = StandardSchema<unknown, [Argument] extends [never] ? unknown : Argument>;
 type CallParameters<Method, Options> =
@@ -76,7 +96,7 @@ export type CallMessage<Methods> = {
     : { readonly argument: ArgumentOf<Methods[Name]> });
 }[keyof Methods];
 
-export interface ActorDefinition<State, Methods> {
+export interface ActorDefinition<State, Methods, Values extends 'exact' | undefined = 'exact' | undefined> {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
   /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */
@@ -99,6 +119,8 @@ export interface ActorDefinition<State, Methods> {
   readonly replay?: 'strict' | undefined;
   /** Names of steps and waits that this code adds, removes or moves on purpose, as in `defineTask`. Default none. */
   readonly changed?: readonly string[] | undefined;
+  /** With `'exact'`, the results of its methods and of their steps keep what JSON lacks, as in `defineTask`. Default: they arrive as JSON. */
+  readonly values?: Values | undefined;
 }
 
 type Replies<Methods> = {

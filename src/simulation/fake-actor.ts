@@ -1,16 +1,24 @@
 /** A plain actor in memory, for unit tests of its methods without a fleet. */
 import { invalidField, ConclaveError } from '../domain/base/errors.ts';
-import { marksOf } from '../values/sent-values.ts';
-import { actorCodeKey, boundMethod, stateIn, storedStateOf, type ActorCode } from '../plain-actors/code.ts';
+import {
+  actorCodeKey,
+  boundMethod,
+  callFields,
+  sentResult,
+  stateIn,
+  storedStateOf,
+  type ActorCode,
+} from '../plain-actors/code.ts';
 import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
 import { StepGuard } from '../plain-actors/step-guard.ts';
-import { fakeStepScopes } from '../sdk/steps/library.ts';
+import { define, fakeStepScopes } from '../sdk/steps/library.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent } from '../values/standard-schema.ts';
 import { fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
+import { arriving } from '../values/typed-values.ts';
+import { unpacked } from '../values/exact.ts';
 
 /** The actor's name and state, and the members that replace the defaults of `fakeContext`. */
 export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
@@ -41,11 +49,13 @@ export function fakeActor<State, Methods>(
   const code = (type as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
   if (code === undefined) throw invalidField('type', 'must be what defineActor returns');
   const context = fakeContext(members);
+  define(context, { values: code.values });
   let stored = storedStateOf(code, first ?? code.state(name));
   let queue: Promise<unknown> = Promise.resolve();
   const pending = new Map<string, OwnReminder>();
-  const take = async (json: unknown, marks: string | undefined): Promise<unknown> => {
-    const method = await boundMethod(code, json, marks);
+  const take = async ({ message, eventMarks }: ReturnType<typeof callFields>): Promise<unknown> => {
+    const { json: data, marks: exactMarks } = arriving(message);
+    const method = await boundMethod(code, { data, marks: eventMarks, exactMarks });
     const state = stateIn(code, stored);
     let next: unknown = state;
     const { guard, guarded, run } = guardedSteps(code, state, context);
@@ -56,31 +66,29 @@ export function fakeActor<State, Methods>(
     const changes: ReminderChanges = new Map();
     const reminders = remindersFor(code, changes, () => guard.refuseInStep('reminders'));
     const scope = { reminders, state, name, startVersion: code.version, end, beforeStep: () => guard };
-    const result = asSent(await run(() => method(methodContextOf(guarded, scope))), 'result');
+    const result = sentResult(code, await run(() => method(methodContextOf(guarded, scope))));
     stored = storedStateOf(code, next);
     for (const [key, reminder] of changes)
       if (reminder === null) pending.delete(key);
       else pending.set(key, reminder);
     if (next !== state) pending.clear();
-    return result;
+    return unpacked(arriving(result), 'result');
   };
-  const enqueue = (json: unknown, marks: string | undefined): Promise<unknown> => {
-    const result = queue.then(() => take(json, marks));
+  const enqueue = (call: ReturnType<typeof callFields>): Promise<unknown> => {
+    const result = queue.then(() => take(call));
     queue = Promise.allSettled([result]);
     return result;
   };
   return {
     call: async (method, ...[argument]) => {
-      const message = callMessage(code, method, argument);
-      const [marks, json] = [marksOf(message, 'message'), asSent(message, 'message')];
-      return (await enqueue(json, marks)) as never;
+      return (await enqueue(callFields(code, callMessage(code, method, argument)))) as never;
     },
     reminders: () => Object.fromEntries(Array.from(pending, ([key, { delayMs }]) => [key, delayMs])),
     fire: async (key) => {
       const reminder = pending.get(key);
       if (reminder === undefined) throw new ConclaveError('NOT_FOUND', `the actor has no reminder ${key}`);
       pending.delete(key);
-      return await enqueue(reminder.message, reminder.eventMarks);
+      return await enqueue(reminder);
     },
     state: () => Promise.resolve(stateIn(code, stored) as State),
   };

@@ -1,11 +1,11 @@
 /** A handler's arguments, and a task's handle, for unit tests without a fleet. Later releases add their new members here. */
 import { ConclaveError } from '../domain/base/errors.ts';
-import { given } from '../domain/base/fields.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import type { AttemptContext, Tagging } from '../runtime/agent/attempts/handler-context.ts';
 import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent, received } from '../values/standard-schema.ts';
+import { asSent } from '../values/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
 import type {
   WorkflowFunctions,
@@ -16,6 +16,9 @@ import type {
 import type { TaskHandle } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { checkTags } from '../domain/tags/tags.ts';
+import { isExact, receivedExactly } from '../values/typed-values.ts';
+import { packed, packedAsJson, packedResult, unpacked, type PackedValue } from '../values/exact.ts';
+import { definitionKey, type Definition } from '../sdk/steps/library.ts';
 
 const ID = '00000000000000000000000000';
 
@@ -63,12 +66,14 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
       `the handler called ${member}('${name}'): pass ${member} to fakeContext, or use simulateFleet`,
     );
   };
+  let definition: Definition = {};
   const functions: Functions = {
     save: nothing,
     step: async (name, fn, options) => {
       const isSaved = Object.hasOwn(saved, name);
       const result = isSaved ? saved[name] : await fn({ key: `${ID}:${name}`, signal, attempt: 1 });
-      return received(options?.schema ?? null, asSent(result, name), name);
+      const stored = isExact(definition) ? packedResult(result, name) : resultAsJson(result, name);
+      return receivedExactly(options?.schema ?? null, stored, name);
     },
     sleep: nothing,
     call: needed('call'),
@@ -101,8 +106,26 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     const run = context[name] as (...args: unknown[]) => unknown;
     context[name] = async (...args: unknown[]) => await run(...args);
   }
+  const accept = context['accept'] as (...args: unknown[]) => Promise<object | null>;
+  context['accept'] = async (...args: unknown[]) => {
+    const request = await accept(...args);
+    if (isRecord(request) && isExact(definition)) exactRequests.add(request);
+    return request;
+  };
+  Object.defineProperty(context, definitionKey, { value: (told: Definition) => (definition = told) });
   return context as unknown as TaskContext;
 }
+
+function resultAsJson(result: unknown, name: string): PackedValue {
+  try {
+    return { json: asSent(result, name) };
+  } catch {
+    return packedAsJson(result, name);
+  }
+}
+
+/** The requests that a handler with exact values has accepted. */
+const exactRequests = new WeakSet<object>();
 
 /** A request that keeps its answer for a test to look at. */
 export interface FakeRequest<Message = unknown> extends AcceptedRequest<Message> {
@@ -118,14 +141,17 @@ export function fakeRequest<Message>(message: Message): FakeRequest<Message> {
       answer ??= make();
       resolve();
     });
-  return {
+  const arrived = (value: unknown): unknown =>
+    exactRequests.has(request) ? unpacked(packed(value, 'answer'), 'answer') : asSent(value, 'answer');
+  const request: FakeRequest<Message> = {
     message,
-    reply: (value) => give(() => ({ value: asSent(value, 'answer') })),
+    reply: (value) => give(() => ({ value: arrived(value) })),
     reject: (error) => give(() => ({ error })),
     get answer() {
       return answer;
     },
   };
+  return request;
 }
 
 /** Returns the handle of a task that has completed with `result` and wrote no output, with `members` in place of the defaults. */

@@ -6,7 +6,7 @@ import { isAddress } from './addresses.ts';
 import { placeholderFor } from './placeholders.ts';
 import type { Mark, Path, Serialized } from './marks.ts';
 import { unsupported } from './unsupported.ts';
-import { RESPONSE, flattened, HEADERS, put } from './serialize.ts';
+import { binaryClasses, RESPONSE, flattened, HEADERS, put } from './serialize.ts';
 
 export interface Deserializer {
   /** `key` is undefined for a reference that has no mark. */
@@ -16,6 +16,8 @@ export interface Deserializer {
   readonly errors: readonly ErrorClass[];
   /** Called when the machine uses what was not stored. Default: the error is only thrown. */
   refuse?(error: Error): never;
+  /** What has returned the value, for advice. Default `actor`. */
+  readonly producer?: 'step';
 }
 
 /** For values outside a tree of actors, in which references stay JSON. */
@@ -95,7 +97,7 @@ interface Marked {
 const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unknown>> = {
   undefined: (marked) => {
     if (typeof marked.data !== 'string') return undefined;
-    return placeholderFor({ name: marked.data }, refusal(marked, marked.data, READ_IN_ACTOR));
+    return placeholderFor({ name: marked.data }, refusal(marked, marked.data, useInside(marked)));
   },
   primitive: (marked) => {
     const [name, text, type, value] = marked.data as [string, string, string, string];
@@ -110,6 +112,7 @@ const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unkn
   URL: ({ json }) => new URL(json as string),
   Buffer: ({ json }) => Buffer.from(json as number[]),
   Uint8Array: ({ json }) => Uint8Array.from(json as number[]),
+  binary: ({ data, contents }) => binaryClasses[data as string]?.(contents() as never[]),
   Set: ({ contents }) => new Set(contents() as unknown[]),
   Map: ({ data, contents, deserializer }) => {
     const held = contents() as [unknown, unknown][] | Record<string, unknown>;
@@ -128,7 +131,7 @@ const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unkn
     if (name === HEADERS) return new Headers(object);
     flattened.set(object, marked.data as string[]);
     if (name === RESPONSE)
-      return asResponse(withoutMembers(object, members, refusal(marked, 'Response', READ_IN_ACTOR)));
+      return asResponse(withoutMembers(object, members, refusal(marked, 'Response', useInside(marked))));
     const remedy = `keep plain data there, and build the ${name} where it is used`;
     return withoutMembers(object, members, refusal(marked, name, remedy));
   },
@@ -140,7 +143,9 @@ function asResponse(fields: object): unknown {
   return Object.setPrototypeOf(fields, Response.prototype);
 }
 
-const READ_IN_ACTOR = 'use it inside the actor, and return plain data';
+function useInside({ deserializer: { producer } }: Marked): string {
+  return `use it inside the ${producer ?? 'actor'}, and return plain data`;
+}
 
 function refusal({ where, deserializer }: Marked, name: string, remedy: string): (member: string) => never {
   return (member) => {

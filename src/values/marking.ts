@@ -1,5 +1,6 @@
 /** The input and events of a machine keep values that JSON lacks. Its task type brings the code for that, so other programs load none. */
-import { received, type StandardSchema } from './standard-schema.ts';
+import type { StandardSchema } from './standard-schema.ts';
+import { arriving, exactMessage, isExact, receivedExactly } from './typed-values.ts';
 
 /** The same symbol in every copy of this package. */
 export const markingKey: unique symbol = Symbol.for('conclave.marking');
@@ -20,7 +21,15 @@ interface MarkingType {
   readonly [markingKey]?: Marking;
 }
 
-/** The field that goes with a message to a task of this type, if any. */
+/** The fields that carry a message to a task of this type, unless that is its JSON alone. Throws `INVALID` or `TOO_LARGE`. */
+export function markedMessageFor(
+  type: MarkingType | null | undefined,
+  message: unknown,
+): ReturnType<typeof exactMessage> | ReturnType<typeof eventMarksFor> {
+  return isExact(type) && message !== undefined ? exactMessage(message) : eventMarksFor(type, message);
+}
+
+/** The field that goes with a message to a machine or an actor of this type, if any. */
 export function eventMarksFor(
   type: MarkingType | null | undefined,
   message: unknown,
@@ -30,12 +39,13 @@ export function eventMarksFor(
   return eventMarks === undefined ? null : { eventMarks };
 }
 
-/** Checks a copy of the task's payload against the schema of its type. Throws `INVALID`. */
+/** Checks the payload, as it is sent, against the schema of its type. Throws `INVALID`. */
 export function checkSentPayload(
   type: MarkingType,
-  json: unknown,
+  payload: unknown,
   task: SentTask,
   field: string,
 ): Promise<unknown> {
-  return type[markingKey]?.checkPayload(json, task, field) ?? received(type.payload, json, field);
+  const sent = arriving(payload);
+  return type[markingKey]?.checkPayload(sent.json, task, field) ?? receivedExactly(type.payload, sent, field);
 }

@@ -7,7 +7,7 @@ export type Mark = readonly [
   path: Path,
   kind:
     | ('undefined' | 'number' | 'bigint' | 'actor' | 'same' | 'instance' | 'primitive')
-    | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array'),
+    | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array' | 'binary'),
   data?: unknown,
   /** Of an error: `instanceof` cannot give it its class. */
   needsListing?: true,

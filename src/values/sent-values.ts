@@ -85,10 +85,12 @@ export async function receivedWithMarks<Output>(
   sent: SentValue,
   errors: readonly ErrorClass[],
 ): Promise<Output> {
-  if (schema !== null && sent.marks !== undefined)
-    for (const json of [withMarks(sent, errors, 'undefined'), structuredClone(sent.json)]) {
-      const result = await schema['~standard'].validate(json);
-      if (result.issues === undefined) return result.value;
-    }
+  if (schema !== null && sent.marks !== undefined) {
+    const result = await schema['~standard'].validate(structuredClone(sent.json));
+    if (result.issues === undefined) return result.value;
+    // A schema that converts a date from text may still need an `undefined` where the JSON has null.
+    const withGaps = await schema['~standard'].validate(withMarks(sent, errors, 'undefined'));
+    if (withGaps.issues === undefined) return withGaps.value;
+  }
   return received(schema, withMarks(sent, errors), sent.field);
 }

@@ -1,5 +1,5 @@
 /**
- * Values inside an instance. Each is stored as the JSON that readers outside get, with marks at the places where that JSON is not the
+ * The codec of users' values. Each is stored as the JSON that readers outside get, with marks at the places where that JSON is not the
  * value: a `Date`, a `Map`, a reference to an actor, and so on. A value that is plain data has no marks.
  *
  * Agents and clients of release 0.4.0 fail at a kind of mark that they do not know. So an omitted value is an `undefined` with data,
@@ -29,6 +29,14 @@ export interface Serializer {
   readonly prefersJson?: true;
   /** A getter of a plain object is refused. Otherwise it comes back as a field with the value that it had. */
   readonly refusesGetters?: true;
+  /** Every typed array, `ArrayBuffer` and `DataView` comes back as one. Only readers of ledger format 6 know that mark. */
+  readonly keepsBinary?: true;
+  /** `serializeResult` does not leave out a promise, unless that is inside a part which is left out whole. */
+  readonly refusesPromises?: true;
+  /** Gets each object that comes back as the JSON that it converts itself to. */
+  readonly onConverted?: ((value: object) => void) | undefined;
+  /** What to do about a function or a symbol. Default: the advice for a machine. */
+  readonly remedy?: string;
 }
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
@@ -61,6 +69,17 @@ const responseFields = ['status', 'statusText', 'ok', 'url', 'redirected', 'type
 /** The names in the marks of these built-in classes. No class of the user's can have them. */
 export const RESPONSE = '[object Response]';
 export const HEADERS = '[object Headers]';
+/** By the data of a `binary` mark: makes the value from its elements or bytes. */
+export const binaryClasses: Readonly<Record<string, (items: never[]) => unknown>> = {
+  ...Object.fromEntries(
+    [
+      ...[Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
+      ...[Float32Array, Float64Array, BigInt64Array, BigUint64Array],
+    ].map((each) => [each.name, (items: never[]): unknown => Reflect.construct(each, [items])]),
+  ),
+  ArrayBuffer: (bytes) => Uint8Array.from(bytes).buffer,
+  DataView: (bytes) => new DataView(Uint8Array.from(bytes).buffer),
+};
 const PRIMITIVE = 'valueOf';
 /** Bounds the work for a value that holds the same objects many times. */
 const VALUES_MAX = 8_000_000;
@@ -83,6 +102,7 @@ class Serialization {
   #repeating = 0;
   #count = 0;
   #mayOmit = false;
+  #hasPromise = false;
 
   constructor(value: unknown, field: string, serializer: Serializer, errors: readonly ErrorClass[]) {
     this.#value = value;
@@ -147,9 +167,8 @@ class Serialization {
   }
 
   #notData(value: unknown): Error {
-    return unsupported(
-      `${this.#where()} is a ${typeof value}, which cannot be stored: keep a name or plain data there, and the code in setup()`,
-    );
+    const { remedy = 'keep a name or plain data there, and the code in setup()' } = this.#serializer;
+    return unsupported(`${this.#where()} is a ${typeof value}, which cannot be stored: ${remedy}`);
   }
 
   #objectOrOmitted(value: object): unknown {
@@ -161,10 +180,12 @@ class Serialization {
       this.#repeating,
     ];
     this.#mayOmit = !clientFields.test(String(this.#path.at(-1))) && !('emit' in value && 'on' in value);
+    this.#hasPromise ||=
+      this.#mayOmit && this.#serializer.refusesPromises === true && tagOf(value) === 'Promise';
     try {
       return this.#object(value);
     } catch (error) {
-      if (this.#count > VALUES_MAX && depth > 0) throw error;
+      if (this.#hasPromise || (this.#count > VALUES_MAX && depth > 0)) throw error;
       [this.#path.length, this.#marks.length, this.#place, this.#repeating] = [
         depth,
         marks,
@@ -260,8 +281,7 @@ class Serialization {
   #special(value: object): unknown {
     if (isError(value)) return this.#error(value);
     const name = classNameOf(value);
-    // By tag, since a value may come from another realm.
-    const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+    const tag = tagOf(value);
     if (tag === 'Headers')
       return this.#mark(
         Object.fromEntries([...(value as Headers).keys()].map((key) => [key, (value as Headers).get(key)])),
@@ -269,6 +289,8 @@ class Serialization {
         [HEADERS],
       );
     if (tag === 'Response') return this.#response(value as Response);
+    if (this.#serializer.keepsBinary && Object.hasOwn(binaryClasses, tag) && !Buffer.isBuffer(value))
+      return this.#binary(value, tag);
     if (name !== tag && !Buffer.isBuffer(value)) return this.#instance(value, name, tag);
     switch (name) {
       case 'Date':
@@ -285,6 +307,13 @@ class Serialization {
       default:
         return this.#converted(value, name);
     }
+  }
+
+  /** The elements of a typed array may be numbers that JSON lacks. */
+  #binary(value: object, tag: string): unknown {
+    const isBytes = tag === 'Uint8Array' || !('length' in value);
+    const json = isBytes ? asSent(value, this.#where()) : this.#list(value as readonly unknown[]);
+    return this.#mark(json, 'binary', tag);
   }
 
   /** Its body is a stream, and is not stored. */
@@ -337,6 +366,7 @@ class Serialization {
   #converted(value: object, name: string): unknown {
     const json = asSent(value, this.#where());
     this.#serializer.losesClass(name, this.#where());
+    this.#serializer.onConverted?.(value);
     if (isRecord(json))
       return this.#mark(json, 'instance', [name, ...membersOf(value).filter((each) => !(each in json))]);
     const convertible = this.#serializer.prefersJson ? undefined : convertibleOf(value, name, json);
@@ -348,6 +378,11 @@ type Place = { readonly outer: Place; readonly value: object; readonly step: str
 
 function pathOf(place: Place): Path {
   return place === null || place.outer === null ? [] : [...pathOf(place.outer), place.step];
+}
+
+/** It also fits a value from another realm. */
+function tagOf(value: object): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
 function classNameOf(value: object): string {

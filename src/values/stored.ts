@@ -51,3 +51,45 @@ type MethodKey<Value, Key> = unknown extends Value ? Key : never;
 
 /** A field that is undefined is left out, and so still reads as undefined. */
 type StoredField<T> = unknown extends T ? T : T extends undefined ? undefined : Stored<T>;
+
+/**
+ * What `T` becomes with `values: 'exact'`. Data stays as it is, with its dates, maps, sets, bytes, big integers and `undefined`. An instance
+ * of another class has only its fields, or is what its `toJSON` returns.
+ */
+export type Exact<T> = unknown extends T
+  ? T
+  : T extends Data
+    ? T
+    : T extends void
+      ? undefined
+      : ExactObject<T>;
+
+type Kept = bigint | undefined | Date | RegExp | URL | ArrayBuffer | ArrayBufferView;
+type Data = string | number | boolean | null | Kept | readonly Data[] | { readonly [key: string]: Data };
+
+type ExactObject<T> =
+  IsError<T> extends true
+    ? T
+    : T extends { toJSON(): infer Converted }
+      ? Stored<Converted>
+      : T extends readonly unknown[]
+        ? ExactList<T>
+        : T extends Map<infer Key, infer Value>
+          ? Map<Exact<Key>, Exact<Value>>
+          : T extends ReadonlyMap<infer Key, infer Value>
+            ? ReadonlyMap<Exact<Key>, Exact<Value>>
+            : T extends Set<infer Item>
+              ? Set<Exact<Item>>
+              : T extends ReadonlySet<infer Item>
+                ? ReadonlySet<Exact<Item>>
+                : ExactFields<T>;
+
+type ExactList<T extends readonly unknown[]> = T[number][] extends T
+  ? T extends unknown[]
+    ? Exact<T[number]>[]
+    : readonly Exact<T[number]>[]
+  : { [Index in keyof T]: Exact<T[Index]> };
+
+type ExactFields<T> = {
+  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<Required<T>[Key]>;
+};

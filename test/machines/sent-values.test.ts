@@ -47,7 +47,17 @@ describe('an input or event', () => {
     const input = z.object({ at: schema, note: z.string().optional() });
     const { instance, seen } = await recording({ input, events: input.extend({ type: z.string() }) });
     await instance.request({ type: 'set', at, note: undefined }, { orStart: { at } });
-    expect(seen).toStrictEqual([{ at: value }, { type: 'set', at: value, note: undefined }]);
+    expect(seen).toStrictEqual([
+      { at: value },
+      { type: 'set', at: value, ...(value === at && { note: undefined }) },
+    ]);
+  });
+
+  test('lacks an undefined field if the schema accepts the JSON, so a partial update erases nothing', async () => {
+    const changes = z.object({ name: z.string().optional(), email: z.string().optional() });
+    const { instance, seen } = await recording({ events: z.object({ type: z.string(), changes }) });
+    await instance.request({ type: 'set', changes: { name: 'Ada', email: undefined } }, { orStart: null });
+    expect(seen[1]).toStrictEqual({ type: 'set', changes: { name: 'Ada' } });
   });
 
   test.each([

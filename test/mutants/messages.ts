@@ -270,8 +270,8 @@ export const messages: readonly Mutant[] = [
     rule: '4, encoding',
     breaks: 'a 64-bit integer arrives changed',
     file: 'src/wire/encoding/plain.ts',
-    find: 'if (Number.isSafeInteger(number) || String(number) === String(value)) return number;',
-    replace: 'if (typeof number === "number") return number;',
+    find: 'if (Number.isSafeInteger(number) || String(number) === String(value)) {',
+    replace: 'if (typeof number === "number") {',
     tests: of('unit/wire/values'),
   },
   {

@@ -154,7 +154,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:crypto',
     'node:zlib',
   ],
-  'src/values/': ['src/domain/', 'src/compat/', 'src/wire/'],
+  'src/values/': ['src/domain/', 'src/compat/', 'src/wire/', 'node:zlib'],
   'src/runtime/': belowRuntime,
   ...inOrder('src/runtime/', belowRuntime, [
     'election',

@@ -77,6 +77,7 @@ test('a plain task has the fields and the key digest that 0.2.0 gave it', () => 
 
 /** The other options that one requires. */
 const required: Readonly<Record<string, object>> = {
+  values: { values: 'exact' },
   replaces: { name: 'a' },
   once: { name: 'a' },
   maxDelayMs: { name: 'a', replaces: true },

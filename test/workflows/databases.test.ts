@@ -46,11 +46,6 @@ test('a result that loses the method by which a driver converts it is reported',
   );
 });
 
-test("a driver's whole reply as a result fails the task with the remedy", async () => {
-  const { outcome } = await stage({ work: (_, { step }) => step('a', () => ({ rows: [], parse() {} })) });
-  expect((await outcome('work')).error.message).toMatch(/return only the plain data.*parse is a function/);
-});
-
 test('a guard that tests for a field without a value decides the same in a replay', async () => {
   const ran = [];
   const { outcome } = await stage({

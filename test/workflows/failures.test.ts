@@ -324,7 +324,7 @@ describe('a stored error', () => {
 
 test.each<[string, () => unknown]>([
   ['too large', () => 'x'.repeat(34_000_000)],
-  ['a function', () => ({ retry: () => undefined })],
+  ['a promise', () => ({ page: Promise.resolve(1) })],
   ['not valid Unicode', () => '😀'.slice(0, 1)],
 ])('a step whose result is %s runs once, and fails the task with its name', async (_name, result) => {
   let runs = 0;

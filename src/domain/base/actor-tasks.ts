@@ -35,6 +35,8 @@ export const LATE_ACTOR_MS = 50;
 export const ACTOR_WAIT_MS = 10_000;
 /** Characters of the marks of one input or event: see `src/values/sent-values.ts`. */
 export const MARKS_LENGTH_MAX = 65_536;
+/** In place of a message's marks: they are in its text, where only the value's own limit applies. Format 6. */
+export const MARKS_IN_TEXT = '';
 
 /** Whether a message of this type is one of XState's own, which agents before release 0.4.0 would drop. */
 export function isXStateType(type: string | null): boolean {

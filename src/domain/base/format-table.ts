@@ -128,6 +128,7 @@ export const formatTable = [
     adds: {
       keptHandlers: "an agent's highest version, when it runs a task on an older handler",
       restores: 'the record of a restore from a backup',
+      exactValues: 'values that come back as they went in, and results of steps that are stored in part',
       divergence: 'a task that cannot follow its code, and waits for other code',
     },
   },

@@ -28,7 +28,11 @@ export function takeOver(state: FleetState, task: Task, predecessor: TaskId): vo
 
 /** Messages keep their numbers, so that their receipts stay true. */
 function takeMailbox(state: FleetState, task: Task, previous: Task): void {
-  const { mailbox, numbered, cleanupMs } = present(previous.durable, 'state of task ', previous.spec.id);
+  const { mailbox, numbered, cleanupMs, hasMarks } = present(
+    previous.durable,
+    'state of task ',
+    previous.spec.id,
+  );
   const unread = [...mailbox.values()].filter(({ kind }) => kind === 'sent');
   changeWorkflow(state, task, (durable) => {
     for (const message of unread) addMessage(durable, message);
@@ -36,6 +40,8 @@ function takeMailbox(state: FleetState, task: Task, previous: Task): void {
     durable.predecessor = previous.spec.id;
     // The payload may stand for something to release, so the successor cleans up even if it has not run yet.
     if (cleanupMs !== undefined) durable.cleanupMs = cleanupMs;
+    // Its payload may have marks.
+    if (hasMarks === true) durable.hasMarks = true;
   });
   for (const { number } of unread)
     moveRequest(state, { id: previous.spec.id, number }, { id: task.spec.id, number });

@@ -25,6 +25,7 @@ const descriptions = {
   cache: 'assignments without the saved values that it has kept',
   residents: 'only the new messages of an instance that it has just run',
   snapshotStarts: 'instances that start from a persisted snapshot',
+  exactValues: 'values with marks for what JSON lacks',
   divergence: 'offers of diverged tasks, and declines them with a report of that kind',
 } as const;
 

@@ -10,7 +10,7 @@ import type { Attempt, FleetState, Pause, Task } from '../base/state.ts';
 import { featuresFor, featureForValue, type AgentFeature } from '../formats/agent-features.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large'> & Versioned['durable'];
+type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large' | 'hasMarks'> & Versioned['durable'];
 
 /** The feature that an agent needs to continue from this state, if any. */
 function workflowFeatureOf({ spec, durable, cold }: Changing): 'durable' | 'journal' | null {
@@ -18,6 +18,10 @@ function workflowFeatureOf({ spec, durable, cold }: Changing): 'durable' | 'jour
   if (durable === undefined) return null;
   const isJournaled = durable.journaled > 0 || cold?.isJournaled === true;
   return isJournaled || durable.cleanupMs !== undefined ? 'journal' : 'durable';
+}
+
+function needsExactValues({ spec, durable }: Changing): boolean {
+  return spec.options?.values !== undefined || durable?.hasMarks === true;
 }
 
 export interface PendingTask extends Versioned, Pick<Task, 'cold' | 'segments' | 'addedTags'> {
@@ -70,6 +74,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   if (feature !== null) features.push(feature);
   if (task.durable?.large !== undefined && !features.includes('largeValues')) features.push('largeValues');
   if (spec.options?.fromSnapshot === true) features.push('snapshotStarts');
+  if (needsExactValues(task)) features.push('exactValues');
   const role = runningRoleOf(spec);
   const requirement = {
     type: spec.type,
@@ -96,7 +101,7 @@ export function variantOf(task: Changing): string {
   if ((durable ?? versions ?? cold ?? spec.options ?? spec.parent) === undefined) return '';
   const [feature, version, decliners] = [workflowFeatureOf(task), neededVersion(task), declinersOf(task)];
   const needs = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
-  const featured = needsStream(task) ? `${needs}>cold` : needs;
+  const featured = `${needs}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;

@@ -53,6 +53,8 @@ import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall, refusalOfCycles } from './actor-calls.ts';
 import { refusalOfReminders } from '../tasks/reminders.ts';
 import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks.ts';
+import { isValuesRecord } from '../workflows/step-kinds.ts';
+import { hasMarksInText } from '../tasks/decide-send.ts';
 
 export interface ChildRequest {
   readonly key: string;
@@ -195,6 +197,8 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if (values.some(isValuesRecord) || sends.some(hasMarksInText))
+    return requireFormat(context, formatFor.exactValues, 'a value with marks');
   if ((changes.awaits ?? changes.cancelTask) !== undefined)
     return requireFormat(context, formatFor.otherTasks, 'awaiting or cancelling another task');
   if (sends.some(isReminder)) return requireFormat(context, formatFor.reminders, 'a reminder');

@@ -1,5 +1,5 @@
 /** Decisions about messages to tasks, from clients and from other tasks. */
-import { isXStateType, ROUTE_EVENT } from '../base/actor-tasks.ts';
+import { isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
 import { askedVersion, FIRST_VERSION, type VersionFields } from '../versions/versions.ts';
@@ -97,6 +97,9 @@ export function decideSend(
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal =
     refusalOfReminders(context.state, found.value) ??
+    (messages.some(hasMarksInText)
+      ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
+      : null) ??
     (messages.some(isReminder) ? requireFormat(context, formatFor.reminders, 'a reminder') : null) ??
     refusalOfTickets(
       context,
@@ -311,6 +314,10 @@ export function store(
   });
   const receipt = { id, number, isStarted: task === null };
   return request?.key === undefined ? receipt : { ticket: request.ticket, ...receipt };
+}
+
+export function hasMarksInText({ marks }: OutgoingMessage): boolean {
+  return marks === MARKS_IN_TEXT;
 }
 
 /** A fleet that cannot store a message's marks delivers its JSON alone. */

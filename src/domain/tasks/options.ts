@@ -81,6 +81,8 @@ export interface TaskOptionValues {
   readonly machineVersion?: number | undefined;
   /** Set by `defineMachine`: where the payload stands for values that JSON lacks. A fleet below ledger format 5 drops it. Default none. */
   readonly inputMarks?: string | undefined;
+  /** Set by a type with `values: 'exact'`. The task goes only to agents that support exact values. Default none. */
+  readonly values?: 'exact' | undefined;
   /** For a machine: the payload is not its input, but the persisted snapshot from which it continues. Default false. */
   readonly fromSnapshot?: boolean | undefined;
   /**
@@ -253,6 +255,14 @@ export const taskOptions = {
     hiddenFrom: ['command', 'mcp', 'console'],
     format: formatFor.valueMarks,
     isAdvisory: true,
+  },
+  values: {
+    value: { kind: 'text', pattern: '^exact$' },
+    label: 'Values',
+    help: "set by the SDK: the task's type has exact values",
+    hiddenFrom: ['command', 'mcp', 'console'],
+    format: formatFor.exactValues,
+    mayDiffer: true,
   },
   fromSnapshot: {
     value: { kind: 'flag' },

@@ -33,7 +33,7 @@ import { isStub, textIn, type NoValue, type StoredValue } from '../base/stored-v
 import { withEdit } from '../values/base-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
-import { recordKinds } from './step-kinds.ts';
+import { isValuesRecord, recordKinds } from './step-kinds.ts';
 import { freeSlot } from './slotless.ts';
 import { addRequest, removeRequest } from '../answers/answer-tables.ts';
 import { given } from '../base/fields.ts';
@@ -68,6 +68,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
         durable.saved.get(value.name)?.kind !== 'step'
       )
         task.failures = 0;
+      if (isValuesRecord(value) && state.format >= formatFor.exactValues) durable.hasMarks = true;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
       setValue(
         durable,

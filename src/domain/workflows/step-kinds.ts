@@ -99,6 +99,19 @@ export const recordKinds = {
   machine: 'machine',
 } as const;
 
+/** The name of the part that says with which `values` a task has begun. A task that has it may have records with marks. Format 6. */
+export const VALUES_RECORD = '(values)';
+
+export function isValuesRecord({
+  name,
+  kind,
+}: {
+  readonly name: string;
+  readonly kind?: string | undefined;
+}): boolean {
+  return kind === recordKinds.part && name === VALUES_RECORD;
+}
+
 /** The value of a step's record before its end. The journal entry counts the tries that have failed. */
 export interface TryRecord {
   readonly use: number;

@@ -84,6 +84,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   call: column.added(),
   isActor: column.added(),
   divergence: column.added(),
+  hasMarks: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

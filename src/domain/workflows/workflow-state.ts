@@ -2,7 +2,7 @@
  * What a task that waits keeps between its attempts: saved values, a mailbox and children. The functions here are the only ones that
  * change the three collections. Each keeps the totals up to date in constant time.
  */
-import { isXStateType } from '../base/actor-tasks.ts';
+import { MARKS_IN_TEXT, isXStateType } from '../base/actor-tasks.ts';
 import type { TaskError } from '../base/events.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
@@ -191,6 +191,8 @@ export interface WorkflowState extends Totals {
   isActor?: true;
   /** From its first decline until an attempt that follows it has ended. Replaced, never changed in place. Format 6. */
   divergence?: DivergenceRecord;
+  /** It has had a record or a message with marks in its text, and so needs an agent that reads those. Format 6. */
+  hasMarks?: true;
 }
 
 const none: readonly never[] = [];
@@ -273,6 +275,7 @@ export function removeValue(durable: WorkflowState, value: DurableValue): void {
 export function addMessage(durable: WorkflowState, message: StoredMessage): void {
   durable.mailbox.set(message.number, message);
   durable.numbered = message.number;
+  if (message.kind === 'sent' && message.marks === MARKS_IN_TEXT) durable.hasMarks = true;
   countMessage(durable, message, 1);
 }
 

@@ -31,12 +31,12 @@ import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, signalIn, taskHandle, checkedMessage } from './tasks.ts';
 import { flag } from '../options/option-values.ts';
-import { eventMarksFor } from '../../values/marking.ts';
+import { markedMessageFor } from '../../values/marking.ts';
 import { replyTo } from './request.ts';
 import { waitChecks } from '../requests/wait-limit.ts';
 import { answerSchemaFor } from '../tasks/answers.ts';
-import { received } from '../../values/standard-schema.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
+import { marksFor, receivedExactly } from '../../values/typed-values.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -111,7 +111,10 @@ async function requestByName(
     () => sendByName(session, definition, addressed, sending, send),
     options,
   );
-  return schema === null ? reply : await session.wait(received(schema, reply, 'answer'));
+  const sent = { json: reply.json, marks: marksFor(definition, reply) };
+  return schema === null && sent.marks === undefined
+    ? sent.json
+    : await session.wait(receivedExactly(schema, sent, 'answer'));
 }
 
 /** Checks the options, and gives the message with them to `send`. */
@@ -131,7 +134,7 @@ export async function sendByName<Sent>(
     idempotencyKey,
     ...addressed,
     ...reminderFieldsOf(options),
-    ...eventMarksFor(definition, addressed.message),
+    ...markedMessageFor(definition, addressed.message),
     ...versionFieldsOf(definition),
   };
   if (payload === undefined) return await send(outgoing);

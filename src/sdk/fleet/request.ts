@@ -6,6 +6,7 @@ import { waitChecks, withinLimit, type WaitForOptions } from '../requests/wait-l
 import { replyIn } from '../../values/errors/reply-in.ts';
 import type { TaskRequestOptions } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
+import type { PackedValue } from '../../values/exact.ts';
 
 export async function requestById(
   session: FleetSession,
@@ -15,12 +16,13 @@ export async function requestById(
 ): Promise<unknown> {
   checkNames<TaskRequestOptions>(options, { idempotencyKey: true, ...waitChecks });
   const { idempotencyKey } = options;
-  return await replyTo(
+  const reply = await replyTo(
     session,
     `task ${id}`,
     () => session.sends.request({ id, message, idempotencyKey }),
     options,
   );
+  return reply.json;
 }
 
 /** Returns the reply to the request that `send` stores, or throws its rejection. `callee` is for the text of a timeout. */
@@ -29,14 +31,13 @@ export async function replyTo(
   callee: string,
   send: () => Promise<StoredRequest>,
   options: WaitForOptions,
-): Promise<unknown> {
+): Promise<PackedValue> {
   const text = (timeout: string): string =>
     `${callee} did not answer within ${timeout}; the request is not withdrawn, and may be taken later`;
-  return replyIn(
-    await limitedWait(session, options, text, (signal) =>
-      send().then((stored) => session.answers.until(stored, signal)),
-    ),
+  const answer = await limitedWait(session, options, text, (signal) =>
+    send().then((stored) => session.answers.until(stored, signal)),
   );
+  return { json: replyIn(answer), marks: answer.marks };
 }
 
 /** `withinLimit`, for a call that a user awaits. */

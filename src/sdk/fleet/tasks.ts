@@ -5,7 +5,7 @@ import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
-import { asSent, received, type StandardSchema } from '../../values/standard-schema.ts';
+import { asSent, type StandardSchema } from '../../values/standard-schema.ts';
 import { atCall } from '../requests/stack.ts';
 import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../tasks/task-type.ts';
 import {
@@ -31,9 +31,10 @@ import { plainAwait, untilAborted } from '../requests/awaiter.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
 import { present } from '../../lib/assert.ts';
-import { eventMarksFor } from '../../values/marking.ts';
+import { markedMessageFor } from '../../values/marking.ts';
 import { readFiltered } from './slow-reads.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
+import { arriving, isExact, receivedExactly } from '../../values/typed-values.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -48,10 +49,9 @@ export function taskHandle<Result>(
         (await session.wait(session.outcomes.until<EndedView>({ id }, signal))) ??
         (await outcomes.wait(id, signal));
       const ended = view.resultPreview === undefined ? view : await withResult(session, view, signal);
-      const schema = type?.result ?? null;
-      return schema === null
+      return type === null || type === undefined || (type.result === null && !isExact(type))
         ? (outcomeOf(ended) as TaskOutcome<Result>)
-        : await session.wait(checkedOutcomeOf(ended, schema));
+        : await session.wait(checkedOutcomeOf(ended, type));
     } catch (error) {
       throw atCall(error);
     }
@@ -181,7 +181,7 @@ export async function sendToTask(
     {
       ...to,
       message,
-      ...eventMarksFor(type, message),
+      ...markedMessageFor(type, message),
       ...reminderFieldsOf(options),
       idempotencyKey: options.idempotencyKey,
     },
@@ -210,7 +210,7 @@ export async function checkedMessage(
   schema: StandardSchema,
 ): Promise<Outbound> {
   const message = asSent(outbound.message, 'message');
-  await session.wait(received(schema, structuredClone(message), 'message'));
+  await session.wait(receivedExactly(schema, arriving(message), 'message'));
   return { ...outbound, message };
 }
 

@@ -6,6 +6,8 @@ import type { AnswerView } from '../../wire/messages/waits.ts';
 import { plainAwait, untilAborted } from './awaiter.ts';
 import type { Caller } from './caller.ts';
 import type { PendingWait, Waits } from './waits.ts';
+import { marksAfter } from '../../wire/encoding/marked-text.ts';
+import { given } from '../../domain/base/fields.ts';
 
 /** A request that is stored. */
 export interface StoredRequest {
@@ -37,7 +39,7 @@ export class Answers {
     { ticket, earlyAnswer }: Pick<StoredRequest, 'ticket'> & Partial<StoredRequest>,
     signal?: AbortSignal,
     makeRoom?: (bytes: number) => Promise<void>,
-  ): Promise<AnswerView> {
+  ): Promise<AnswerView & { readonly marks?: string }> {
     const answer =
       (earlyAnswer && (await untilAborted(earlyAnswer.result, signal, () => earlyAnswer.close()))) ??
       (await this.waits.until<AnswerView>({ ticket }, signal));
@@ -50,7 +52,7 @@ export class Answers {
     if (large !== undefined) await makeRoom?.(large.bytes);
     const text = large === undefined ? value : await this.#read(ticket, large, signal);
     if (status !== 'failed' && this.#delivered.length < UNCONFIRMED_MAX) this.#delivered.push(ticket);
-    return { id, status, value: receivedValue(text) };
+    return { id, status, value: receivedValue(text), ...given({ marks: marksAfter(text) }) };
   }
 
   /** The field with which the next request confirms the answers that have arrived. A confirmation of its own would cost a write. */

@@ -24,6 +24,8 @@ import { OVERFLOW_BYTES_MIN, type ReadValueMessage, type UploadMessage } from '.
 import type { OperationName } from '../../wire/operations.ts';
 import type { PreviewView, TaskView } from '../../wire/views/views.ts';
 import { sumOf } from '../../lib/sum.ts';
+import { marksAfter } from '../../wire/encoding/marked-text.ts';
+import { sendable } from '../../values/typed-values.ts';
 
 /** Maximum size of one request, which is in memory at once: the largest value, and 1 MiB for the rest. */
 const SUBMIT_BYTES_MAX = VALUE_BYTES_MAX + 1_048_576;
@@ -74,7 +76,8 @@ function slotsIn(body: Record<string, unknown>): Slot[] {
 /** The request in these bytes, as its sender gave it. The sender may have changed its own objects since. */
 export function sentIn(data: Uint8Array): object {
   const body = decode(data, { 'Content-Type': contentTypes.columns }) as Record<string, unknown>;
-  for (const { owner, field } of slotsIn(body)) owner[field] = receivedValue(owner[field]);
+  for (const { owner, field } of slotsIn(body))
+    owner[field] = sendable({ json: receivedValue(owner[field]), marks: marksAfter(owner[field]) });
   return body;
 }
 

@@ -17,6 +17,7 @@ import { reminderName } from '../tasks/reminders.ts';
 
 export type Outbound = Sendable<Omit<SendMessage, 'key'>> & {
   readonly eventMarks?: string;
+  readonly values?: 'exact';
   readonly ticket?: string;
   readonly delayMs?: number;
   readonly reminder?: string;

@@ -10,6 +10,7 @@ export interface ChangedCodeOptions {
 
 export interface Definition extends ChangedCodeOptions {
   readonly cleanupMs?: number | undefined;
+  readonly values?: 'exact' | undefined;
   readonly hasPayloadSchema?: boolean;
   /** The default schema of `receive`. */
   readonly messages?: StandardSchema | undefined;

@@ -26,7 +26,13 @@ export type { StepOutcome } from './journal/operation.ts';
 export { fakeStepScopes } from './library/fake-scopes.ts';
 
 // These use no journal. With them, a library checks its options and reports mistakes in the words that the steps use.
-export { replayChecks, type ChangedCodeOptions } from './definition.ts';
+export {
+  define,
+  definitionKey,
+  replayChecks,
+  type ChangedCodeOptions,
+  type Definition,
+} from './definition.ts';
 export { misuse } from './journal/names.ts';
 export { checkedOptions, checkedStepOptions, classesCheck, schemaCheck } from './kinds/options.ts';
 export { bytesOf } from './kinds/parts.ts';

@@ -7,7 +7,7 @@ import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { taskType } from '../tasks/task-type-key.ts';
 import type { TaskInput, TaskOptions, ReminderOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
-import type { Stored } from '../../values/stored.ts';
+import type { Exact, Stored } from '../../values/stored.ts';
 import type { AnswerFor, MessageType } from '../tasks/answers.ts';
 import type { ErrorClass } from '../../values/errors/error-class.ts';
 
@@ -131,6 +131,25 @@ interface Step {
     fn: (step: TryInfo) => Result,
     options?: StepOptions,
   ): Promise<Stored<Awaited<Result>>>;
+}
+
+/** What a type with `values: 'exact'` changes about the functions. */
+export interface ExactFunctions {
+  /** Like that of `WorkflowFunctions`. The result keeps its dates, maps, sets, bytes, big integers and `undefined`. */
+  readonly step: ExactStep;
+}
+
+interface ExactStep {
+  <Parsed>(
+    name: string,
+    fn: (step: TryInfo) => unknown,
+    options: StepOptions & { readonly schema: StandardSchema<unknown, Parsed> },
+  ): Promise<Parsed>;
+  <Result>(
+    name: string,
+    fn: (step: TryInfo) => Result,
+    options?: StepOptions,
+  ): Promise<Exact<Awaited<Result>>>;
 }
 
 export type { ErrorClass };

@@ -1,6 +1,6 @@
 /** Adds the steps to each handler's context. A handler that uses none pays for their closures and nothing else. */
 import type { StepKind } from '../../domain/workflows/step-kinds.ts';
-import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type {
   AttemptContext,
   AttemptHandler,
@@ -16,7 +16,7 @@ import {
   type TakesDefinition,
 } from './definition.ts';
 import { cancel, cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
-import { Journal } from './journal/journal.ts';
+import { Journal, lacksFormat } from './journal/journal.ts';
 import { step } from './kinds/step.ts';
 import { receive, sleep } from './kinds/waits.ts';
 import { ask } from './kinds/ask.ts';
@@ -25,6 +25,7 @@ import { awaitOutcome, request } from './kinds/request.ts';
 import type { ReplayMode } from './journal/replay-rule.ts';
 import { modeOfType, type ModeFor } from './replay-modes.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
+import { formatFor } from '../../domain/base/format-table.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -77,6 +78,7 @@ function addSteps(
     cancelReminder: (name, to, reminder, options) => cancelReminder(journal(), name, to, reminder, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     [definitionKey]: (given, handed = context) => {
+      if (given.values === 'exact') beginExactly(workflowOf(context));
       definition = given;
       mode = modeFor(given, handed);
       made?.changeMode(mode);
@@ -85,6 +87,13 @@ function addSteps(
     [warningsKey]: typeWarnings,
   };
   return Object.assign(context, steps) as TaskContext;
+}
+
+/** Throws `CONFLICT` if the fleet cannot store exact values, since they never fall back to JSON. */
+function beginExactly(attempt: WorkflowAttempt): void {
+  if (attempt.reachableFormat < formatFor.exactValues)
+    throw lacksFormat(formatFor.exactValues, "values: 'exact'");
+  attempt.isResultExact = true;
 }
 
 /** A `save` need not be awaited. Its rejection must not end the process as an unhandled one. */

@@ -1,7 +1,13 @@
 /** A handler as users write it. */
 import type { AttemptContext, Tagging } from '../../runtime/agent/attempts/handler-context.ts';
 import type { AssignedTask, RunningTask } from '../../runtime/agent/attempts/running-task.ts';
-import type { StepFunctions, WorkflowFunctions, RequestFunctions, WaitOptions } from '../steps/steps.ts';
+import type {
+  ExactFunctions,
+  StepFunctions,
+  WorkflowFunctions,
+  RequestFunctions,
+  WaitOptions,
+} from '../steps/steps.ts';
 
 /** A handler's second argument. */
 export interface HandlerContext extends AttemptContext, StepFunctions {}
@@ -21,6 +27,10 @@ export interface TaskContext<Message = unknown, Payload = unknown, Answers = unk
   /** Like that of `StepFunctions`, for this many milliseconds or until this date. */
   readonly sleep: (name: string, time: number | Date, options?: WaitOptions) => Promise<void>;
 }
+
+/** The second argument in a type with `values: 'exact'`. */
+export type ExactContext<Message = unknown, Payload = unknown, Answers = unknown> = ExactFunctions &
+  TaskContext<Message, Payload, Answers>;
 
 /** Whatever an agent can call. Every `WorkflowHandler` is one. */
 export type AnyHandler = (task: AssignedTask, context: TaskContext) => unknown;

@@ -17,17 +17,28 @@ import { Continuation } from '../steps/continuation.ts';
 import { define, replayChecks, requireJournal, warningsIn } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
-import type { Handler, TaskContext } from './handler.ts';
+import type { ExactContext, Handler, TaskContext } from './handler.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
-import { asSent, isStandardSchema, received, type StandardSchema } from '../../values/standard-schema.ts';
+import { asSent, isStandardSchema, type StandardSchema } from '../../values/standard-schema.ts';
 import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
 import { checkSentPayload } from '../../values/marking.ts';
 import type { AnswerSchemas } from './answers.ts';
+import {
+  arriving,
+  isExact,
+  packedPayloadOf,
+  receivedExactly,
+  sentExactly,
+  valuesCheck,
+} from '../../values/typed-values.ts';
+import { marksAfter } from '../../wire/encoding/marked-text.ts';
+import { packed } from '../../values/load-exact.ts';
+import type { PackedValue } from '../../values/exact.ts';
 
 export interface TaskTypeOptions<
   PayloadInput,
@@ -37,6 +48,7 @@ export interface TaskTypeOptions<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
+  Values extends 'exact' | undefined = 'exact' | undefined,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -74,6 +86,11 @@ export interface TaskTypeOptions<
    * holds nor requires them. `*` stands for any text. Default none.
    */
   readonly changed?: readonly string[] | undefined;
+  /**
+   * With `'exact'`, the results of its steps, and its payloads, messages, answers and results between typed ends, keep their dates, maps,
+   * sets, bytes, big integers and `undefined`. Needs ledger format 6. Default: they arrive as JSON.
+   */
+  readonly values?: Values | undefined;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */
@@ -112,6 +129,8 @@ export interface TaskType<
   readonly answers?: Answers;
   /** The version given to `defineTask`. Default 1. */
   readonly version?: number;
+  /** The option given to `defineTask`. */
+  readonly values?: 'exact';
   /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
   task(payload: PayloadInput, options?: TaskOptions): TypedTask<Result>;
   /**
@@ -123,6 +142,26 @@ export interface TaskType<
     run: (
       task: AssignedTask<Payload>,
       context: TaskContext<Message, PayloadInput, Answers>,
+    ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
+  ): TaskHandler;
+}
+
+/** A task type with `values: 'exact'`. */
+export interface ExactTaskType<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+> extends TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
+  readonly values: 'exact';
+  /** Like that of `TaskType`, with steps whose results are exact. */
+  handle(
+    run: (
+      task: AssignedTask<Payload>,
+      context: ExactContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
   ): TaskHandler;
 }
@@ -145,15 +184,29 @@ export function defineTask<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
+  Values extends 'exact' | undefined = undefined,
 >(
   type: string,
-  options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> = {},
-): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
+  options: TaskTypeOptions<
+    PayloadInput,
+    Payload,
+    ResultInput,
+    Result,
+    MessageInput,
+    Message,
+    Answers,
+    Values
+  > = {},
+): [Values] extends ['exact']
+  ? ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
+  : TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const { messages, answers, cleanupMs, replay, changed = [] } = options;
+  const { messages, answers, cleanupMs, replay, changed = [], values } = options;
+  const exactly = values === undefined ? null : { values };
   const forSteps = {
     hasPayloadSchema: payload !== null,
+    values,
     replay,
     changed: [...changed],
     messages,
@@ -167,10 +220,12 @@ export function defineTask<
     messages: messages ?? null,
     ...(answers !== undefined && { answers }),
     version,
+    ...exactly,
     task: (sent, more = {}) => ({
       ...versionFieldsOf(definition),
       ...(typeof defaults === 'function' ? defaults(sent) : defaults),
       ...given(more),
+      ...exactly,
       type,
       payload: sent,
       [taskType]: definition,
@@ -181,13 +236,14 @@ export function defineTask<
       let resultsToExamine = 10;
       const handler: Handler = async (task, context) => {
         const { startVersion = version } = task;
+        const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task);
         const taken = Object.assign({}, task, {
           startVersion,
-          payload: await received(payload, task.payload, 'payload'),
+          payload: await receivedExactly(payload, sent, 'payload'),
         });
         const warnings = warningsIn(context);
         define(context, forSteps);
-        if (payload !== null)
+        if (payload !== null && sent.marks === undefined)
           warnings?.ofPayload(context, payload, { input: task.payload, output: taken.payload });
         let returned: ResultInput | Continuation;
         try {
@@ -196,11 +252,12 @@ export function defineTask<
           if (replay === 'strict') requireJournal(context);
         }
         if (returned instanceof Continuation) {
-          const next = await received(payload, structuredClone(returned.payload), 'payload');
-          if (payload !== null)
+          const successor = arriving(returned.payload);
+          const next = await receivedExactly(payload, successor, 'payload');
+          if (payload !== null && successor.marks === undefined)
             warnings?.ofSuccessor(context, { current: taken.payload, given: returned.payload, next });
-        } else if (result !== null) await checkResult(result, returned);
-        else if (task.parent !== undefined && resultsToExamine > 0)
+        } else if (result !== null) await checkResult(definition, returned);
+        else if (exactly === null && task.parent !== undefined && resultsToExamine > 0)
           resultsToExamine =
             warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
@@ -208,7 +265,7 @@ export function defineTask<
       return { type, handler: withCode(handler, { version }), version };
     },
   };
-  return definition;
+  return definition as never;
 }
 
 /** The fields with which a task of this type, or a message to one, asks for its version. None for the first version. */
@@ -230,6 +287,7 @@ function checkDefinition(type: string, options: object): void {
         ? null
         : 'must be an object with a Standard Schema for each type of request',
     cleanupMs: cleanupTime,
+    values: valuesCheck,
     ...replayChecks,
   });
   const fields: FieldProblem[] = [];
@@ -243,15 +301,15 @@ function checkDefinition(type: string, options: object): void {
   if (fields.length > 0) throw invalidFields(fields);
 }
 
-async function checkResult(schema: StandardSchema, returned: unknown): Promise<void> {
-  const arriving = arrivingAs(returned);
-  if (arriving !== null) await received(schema, arriving.value, 'result');
+async function checkResult(type: Pick<TaskType, 'result' | 'values'>, returned: unknown): Promise<void> {
+  const sent = arrivingAs(type, returned);
+  if (sent !== null) await receivedExactly(type.result, sent, 'result');
 }
 
 /** Returns null if the result cannot be serialized. The code that reports the result raises that error. */
-function arrivingAs(returned: unknown): { readonly value: unknown } | null {
+function arrivingAs(type: object, returned: unknown): PackedValue | null {
   try {
-    return { value: asSent(returned, 'result') };
+    return isExact(type) ? packed(returned, 'result') : { json: asSent(returned, 'result') };
   } catch {
     return null;
   }
@@ -271,11 +329,11 @@ export function typeOf(task: TaskInput | undefined): TaskType | null {
   return isRecord(task) ? ((task as Partial<TypedTask>)[taskType] ?? null) : null;
 }
 
-/** Strips the reference to the definition before the task is sent. */
+/** Strips the reference to the definition before the task is sent, and gives an exact payload its marks. Throws `INVALID` or `TOO_LARGE`. */
 export function untyped(task: TaskInput): TaskInput {
   if (typeOf(task) === null) return task;
-  const { [taskType]: _, ...sent } = task as TypedTask;
-  return sent;
+  const { [taskType]: type, ...sent } = task as TypedTask;
+  return isExact(type) ? Object.assign(sent, { payload: sentExactly(sent.payload, 'payload') }) : sent;
 }
 
 /** The task as the `orStart` of a message. A task type's defaults may have the omitted fields, but there the address names the task, and the message has the version. */
@@ -338,14 +396,18 @@ export function outcomeOf({ id, agent, attempt, status, result, error, unread }:
   return unread === undefined ? outcome : { ...outcome, unread };
 }
 
-/** Like `outcomeOf`, with the result passed through the schema. Throws `INVALID`. */
+/** Like `outcomeOf`, with the result as this type has it. Throws `INVALID`. */
 export async function checkedOutcomeOf<Result>(
   ended: EndedView,
-  schema: StandardSchema<unknown, Result>,
+  type: TaskType<unknown, unknown, unknown, Result>,
 ): Promise<TaskOutcome<Result>> {
   const outcome = outcomeOf(ended);
   if (outcome.status !== 'completed') return outcome;
-  return { ...outcome, result: await received(schema, outcome.result, 'result') };
+  const marks = isExact(type) ? marksAfter(ended.result) : undefined;
+  return {
+    ...outcome,
+    result: await receivedExactly(type.result, { json: outcome.result, marks }, 'result'),
+  };
 }
 
 /** Checks the option `cleanupMs`. */

@@ -1,4 +1,4 @@
-/** A payload or message that another thread has checked and encoded. A request carries it to the leader without looking at its parts. */
+/** A payload or message that is checked and encoded already, by another thread or because it has marks. A request carries it to the leader without looking at its parts. */
 
 /** What the senders of a message must know of it. */
 export interface ValueSummary {

@@ -20,6 +20,7 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter, LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
 import { EncodedValue } from './encoded-value.ts';
+import { hasMarks, markedText, marksAfter } from './marked-text.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
@@ -80,7 +81,7 @@ export function storedFrom(received: unknown, format: Encoding): JsonText {
   const isBounded =
     value !== received &&
     Buffer.byteLength(received) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
-  return isBounded ? received : toJsonText(value);
+  return isBounded ? received : markedText(toJsonText(value), marksAfter(received));
 }
 
 function mayGrowTooLong(text: string): boolean {
@@ -111,9 +112,9 @@ export function largeIn(stored: StoredValue | NoValue): Pick<LargeValue, 'bytes'
 
 /**
  * Like `encodedFor`, but a value with a reserved key is never sent as text. Release 0.2.0 would silently take that text for a string.
- * Given the value itself, its client reads it correctly and its leader refuses it.
+ * Given the value itself, its client reads it correctly and its leader refuses it. Marks exist only in the text.
  */
 export function safelyEncodedFor(format: Encoding, stored: StoredValue | NoValue): unknown {
   const text = textIn(stored);
-  return encodedFor(text !== undefined && hasReservedKey(text) ? 'json' : format, stored);
+  return encodedFor(text !== undefined && !hasMarks(text) && hasReservedKey(text) ? 'json' : format, stored);
 }

@@ -24,8 +24,8 @@ export interface PlainOptions {
   readonly bytesMax?: number;
   /** The value comes from a decoder, which represents an object as a `Map` with keys of any type. */
   readonly isDecoded?: boolean;
-  /** Returns plain data that replaces an object, or undefined to leave it to the usual rules. */
-  readonly convert?: (value: object) => unknown;
+  /** Returns plain data that replaces an object, or undefined to leave it to the usual rules. It is also told of each `bigint` that becomes a number. */
+  readonly convert?: (value: object | bigint) => unknown;
 }
 
 /** Returns a plain-data copy. Throws `INVALID` listing the fields that cannot be sent, or `TOO_LARGE`. */
@@ -107,7 +107,10 @@ class Copy {
 
   #integer(value: bigint): unknown {
     const number = Number(value);
-    if (Number.isSafeInteger(number) || String(number) === String(value)) return number;
+    if (Number.isSafeInteger(number) || String(number) === String(value)) {
+      this.#options.convert?.(value);
+      return number;
+    }
     return this.#refuse(
       `is the integer ${truncated(String(value), 40)}, which would arrive as ${number}: send it as text`,
     );

@@ -168,6 +168,8 @@ export const AssignmentSchema = Type.Object({
   beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
   /** The lower version that ran the previous attempt, if that was lost. */
   lostVersion: Type.Optional(Count),
+  /** The task was submitted with `values: 'exact'`. */
+  isExact: Type.Optional(Type.Boolean()),
   /** The task's option of that name. */
   keepOutput: Type.Optional(Type.Boolean()),
   /** Id of the task that submitted this one as its child. */

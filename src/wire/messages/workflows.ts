@@ -50,6 +50,8 @@ export const uploadFields = {
   messageType: Type.Optional(Text(NAME_LENGTH_MAX)),
   /** For a machine: like the task option `inputMarks`. A leader before 0.5.0 rejects it. */
   eventMarks: startFields.inputMarks,
+  /** The message's text has marks, so its task needs an agent that reads them. Format 6. */
+  values: startFields.values,
   orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload })),
 };
 /** Only for an agent with the feature `largeValues`. */
@@ -320,7 +322,8 @@ export const MessageSchema = Type.Union([
   // The answer to one of `starts`. It wakes the task, whatever its `wake` says.
   Type.Object({ kind: Type.Literal('started'), ...stored, key: Label, id: Id }),
 ]);
-export type MailboxMessage = Shown<typeof MessageSchema>;
+/** An agent that has parsed the value of a message adds `exactMarks`, if its text had marks. */
+export type MailboxMessage = Shown<typeof MessageSchema> & { readonly exactMarks?: string };
 
 const pageFields = {
   saved: Type.Array(

@@ -3,6 +3,8 @@ import type { Tick } from '../../../domain/base/request-fields.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
 import { receivedValue } from '../../../wire/encoding/json-text.ts';
+import { marksAfter } from '../../../wire/encoding/marked-text.ts';
+import { packedPayloadKey } from '../../../values/typed-values.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,
@@ -78,6 +80,8 @@ export function assignedTaskOf(assignment: Assignment): AssignedTask {
     traceparent,
     startVersion,
   };
+  const marks = marksAfter(assignment.payload);
+  if (marks !== undefined) Object.assign(task, { [packedPayloadKey]: { json: payload, marks } });
   if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
   if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
   if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });

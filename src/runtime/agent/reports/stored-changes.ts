@@ -26,6 +26,11 @@ import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import type { AgentReport } from './reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
+import { markedText, marksAfter } from '../../../wire/encoding/marked-text.ts';
+import { sentExactly } from '../../../values/typed-values.ts';
+
+/** `marks` go into the stored text of the value. */
+export type ValueToSave = NonNullable<Changes['values']>[number] & { marks?: string | undefined };
 
 type StoredForm = ReturnType<typeof toJsonText>;
 
@@ -41,12 +46,13 @@ const copies = new WeakMap<object, unknown>();
 
 /** The report of an attempt that has returned this result. Throws `INVALID` or `TOO_LARGE`. */
 export function completionOf(
-  { id, attempt, assignment, formats }: RunningAttempt,
+  { id, attempt, assignment, formats, durable }: RunningAttempt,
   result: unknown,
   limits: { readonly resultBytesMax: number; readonly largeBytesMax: number },
 ): AgentReport {
   const mayUpload = (formats.reachableFormat ?? FORMAT_UNKNOWN) >= formatFor.valueStream;
-  const sent = resultToSend(result, mayUpload ? limits.largeBytesMax : limits.resultBytesMax);
+  const value = durable?.isResultExact === true ? sentExactly(result, 'result') : result;
+  const sent = resultToSend(value, mayUpload ? limits.largeBytesMax : limits.resultBytesMax);
   const report = { kind: 'completed', id, attempt, result: sent } as const;
   return mayUpload && assignment.parent !== undefined && sent.length > SMALL_VALUE_BYTES_MAX
     ? { ...report, mayUpload }
@@ -137,18 +143,16 @@ export function checkedWake(wake: Wake): Wake {
   return admitted(wakeValidator.check(plain(wake, { field: 'wake' })));
 }
 
-function storedItem(
-  each: NonNullable<Changes['values']>[number],
-  bytesMax: number,
-): NonNullable<Changes['values']>[number] {
+function storedItem(each: ValueToSave, bytesMax: number): NonNullable<Changes['values']>[number] {
   const { name, value } = each;
   if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
     throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
   plain(name, { field: 'name' });
   const field = `value ${name}`;
   const copy = plain(value ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
-  const stored = limited(toJsonText(copy), field, bytesMax);
+  const stored = limited(markedText(toJsonText(copy), each.marks), field, bytesMax);
   const result = { ...each, value: stored };
+  if ('marks' in result) delete result.marks;
   if (stored.length >= COPY_KEPT_LENGTH_MIN || each.kind === recordKinds.machine) copies.set(result, copy);
   return result;
 }
@@ -187,8 +191,14 @@ function admitted<T>(result: Admitted<T>): T {
 }
 
 export function parsedMessage(message: MailboxMessage): MailboxMessage {
-  if (message.kind === 'sent') return { ...message, data: receivedValue(message.data) };
+  if (message.kind === 'sent')
+    return withMarksOf(message.data, { ...message, data: receivedValue(message.data) });
   return message.kind === 'child' && (message.status === 'completed' || message.result !== undefined)
-    ? { ...message, result: receivedValue(message.result ?? null) }
+    ? withMarksOf(message.result, { ...message, result: receivedValue(message.result ?? null) })
     : message;
+}
+
+function withMarksOf<Message extends MailboxMessage>(text: unknown, message: Message): Message {
+  const exactMarks = marksAfter(text);
+  return exactMarks === undefined ? message : Object.assign(message, { exactMarks });
 }

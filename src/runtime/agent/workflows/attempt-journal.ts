@@ -78,6 +78,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly isLowered: boolean;
   readonly beforeRollback: WorkflowAttempt['beforeRollback'];
   readonly lostVersion: number | undefined;
+  readonly isSubmittedExact: boolean | undefined;
+  isResultExact = false;
   readonly charts: readonly string[];
   readonly shown: number;
   readonly late: string | null;
@@ -115,6 +117,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     this.isLowered = assignment.isLowered === true;
     this.beforeRollback = assignment.beforeRollback;
     this.lostVersion = assignment.lostVersion;
+    this.isSubmittedExact = assignment.isExact;
     this.charts = assignment.charts ?? [];
     this.shown = assignment.durable?.shown ?? 0;
     this.late = assignment.durable?.late ?? null;

@@ -16,6 +16,7 @@ import type { KeptAssignment } from '../../../wire/messages/residents.ts';
 import type { Resumption } from '../../../wire/messages/work.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { SavedValue } from './workflow-attempt.ts';
+import { marksAfter } from '../../../wire/encoding/marked-text.ts';
 
 /** Memory of a record without its value. */
 const RECORD_BYTES = 300;
@@ -28,6 +29,7 @@ export class SavedRecord {
   readonly kind: string | undefined;
   readonly journal: JournalEntry | undefined;
   readonly bytes: number;
+  readonly marks: string | undefined;
   /** The stored form. A step's is dropped once it is parsed, since nothing compares it with a later one. */
   stored: unknown;
   #parsed: unknown;
@@ -38,6 +40,7 @@ export class SavedRecord {
     this.kind = kind;
     this.journal = journal;
     this.bytes = valueBytes(value);
+    this.marks = marksAfter(value);
     this.stored = value;
     if (parsed !== undefined) this.#setParsed(parsed);
   }
@@ -72,6 +75,10 @@ export class AttemptValue implements SavedValue {
 
   get value(): unknown {
     return (this.#value ??= this.#record.copy());
+  }
+
+  get marks(): string | undefined {
+    return this.#record.marks;
   }
 
   get stored(): unknown {

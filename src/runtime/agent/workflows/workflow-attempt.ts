@@ -17,6 +17,8 @@ import type { TryEnd, TryToken } from '../../output/agent-output.ts';
 export interface SavedValue {
   /** The attempt's own copy. */
   readonly value: unknown;
+  /** Where the value is more than its JSON: see `src/values/exact.ts`. */
+  readonly marks?: string | undefined;
   readonly kind?: string | undefined;
   readonly journal?: JournalEntry | undefined;
   /** The stored form, which a change to `value` does not affect. A step or wait may lack it. */
@@ -100,6 +102,10 @@ export interface WorkflowAttempt {
   readonly beforeRollback: { readonly start: number; readonly ran: number } | undefined;
   /** The lower version that ran the previous attempt, if that was lost. */
   readonly lostVersion: number | undefined;
+  /** The task was submitted with `values: 'exact'`. */
+  readonly isSubmittedExact?: boolean | undefined;
+  /** Set if the handler's result is to be exact. */
+  isResultExact?: boolean;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
   /** Only for an instance of a statechart, and not from a leader before 0.5.0. */

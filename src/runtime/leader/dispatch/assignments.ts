@@ -71,6 +71,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (options?.name !== undefined) assignment.name = options.name;
   if (options?.group !== undefined) assignment.group = options.group;
   if ((options?.tags ?? task.addedTags) !== undefined) assignment.tags = [...ownTagsOf(task)];
+  if (options?.values !== undefined) assignment.isExact = true;
   if (options?.keepOutput !== undefined) assignment.keepOutput = options.keepOutput;
   if (spec.parent !== undefined)
     Object.assign(assignment, given({ parent: spec.parent.id, actor: runningRoleOf(spec) }));

@@ -122,6 +122,8 @@ function compose(
       taskId === later ||
       // A retried child's result can arrive with the assignment itself.
       (task?.durable?.large !== undefined && featuresOf(member)?.includes('largeValues') !== true) ||
+      // So can a message with marks.
+      (task?.durable?.hasMarks === true && featuresOf(member)?.includes('exactValues') !== true) ||
       // The assignment would show a cleanup whose start is not committed yet.
       (needsNotice(task) && !box.cleanup.has(taskId)) ||
       maxPayloadFor(task?.spec ?? {}, task?.addedTags) > (maxPayload ?? RECEIVABLE_BYTES)

@@ -16,6 +16,7 @@ import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
+import { MARKS_IN_TEXT } from '../../../domain/base/actor-tasks.ts';
 
 export interface PageOptions {
   readonly format: Format;
@@ -131,7 +132,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         type,
         data: encodedFor(format, data),
         ...largeField(data),
-        ...(marks !== undefined && { marks }),
+        ...(marks !== undefined && marks !== MARKS_IN_TEXT && { marks }),
         ...(reminder !== undefined && { reminder }),
         ...(isRequest && { isRequest }),
       };

@@ -30,6 +30,7 @@ import { holderOf } from '../../../domain/workflows/names.ts';
 import type { MessageReceipt, Address } from '../../../domain/base/request-fields.ts';
 import { isUploaded, type JsonText } from '../../../domain/base/stored-value.ts';
 import { decideDelivered } from '../../../domain/answers/decide-answers.ts';
+import { hashForKey } from '../requests/uploaded-texts.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
@@ -139,7 +140,9 @@ function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: Addre
   const to = keyedAddress(state, outgoing.to);
   const key = keyAt(to, idempotencyKey);
   const { data } = outgoing;
-  const content = isUploaded(data) ? { hash: data.hash } : { message: fromJsonText(data satisfies JsonText) };
+  const content = isUploaded(data)
+    ? { hash: hashForKey(data) }
+    : { message: fromJsonText(data satisfies JsonText) };
   // The length of the delay is left out, since a repeat may compute it from the clock.
   const kind = isReminder(outgoing) && { reminder: outgoing.reminder ?? null };
   return { key, digest: digestOfValue({ to, ...content, ...kind }), isIdempotency: true };

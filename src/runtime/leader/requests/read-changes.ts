@@ -1,5 +1,5 @@
 /** Validates the changes in a report and the messages in a request, and converts their values to the stored form. */
-import { ACTOR_MESSAGE, isXStateType, ROUTE_EVENT } from '../../../domain/base/actor-tasks.ts';
+import { ACTOR_MESSAGE, isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../../../domain/base/actor-tasks.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
@@ -49,6 +49,7 @@ type Addressed = Pick<
   | 'messageUpload'
   | 'messageType'
   | 'eventMarks'
+  | 'values'
   | 'orStart'
   | 'minVersion'
   | 'machineVersion'
@@ -175,7 +176,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   const optional = given({
     minVersion,
     machineVersion,
-    marks: sent.eventMarks,
+    marks: sent.values === undefined ? sent.eventMarks : MARKS_IN_TEXT,
     delayMs: delayMs && Math.ceil(delayMs),
     reminder,
   });

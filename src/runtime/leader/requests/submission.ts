@@ -40,7 +40,7 @@ import { largePreview } from '../../../domain/values/references.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from './request-bytes.ts';
 import { distinctTags } from '../../../domain/tags/tags.ts';
-import { uploadedTexts } from './uploaded-texts.ts';
+import { hashForKey, uploadedTexts } from './uploaded-texts.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
@@ -208,7 +208,7 @@ function comparable({ digest: _, traceparent: __, approval, options, ...request 
     ...request,
     runAt: undefined,
     payload: isUploaded(payload) ? undefined : fromJsonText(payload satisfies JsonText),
-    payloadHash: isUploaded(payload) ? payload.hash : undefined,
+    payloadHash: isUploaded(payload) ? hashForKey(payload) : undefined,
     approval: approval === null ? null : { ...approval, proposer: '' },
     options: options === undefined ? undefined : identifyingOptions(options),
   };

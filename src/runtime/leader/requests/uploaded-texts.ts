@@ -5,3 +5,11 @@
 import type { JsonText, UploadedValue } from '../../../domain/base/stored-value.ts';
 
 export const uploadedTexts = new WeakMap<UploadedValue, JsonText>();
+
+/** For an upload with marks: the hash of its JSON alone. */
+export const jsonHashes = new WeakMap<UploadedValue, string>();
+
+/** What stands for an upload in the digest of a key. The same JSON is the same request, with or without marks. */
+export function hashForKey(value: UploadedValue): string {
+  return jsonHashes.get(value) ?? value.hash;
+}

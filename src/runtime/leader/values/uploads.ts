@@ -2,7 +2,6 @@
  * Receives large values in parts, and writes them to the value stream. An upload is soft state of one term: it reaches the ledger only
  * with the submit or report that names it, after the stream has acknowledged all of it.
  */
-import { createHash, type Hash } from 'node:crypto';
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
@@ -17,7 +16,8 @@ import { partBytesWithin } from '../../values/transfer.ts';
 import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { uploadedValue, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
-import { uploadedTexts } from '../requests/uploaded-texts.ts';
+import { jsonHashes, uploadedTexts } from '../requests/uploaded-texts.ts';
+import { UploadHash } from './upload-hash.ts';
 
 export interface Uploader {
   readonly role: 'client' | 'agent';
@@ -31,7 +31,7 @@ interface Upload {
   readonly role: Uploader['role'];
   readonly stream: string;
   readonly bytes: number;
-  readonly hash: Hash;
+  readonly hash: UploadHash;
   readonly records: Reference[];
   received: number;
   /** Received, and not yet acknowledged by the stream. */
@@ -185,7 +185,7 @@ export class Uploads {
       role: from.role,
       stream: facts.id,
       bytes,
-      hash: createHash('sha256'),
+      hash: new UploadHash(),
       records: [...(held?.records ?? [])],
       received: held?.bytes ?? 0,
       pending: NOTHING,
@@ -310,12 +310,14 @@ export class Uploads {
     if (!isWhole || upload.value !== null) return;
     const { bytes, preview, stream, records } = upload;
     upload.value = uploadedValue({
-      hash: upload.hash.copy().digest('base64url'),
+      hash: upload.hash.whole(),
       bytes,
       preview,
       stream,
       records,
     });
+    const jsonHash = upload.hash.ofJson();
+    if (jsonHash !== undefined) jsonHashes.set(upload.value, jsonHash);
     if (upload.parts !== null)
       uploadedTexts.set(upload.value, Buffer.concat(upload.parts.splice(0)).toString());
     upload.expiresAt = this.#now + UNUSED_MS;

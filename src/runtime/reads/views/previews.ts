@@ -10,6 +10,7 @@ import {
   type NoValue,
   type StoredValue,
 } from '../../../domain/base/stored-value.ts';
+import { withoutMarks } from '../../../wire/encoding/marked-text.ts';
 
 /** What a view has beside the null that stands for a value whose text is not in memory. Null for any other value. */
 export function previewInPlaceOf(stored: StoredValue | NoValue, length?: number): PreviewView | null {
@@ -21,8 +22,9 @@ export function previewInPlaceOf(stored: StoredValue | NoValue, length?: number)
 
 /** Like `previewInPlaceOf`, but a text of more than `length` characters has a preview too. */
 export function previewOf(stored: StoredValue | NoValue, length: number): PreviewView | null {
-  const json = textIn(stored);
-  if (json === undefined) return previewInPlaceOf(stored, length);
+  const whole = textIn(stored);
+  if (whole === undefined) return previewInPlaceOf(stored, length);
+  const json = withoutMarks(whole);
   if (json.length <= length || json === 'null') return null;
   const text = firstCharacters(json, length);
   return text.length === json.length ? null : { text, bytes: Buffer.byteLength(json) };

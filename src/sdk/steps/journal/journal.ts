@@ -31,7 +31,8 @@ import type { Scopes } from './scopes.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { WaitSignals } from './wait-signals.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import type { NamedFormat } from '../../../domain/base/format-table.ts';
+import { formatFor, type NamedFormat } from '../../../domain/base/format-table.ts';
+import { ValueMode } from './value-mode.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
@@ -49,6 +50,7 @@ export class Journal implements JournalParts {
   mode: ReplayMode;
   /** Sees each operation before it begins. If it returns a promise, the caller gets that instead, and nothing begins. */
   intercept: ((operation: Operation) => Promise<unknown> | null) | null = null;
+  readonly values: ValueMode;
   readonly #definition: () => Definition;
   #signals: WaitSignals | undefined;
   #hasDeclared = false;
@@ -74,6 +76,7 @@ export class Journal implements JournalParts {
     );
     this.failures = new Failures(attempt, this.names, (reason) => this.lifecycle.unhandled(reason));
     this.cancellation = new GracefulCancellation(attempt, this.work.operations);
+    this.values = new ValueMode(this);
     this.late = new LateBranches(attempt);
     this.lifecycle = new Lifecycle(this);
     this.scopes = this.lifecycle.scopes;
@@ -89,6 +92,10 @@ export class Journal implements JournalParts {
 
   get definition(): Definition {
     return this.#definition();
+  }
+
+  get isExact(): boolean {
+    return this.definition.values === 'exact';
   }
 
   get isOrdered(): boolean {
@@ -179,18 +186,18 @@ export class Journal implements JournalParts {
 
   /** Ends the attempt if the fleet cannot reach this format. Its leader may then be of a release that rejects the whole report. */
   requireFormat(format: NamedFormat, what: string): Promise<never> | null {
-    if (this.attempt.reachableFormat >= format) return null;
-    return this.fail(
-      new ConclaveError(
-        'CONFLICT',
-        `${what} needs ledger format ${format}: upgrade every electable agent, and raise any formatMax`,
-      ),
-    );
+    return this.attempt.reachableFormat >= format ? null : this.fail(lacksFormat(format, what));
+  }
+
+  /** Like `requireFormat`, before these tasks or messages go into a report. */
+  requireExactValues(items: readonly ({ readonly values?: unknown } | undefined)[]): Promise<never> | null {
+    const isNeeded = items.some((each) => each?.values !== undefined);
+    return isNeeded ? this.requireFormat(formatFor.exactValues, "a type with values: 'exact'") : null;
   }
 
   /** A conversion that changes nothing, and warns of the instances in a value that no schema restores. */
-  noteLosses(field: string): (value: object) => void {
-    return (value) => this.warnings.storingObject(field, value);
+  noteLosses(field: string): (value: object | bigint) => void {
+    return (value) => this.warnings.storing(field, value);
   }
 
   cancelledAt(operation: Operation): number | null {
@@ -203,7 +210,7 @@ export class Journal implements JournalParts {
       return misuse(
         `${kind} ${name} is called inside step ${scope.operation.name}, which cannot suspend; move it out of the step`,
       );
-    return this.names.claim(operation) ?? this.#declare();
+    return this.values.follow(this.isExact, { kind, name }) ?? this.names.claim(operation) ?? this.#declare();
   }
 
   /** Tells the leader of `cleanupMs` before anything runs that may need cleaning up. */
@@ -288,4 +295,11 @@ export class Journal implements JournalParts {
     this.lifecycle.signalTiming.abortNow();
     this.scopes.handler.schedule();
   }
+}
+
+export function lacksFormat(format: NamedFormat, what: string): ConclaveError {
+  return new ConclaveError(
+    'CONFLICT',
+    `${what} needs ledger format ${format}: upgrade every electable agent, and raise any formatMax`,
+  );
 }

@@ -7,11 +7,12 @@ import { Cancelled } from '../../../values/errors/cancelled.ts';
 import type { StepScope } from './step-scope.ts';
 import { TrackedPromise, type PromiseUse } from './tracked-promise.ts';
 import type { ErrorClass } from '../steps.ts';
+import type { ValueToSave } from '../../../runtime/agent/reports/stored-changes.ts';
 
 /** One call of a step's function. */
 export type StepTry = StepScope<Operation>;
 
-export type Value = NonNullable<Changes['values']>[number];
+export type Value = ValueToSave;
 
 /** What the handler gets. */
 export type StepOutcome = { readonly value: unknown } | { readonly error: unknown };
@@ -39,6 +40,7 @@ export interface End {
 
 export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mark' | 'hasErrors'> {
   readonly value: unknown;
+  readonly marks?: string | undefined;
   /** A failed step's record has a name of its own, so that the step's name can be used again. */
   readonly isFailure?: true;
   /** The value has the form of release 0.3.0, and so gets no journal entry. */

@@ -110,15 +110,16 @@ export class Recorder {
 
   ended(
     operation: Operation,
-    { value, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
+    { value, marks, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
     { order, at, beside, others, isAlone }: Place,
   ): Value {
     const { name, kind, use, startedAt } = operation;
     const tookMs = Math.max(0, at - startedAt);
-    const record =
+    const record: Value =
       isFailure === true
         ? { name: failureName(name, use), kind: recordKinds.failure, value, tookMs }
         : { name, kind, value, tookMs };
+    if (marks !== undefined) record.marks = marks;
     if (!this.isOrdered || isEarlier === true) return this.#noted(operation, record);
     // Values without an entry come first, in the order of their saves, so a plain step at the start needs none.
     const isPlain = kind === 'step' && (isFailure ?? tries ?? hasErrors) === undefined;

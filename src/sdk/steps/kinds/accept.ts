@@ -4,7 +4,7 @@ import { invalidField } from '../../../domain/base/errors.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
 import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { readOnce } from './read-once.ts';
-import { asSent, received } from '../../../values/standard-schema.ts';
+import { asSent } from '../../../values/standard-schema.ts';
 import { rejection } from '../../../values/errors/stored-error.ts';
 import { failedEnd } from '../journal/ends.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -12,6 +12,7 @@ import type { End } from '../journal/operation.ts';
 import type { AcceptedRequest, ReceiveOptions } from '../steps.ts';
 import { bytesOf } from './parts.ts';
 import { receive } from './waits.ts';
+import { arriving, receivedExactly, sentExactly } from '../../../values/typed-values.ts';
 
 /** Leaves room for the suffixes in the names of its answers. */
 const NAME_LENGTH_MAX = 190;
@@ -37,13 +38,11 @@ function acceptedRequest(
     message,
     reply: (given) =>
       answer(journal, `${name} (reply)`, async () => {
-        const value = asSent(
-          given,
-          'answer',
-          VALUE_DEPTH_MAX,
-          schema === null ? journal.noteLosses(`answer of ${name}`) : undefined,
-        );
-        if (schema !== null) await received(schema, structuredClone(value), 'answer');
+        const noteLoss = schema === null ? journal.noteLosses(`answer of ${name}`) : undefined;
+        const value = journal.isExact
+          ? sentExactly(given, 'answer')
+          : asSent(given, 'answer', VALUE_DEPTH_MAX, noteLoss);
+        if (schema !== null) await receivedExactly(schema, arriving(value), 'answer');
         return number === undefined ? null : { number, value };
       }),
     reject: (error) =>

@@ -8,6 +8,7 @@ import type { MessageOf } from '../journal/mailbox.ts';
 import type { Operation } from '../journal/operation.ts';
 import { bytesOf, isLarge, partName, partOf } from './parts.ts';
 import type { ChildOutcome } from '../steps.ts';
+import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 
 export type ChildEnd = MessageOf<'child'>;
 export type ChildFailure = Exclude<ChildOutcome, { status: 'completed' }> & {
@@ -15,7 +16,9 @@ export type ChildFailure = Exclude<ChildOutcome, { status: 'completed' }> & {
   readonly thrown?: string;
 };
 
-export type SavedOutcome = Extract<ChildOutcome, { status: 'completed' }> | ChildFailure;
+export type SavedOutcome =
+  | (Extract<ChildOutcome, { status: 'completed' }> & { readonly marks?: string })
+  | ChildFailure;
 
 /** A large result is in a part of its own, which follows the part that lists its outcome. */
 type Listed =
@@ -63,11 +66,16 @@ export class CallRecord {
     this.count = saved.count;
     this.submitted = saved.submitted;
     this.digests = saved.digests;
-    const part = (number: number): unknown => journal.attempt.saved.get(partName(name, number))?.value;
+    const part = (number: number): SavedValue | undefined =>
+      journal.attempt.saved.get(partName(name, number));
+    const resultIn = (number: number) => ({
+      result: part(number)?.value,
+      ...given({ marks: part(number)?.marks }),
+    });
     for (let number = 1; number <= this.#parts; number += 1)
-      for (const each of part(number) as readonly Listed[])
+      for (const each of part(number)?.value as readonly Listed[])
         this.outcomes.push(
-          'isInNextPart' in each ? { id: each.id, status: each.status, result: part(++number) } : each,
+          'isInNextPart' in each ? { id: each.id, status: each.status, ...resultIn(++number) } : each,
         );
     for (const each of saved.outcomes ?? []) this.outcomes.push(each);
   }
@@ -79,8 +87,9 @@ export class CallRecord {
   }
 
   /** Every attempt must derive the same outcome from an end, so each child has a fixed share of the room for whole errors. */
-  readonly outcomeOf = ({ id, status, result, error }: ChildEnd): SavedOutcome => {
-    if (status === 'completed') return { id, status, result };
+  readonly outcomeOf = ({ id, status, result, exactMarks: marks, error }: ChildEnd): SavedOutcome => {
+    if (status === 'completed')
+      return marks === undefined ? { id, status, result } : { id, status, result, marks };
     const fits = typeof result === 'string' && result.length <= THROWN_LENGTH_MAX / this.count;
     return { id, status, ...given({ error }), ...(fits && { thrown: result }) };
   };
@@ -107,6 +116,7 @@ export class CallRecord {
       const parts = contents.map((content, i) => ({
         ...partOf(this.#name, this.#parts + i + 1, content),
         ...entry,
+        ...(isSeparate && i === 1 && given({ marks: first.marks })),
       }));
       await journal.commit({ values: [...parts, record], read: numbersOf(run) });
       this.#parts += contents.length;

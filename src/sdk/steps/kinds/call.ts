@@ -7,7 +7,6 @@ import { OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
-import { received } from '../../../values/standard-schema.ts';
 import { typeOf } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
 import {
@@ -33,6 +32,8 @@ import { createHash } from 'node:crypto';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { childErrorOf } from '../../../values/errors/child-error.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
+import { EncodedValue } from '../../../wire/encoding/encoded-value.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 
@@ -186,12 +187,18 @@ function submit(
     [from, bytes] = [end, 0];
   };
   for (const [i, child] of children.entries()) {
-    const size = bytesInEntry.child + bytesOf({ ...child, ...awaited });
+    const size = bytesInEntry.child + bytesOfChild({ ...child, ...awaited });
     if (i > from && bytes + size > journal.attempt.changesBytesMax) addUpTo(i);
     journal.mailbox.open.add(child.key);
     bytes += size;
   }
   if (children.length > 0) addUpTo(children.length);
+}
+
+/** JSON does not see the text of a payload with marks. */
+function bytesOfChild(child: Child): number {
+  const { payload } = child.task;
+  return bytesOf(child) + (payload instanceof EncodedValue ? payload.text.length : 0);
 }
 
 /** It is due when the children that are open have ended, and it is done or has room for more. */
@@ -318,20 +325,23 @@ async function answerOf(
 ): Promise<unknown> {
   const answers: unknown[] = [];
   for (const [i, outcome] of outcomes.entries()) {
-    const schema = outcome.status === 'completed' ? (typeOf(tasks[i])?.result ?? null) : null;
-    const field = isList ? `results.${i}` : 'result';
-    const checked =
-      schema === null
-        ? withRestoredError(outcome)
-        : { ...outcome, result: await received(schema, outcome.result, field) };
-    answers.push(settled === true ? checked : checked.result);
+    if (outcome.status !== 'completed') {
+      answers.push(settled === true ? withRestoredError(outcome) : undefined);
+      continue;
+    }
+    const type = typeOf(tasks[i]);
+    const [schema, marks] = [type?.result ?? null, marksFor(type, outcome)];
+    const { id, status, result: json } = outcome;
+    const result =
+      schema === null && marks === undefined
+        ? json
+        : await receivedExactly(schema, { json, marks }, isList ? `results.${i}` : 'result');
+    answers.push(settled === true ? { id, status, result } : result);
   }
   return isList ? answers : answers[0];
 }
 
-function withRestoredError(outcome: SavedOutcome): ChildOutcome {
-  if (outcome.status === 'completed') return outcome;
-  const { id, status, error, thrown } = outcome;
+function withRestoredError({ id, status, error, thrown }: ChildFailure): ChildOutcome {
   return error === undefined ? { id, status } : { id, status, error: childErrorOf(error, thrown) };
 }
 
@@ -343,6 +353,7 @@ async function childrenOf(call: Call, places: readonly number[]): Promise<Child[
     task: messageOf(call.tasks[i] as TaskInput, fieldOf(i), call.journal),
   }));
   for (const { i, task } of copies) await checkPayload(call.tasks[i], task, fieldOf(i));
+  await call.journal.requireExactValues(copies.map(({ task }) => task));
   const exempt =
     call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};
   return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt }));

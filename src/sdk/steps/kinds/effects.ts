@@ -3,7 +3,7 @@ import { invalidField } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { checkNames } from '../../../wire/validation/unknown-name.ts';
-import { asSent, received } from '../../../values/standard-schema.ts';
+import { asSent } from '../../../values/standard-schema.ts';
 import { asStart, isTaskType, versionFieldsOf } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
 import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
@@ -25,6 +25,13 @@ import { defaultStartOf } from '../../tasks/named.ts';
 import { reminderFieldsOf, reminderName, reminderNames } from '../../tasks/reminders.ts';
 import { readOnce } from './read-once.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
+import {
+  arriving,
+  exactMessage,
+  isExact,
+  receivedExactly,
+  sentExactly,
+} from '../../../values/typed-values.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 
@@ -40,6 +47,7 @@ export function start(
     if (operation.saved === undefined) {
       const task = input();
       await checkPayload(given, task, 'task');
+      await journal.requireExactValues([task]);
       // A retry with `from` may have left the answer to an earlier start.
       const earlier = mailbox.starts.get(name);
       mailbox.starts.delete(name);
@@ -95,6 +103,7 @@ export function send(
     };
     return effect(journal, fields, async () => {
       const outgoing = await input();
+      await journal.requireExactValues([outgoing, outgoing.orStart]);
       if (reminder !== null) await journal.requireFormat(formatFor.reminders, `reminder ${name}`);
       return { sends: [{ ...outgoing, ...reminder }] };
     });
@@ -167,7 +176,12 @@ export function continueAsNew(journal: Journal, payload: unknown): Continuation 
   if (problem !== null) void journal.fail(problem);
   const convert =
     journal.definition.hasPayloadSchema === true ? undefined : journal.noteLosses('payload of continueAsNew');
-  const continuation = new Continuation(asSent(payload, 'payload', VALUE_DEPTH_MAX, convert));
+  const sent = journal.isExact
+    ? sentExactly(payload, 'payload')
+    : asSent(payload, 'payload', VALUE_DEPTH_MAX, convert);
+  // The successor inherits the need for an agent that reads marks.
+  if (journal.isExact && journal.attempt.isSubmittedExact !== true) journal.values.keepMarks();
+  const continuation = new Continuation(sent);
   journal.lifecycle.continuing(continuation);
   return continuation;
 }
@@ -211,9 +225,8 @@ export function recipientOf(to: Recipient): string | undefined {
 
 /** Throws `INVALID`. */
 export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
-  const message = asSent(content, 'message');
   const address = addressOf(to);
-  if (typeof to === 'string' || 'id' in to) return { to: address, message };
+  if (typeof to === 'string' || 'id' in to) return { to: address, message: asSent(content, 'message') };
   checkNames<NamedRecipient>(to, {
     type: true,
     name: true,
@@ -224,13 +237,11 @@ export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgo
   const definition = isTaskType(to.type) ? to.type : null;
   const { orStart: payload = defaultStartOf(definition), startOptions, once } = to;
   const type = definition?.type ?? (to.type as string);
-  await received(definition?.messages ?? null, structuredClone(message), 'message');
-  const outgoing = {
-    to: address,
-    message,
-    ...eventMarksFor(definition, content),
-    ...versionFieldsOf(definition),
-  };
+  const fields = isExact(definition)
+    ? exactMessage(content)
+    : { message: asSent(content, 'message'), ...eventMarksFor(definition, content) };
+  await receivedExactly(definition?.messages ?? null, arriving(fields.message), 'message');
+  const outgoing = { to: address, ...fields, ...versionFieldsOf(definition) };
   if (once === true && payload === undefined) throw invalidField('once', 'requires orStart');
   if (payload === undefined) return outgoing;
   const task = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };

@@ -10,6 +10,7 @@ import { isTaskType, typeOf, untyped } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
 import { checkSentPayload, markingKey } from '../../../values/marking.ts';
 import type { Journal } from '../journal/journal.ts';
+import { isExact } from '../../../values/typed-values.ts';
 
 const taskValidator = validatorFor(TaskSchema);
 
@@ -36,7 +37,7 @@ export function messageOf(task: TaskInput, field: string, journal?: Journal): Ta
     throw invalidField(field, `must be a task, not its type: pass ${task.type}.task(payload)`);
   const type = typeOf(task);
   // Only a known type shows that nothing restores the payload. That of a machine does so without a schema.
-  const staysJson = type?.payload === null && !(markingKey in type);
+  const staysJson = type?.payload === null && !(markingKey in type) && !isExact(type);
   const copy = copyOfInput(
     untyped(task),
     field,
@@ -54,5 +55,5 @@ export async function checkPayload(
 ): Promise<void> {
   const type = typeOf(given);
   if (type !== null && type.payload !== null)
-    await checkSentPayload(type, structuredClone(copy.payload ?? null), copy, `${field}.payload`);
+    await checkSentPayload(type, copy.payload ?? null, copy, `${field}.payload`);
 }

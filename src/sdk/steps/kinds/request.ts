@@ -9,7 +9,6 @@ import { formatFor, type NamedFormat } from '../../../domain/base/format-table.t
 import type { AnswerView } from '../../../wire/messages/waits.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
-import { received } from '../../../values/standard-schema.ts';
 import { replyIn } from '../../../values/errors/reply-in.ts';
 import { storedError } from '../../../values/errors/stored-error.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -22,11 +21,15 @@ import { readOnce } from './read-once.ts';
 import { bytesOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import { isTaskType } from '../../tasks/task-type.ts';
+import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
 
 /** The record of a request that has no answer yet. */
 interface Waiting {
   readonly until?: number;
 }
+
+/** The record of a request that has its answer. */
+type RecordedAnswer = AnswerView & { readonly marks?: string };
 
 /** What differs between the two kinds. */
 interface Question extends Pick<Behaviour, 'readAhead' | 'checkInput' | 'recipient'> {
@@ -41,7 +44,7 @@ interface Question extends Pick<Behaviour, 'readAhead' | 'checkInput' | 'recipie
     readonly cancellable?: false;
   }) => Changes | Promise<Changes>;
   /** Returns or throws what the handler gets. */
-  readonly resultOf: (answer: AnswerView) => Promise<unknown>;
+  readonly resultOf: (answer: RecordedAnswer) => Promise<unknown>;
 }
 
 export function request(
@@ -63,8 +66,13 @@ export function request(
     note: waitNotes.answer,
     timeoutText: 'was not answered in time; it is not withdrawn, and may be taken later',
     validated: 'replied',
-    changesOf: async (fields) => ({ sends: [{ ...(await input()), request: fields }] }),
-    resultOf: async (answer) => await received(schema, replyIn(answer), 'answer'),
+    changesOf: async (fields) => {
+      const outgoing = await input();
+      await journal.requireExactValues([outgoing, outgoing.orStart]);
+      return { sends: [{ ...outgoing, request: fields }] };
+    },
+    resultOf: async (answer) =>
+      await receivedExactly(schema, { json: replyIn(answer), marks: marksFor(type, answer) }, 'answer'),
   });
 }
 
@@ -86,7 +94,9 @@ export function awaitOutcome(
     changesOf: (fields) => ({ awaits: { to: addressOf(task), ...fields } }),
     resultOf: async (answer) => {
       const { id, status, value } = answer;
-      if (status === 'completed') return { id, status, result: await received(schema, value, 'result') };
+      const sent = { json: value, marks: marksFor(type, answer) };
+      if (status === 'completed')
+        return { id, status, result: await receivedExactly(schema, sent, 'result') };
       if (status === 'failed') return { id, status, error: value };
       return status === 'cancelled' ? { id, status } : replyIn(answer);
     },
@@ -116,7 +126,7 @@ function awaitAnswer(
       recipient: question.recipient,
       replay: (saved, operation) => {
         if (saved.journal?.mark === 'timedOut') return { error: timeoutOf(name, question) };
-        const answer = saved.value as AnswerView;
+        const answer = saved.value as RecordedAnswer;
         return answer.status === validated
           ? replayedInput(journal, operation, saved, resultOf(answer))
           : outcomeOf(resultOf(answer));
@@ -187,12 +197,12 @@ async function arrival(
 }
 
 async function answered(
-  { id, number, answer: status = 'replied', result, error }: MessageOf<'child'>,
+  { id, number, answer: status = 'replied', result, exactMarks: marks, error }: MessageOf<'child'>,
   { validated, resultOf }: Question,
 ): Promise<End> {
-  const value: AnswerView =
+  const value: RecordedAnswer =
     error === undefined
-      ? { status, value: result, id }
+      ? { status, value: result, id, ...given({ marks }) }
       : { status: 'rejected', value: storedError(new ConclaveError('TOO_LARGE', error.message)), id };
   // The handler may change the reply before the record is stored.
   const outcome = await outcomeOf(resultOf(structuredClone(value)));

@@ -1,5 +1,4 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
-import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
 import { TRY_ERROR_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { defaultSettings } from '../../../domain/settings/settings.ts';
@@ -10,8 +9,6 @@ import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
-import { plain } from '../../../wire/encoding/plain.ts';
-import { received } from '../../../values/standard-schema.ts';
 import { unstorable } from '../journal/lifecycle.ts';
 import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
 import { misuse } from '../journal/names.ts';
@@ -23,12 +20,12 @@ import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
 import { announceTry, recordPause, retractTry } from '../journal/try-records.ts';
 import type { StepOptions, TryInfo } from '../steps.ts';
-import { isError, restored, storedInResult, withoutClasses } from '../../../values/errors/stored-error.ts';
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { warningOfAbortedRepeat, warningOfEarlierTry } from '../warnings/hidden-effects.ts';
 import { warnOfSavedInnerSteps } from '../warnings/repeated-steps.ts';
+import { parsedResult, resultIn, storedResult, type StoredResult } from './step-result.ts';
 
 interface Step extends StepOptions {
   readonly journal: Journal;
@@ -68,20 +65,12 @@ export function step(
   });
 }
 
-function replayed(
-  { journal, schema, errors }: Step,
-  saved: SavedValue,
-  operation: Operation,
-): StepOutcome | Promise<StepOutcome> {
+function replayed(step: Step, saved: SavedValue, operation: Operation): StepOutcome | Promise<StepOutcome> {
   // An inner step's record serves every try of its outer step.
-  const isCopied = saved.journal?.hasErrors === true || operation.scope !== null;
-  const value = !isCopied
-    ? saved.value
-    : saved.journal?.hasErrors === true
-      ? restored(saved.value, errors)
-      : structuredClone(saved.value);
-  if (schema !== undefined) return replayedThrough(journal, operation, received(schema, value, 'result'));
-  return { value };
+  const json = operation.scope === null ? saved.value : structuredClone(saved.value);
+  const stored = { json, marks: saved.marks, hasErrors: saved.journal?.hasErrors };
+  if (step.schema === undefined) return { value: resultIn(step, operation, stored) };
+  return replayedThrough(step.journal, operation, parsedResult(step, operation, stored));
 }
 
 async function run(step: Step, operation: Operation): Promise<End> {
@@ -213,52 +202,30 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
 }
 
 /** Throws if the schema refuses the result, which counts as a failed try. */
-async function succeeded(
-  { journal, schema, errors }: Step,
-  current: StepTry,
-  result: unknown,
-  tries: number,
-): Promise<End> {
+async function succeeded(step: Step, current: StepTry, result: unknown, tries: number): Promise<End> {
+  const { journal, schema } = step;
   const { operation } = current;
   if (isDropped(operation)) return forever();
   if (journal.attempt.interruption?.isVisible === true)
     journal.attempt.warn(
       `step ${operation.name} has succeeded after its attempt was stopped (${journal.attempt.interruption.reason.message}); its effect stays, but its result is not saved`,
     );
-  const field = `result of step ${operation.name}`;
-  const found = { hasErrors: false };
-  const convert = (value: object): unknown => {
-    if (!isError(value)) {
-      if (schema === undefined) journal.warnings.storingObject(field, value);
-      return undefined;
-    }
-    if (!journal.recorder.prefer()) return withoutClasses(storedInResult(value));
-    found.hasErrors = true;
-    return storedInResult(value);
-  };
-  let stored: unknown;
+  let stored: StoredResult;
   try {
-    stored = plain(result ?? null, {
-      field,
-      bytesMax: VALUE_BYTES_MAX,
-      convert,
-    });
+    stored = storedResult(step, operation, result);
   } catch (error) {
     return journal.fail(unstorable(operation.name, error), operation);
   }
-  const copy = found.hasErrors ? restored(stored, errors) : stored;
+  const { json, marks, hasErrors } = stored;
   const value =
     schema === undefined
-      ? copy
-      : await received(schema, found.hasErrors ? copy : structuredClone(copy), 'result');
-  if (schema !== undefined) warnOfUnstableDefaults(schema, { input: stored, output: value }, journal.attempt);
+      ? resultIn(step, operation, stored)
+      : await parsedResult(step, operation, { json: structuredClone(json), marks, hasErrors });
+  if (schema !== undefined && marks === undefined)
+    warnOfUnstableDefaults(schema, { input: json, output: value }, journal.attempt);
   const divergence = journal.scopes.returned(current);
   if (divergence !== null) return journal.fail(divergence, operation);
-  const record = {
-    value: stored,
-    ...(tries > 1 && { tries }),
-    ...(found.hasErrors && { hasErrors: true as const }),
-  };
+  const record = { value: json, marks, ...(tries > 1 && { tries }), ...(hasErrors && { hasErrors }) };
   return { outcome: { value }, record, stored: 'first', writer: current };
 }
 

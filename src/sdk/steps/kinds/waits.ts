@@ -2,7 +2,6 @@
 import { NAME_LENGTH_MAX, WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { received } from '../../../values/standard-schema.ts';
 import { checkRecordedEnd, deadlineOf, isWanted, type Waiting } from './changed-receive.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MessageOf } from '../journal/mailbox.ts';
@@ -20,6 +19,8 @@ import { duration } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { rejection } from '../../../values/errors/stored-error.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
+import { receivedExactly } from '../../../values/typed-values.ts';
+import { markBytesOf } from '../../../wire/encoding/marked-text.ts';
 
 /** About 30 years. A longer sleep was most likely given a timestamp. */
 const TIMESTAMP_MS_MIN = 1e12;
@@ -142,9 +143,9 @@ export function receive(
     } = checkedOptions(options, receiveChecks, "{ type: 'closed' }");
     acceptance?.checkName();
     const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
-    const check: Check = (message, number) => {
-      const checked = received(schema ?? null, message, 'message');
-      if (schema !== undefined)
+    const check: Check = (message, marks, number) => {
+      const checked = receivedExactly(schema ?? null, { json: message, marks }, 'message');
+      if (schema !== undefined && marks === undefined)
         checked.then(
           (output) => warnOfUnstableDefaults(schema, { input: message, output }, journal.attempt),
           // The caller gets the refusal from `checked` itself.
@@ -165,9 +166,11 @@ export function receive(
       replay: (saved, operation): StepOutcome | Promise<StepOutcome> => {
         checkRecordedEnd(journal, name, saved, type, ms);
         const found = messageIn(journal, saved);
-        if (found === null || (schema ?? acceptance) === undefined) return { value: found?.message ?? null };
+        const marks = journal.isExact ? saved.marks : undefined;
+        if (found === null || (schema ?? acceptance ?? marks) === undefined)
+          return { value: found?.message ?? null };
         const number = mayHaveRequests(journal) ? saved.journal?.message?.number : undefined;
-        return replayedInput(journal, operation, saved, check(found.message, number));
+        return replayedInput(journal, operation, saved, check(found.message, marks, number));
       },
       run: async (operation) => {
         if (operation.saved === undefined && type !== undefined && schema !== undefined)
@@ -188,7 +191,7 @@ export function receive(
   });
 }
 
-type Check = (message: unknown, number: number | undefined) => Promise<unknown>;
+type Check = (message: unknown, marks: string | undefined, number: number | undefined) => Promise<unknown>;
 
 /** Neither a record nor a message that a retry has restored says whether it is a request. The leader ignores a needless answer. */
 function mayHaveRequests({ attempt }: Journal): boolean {
@@ -272,12 +275,14 @@ async function taken(
   isAccepted: boolean,
 ): Promise<End> {
   const { number, at, type, data } = sent;
+  // A machine sends its marks beside the text.
+  const marks = journal.isExact ? (sent.exactMarks ?? sent.marks) : undefined;
   journal.mailbox.take(sent);
   const isRequest = sent.isRequest === true || (isAccepted && mayHaveRequests(journal));
   // The handler may change its message before the record is stored.
-  const outcome = await outcomeOf(check(structuredClone(data), isRequest ? number : undefined));
+  const outcome = await outcomeOf(check(structuredClone(data), marks, isRequest ? number : undefined));
   const isRefused = 'error' in outcome;
-  const bytes = bytesOf(data);
+  const bytes = bytesOf(data) + markBytesOf(marks);
   const end = {
     outcome,
     changes: {
@@ -290,7 +295,7 @@ async function taken(
   } as const;
   const message = { number, at, type };
   if (journal.isOrdered)
-    return { ...end, record: { value: data, message, ...(isRefused && { mark: 'refused' }) } };
+    return { ...end, record: { value: data, marks, message, ...(isRefused && { mark: 'refused' }) } };
   if (!isLarge(bytes)) return { ...end, record: { value: { message: data }, message, isEarlier: true } };
   const part = partOf(name, 1, data);
   journal.outbox.add({ values: [part] }, 'lazily', bytes);

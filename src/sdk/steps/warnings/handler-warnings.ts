@@ -20,11 +20,11 @@ export class HandlerWarnings {
     this.#handler = handler;
   }
 
-  /** Call for each object in a value that no schema restores. `field` is like `result of step load`. */
-  storingObject(field: string, value: object): void {
+  /** Call for each object and `bigint` in a value that no schema restores. `field` is like `result of step load`. */
+  storing(field: string, value: object | bigint): void {
     // A promise is refused with an error of its own.
-    if (isPlainObject(value) || value instanceof Promise) return;
-    const { constructor } = value as { readonly constructor?: { readonly name?: string } };
+    if (typeof value === 'object' && (isPlainObject(value) || value instanceof Promise)) return;
+    const { constructor } = Object(value) as { readonly constructor?: { readonly name?: string } };
     if (!this.#settle(`class ${constructor?.name} in ${foldedName(field)}`)) return;
     const loss = lossInResult(value);
     if (loss !== null) this.#attempt.warn(`the ${field} ${loss}`);

@@ -5,8 +5,10 @@ import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
 /** Methods that the language or a library calls only if they exist, such as `toString`, or `toPostgres` in a query's parameter. */
 const conversion = /^(?:to[A-Z]\w*|valueOf)$/;
 
-/** For an instance of a class. Its other methods are lost too, but a call of one throws. */
-export function lossInResult(value: object): string | null {
+/** For a `bigint`, or an instance of a class. Its other methods are lost too, but a call of one throws. */
+export function lossInResult(value: object | bigint): string | null {
+  if (typeof value === 'bigint')
+    return "holds a bigint, which the handler gets as a number; give the type values: 'exact', or give the value a schema that restores it";
   const prototypes = prototypesFrom(Object.getPrototypeOf(value) as object | null);
   // A date that has become a string is neither earlier nor later than another date, and a set that has become a list has no size.
   if ('toJSON' in value || Object.prototype.toString.call(value) !== '[object Object]')
@@ -27,8 +29,9 @@ export function lossInResult(value: object): string | null {
 /** Returns the first loss in a value that a task has returned. Never throws. */
 export function lossInTaskResult(result: unknown): string | null {
   const losses: string[] = [];
-  const convert = (value: object): void => {
-    const loss = isPlainObject(value) || losses.length > 0 ? null : lossInResult(value);
+  const convert = (value: object | bigint): void => {
+    const loss =
+      (typeof value === 'object' && isPlainObject(value)) || losses.length > 0 ? null : lossInResult(value);
     if (loss !== null) losses.push(loss);
   };
   try {

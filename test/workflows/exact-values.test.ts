@@ -1,0 +1,385 @@
+/** `values: 'exact'`: what goes in comes back, on every way between typed ends, while everyone else sees JSON. */
+import { describe, expect, test } from 'vitest';
+import { createMachine, sendTo } from 'xstate';
+import { z } from 'zod';
+import { defineActor, defineTask } from '../../src/index.ts';
+import { defineMachine, fromTask, named } from '../../src/machines/index.ts';
+import { fakeActor, fakeContext, fakeRequest, fakeTask } from '../../src/simulation/index.ts';
+import { foreignAgent } from '../simulation/support/foreign-agent.ts';
+import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
+
+const exact = { values: 'exact' } as const;
+const at = new Date('2030-01-02T03:04:05.006Z');
+const rich = () => ({
+  at,
+  ids: new Set([1n, 2n ** 70n]),
+  byDay: new Map([[1, at]]),
+  bytes: Buffer.from('hi'),
+  samples: Float32Array.of(0.5, NaN),
+  note: undefined,
+  gaps: [undefined],
+  constructor: 'x',
+});
+const json = {
+  at: at.toJSON(),
+  ids: [1, '1180591620717411303424'],
+  byDay: { 1: at.toJSON() },
+  bytes: [104, 105],
+  samples: [0.5, null],
+  gaps: [null],
+  constructor: 'x',
+};
+/** Beyond the limit of a machine's marks, and large enough for the value stream. */
+const rows = () => Array.from({ length: 12_000 }, (_, i) => ({ id: BigInt(i), at: new Date(i) }));
+/** `toStrictEqual` takes a field named `constructor` for a class. */
+const expectSame = (actual, expected) => {
+  expect(actual).toEqual(expected);
+  expect(Object.keys(actual ?? {}).sort()).toEqual(Object.keys(expected ?? {}).sort());
+};
+
+describe.each([
+  ['a value that JSON lacks', rich],
+  ['undefined', () => undefined],
+  ['a large value', rows],
+])('%s', (_, make) => {
+  test('is the payload, the result of a step and the result, also after the task was cold', async () => {
+    const seen = [];
+    const type = defineTask('work', exact);
+    const { fleet, pass, worker, agentOf } = await stage([
+      type.handle(async ({ payload }, { step, sleep }) => {
+        seen.push(payload, await step('outer', () => step('inner', make)));
+        await sleep('cold', HOUR);
+        return payload;
+      }),
+    ]);
+    const task = await fleet.submit(type, make());
+    await pass(10 * MINUTE);
+    await agentOf('ada').leave();
+    await worker('bob');
+    expectSame(await task.result(), make());
+    expect(seen).toHaveLength(4);
+    for (const each of seen) expectSame(each, make());
+  });
+
+  test('goes to a child, a started task and a successor, and back to a parent without the option', async () => {
+    const seen = [];
+    const [parent, child] = [defineTask('parent'), defineTask('child', exact)];
+    const { fleet } = await stage([
+      child.handle(({ payload: { value, hops } }, { continueAsNew }) =>
+        hops > 0 ? continueAsNew({ value, hops: hops - 1 }) : value,
+      ),
+      parent.handle(async (_task, { call, start, outcome, sleep }) => {
+        const task = child.task({ value: make(), hops: 1 });
+        const [settled] = await call('both', [task, task], { settled: true });
+        await start('start', { ...task, name: 'other' });
+        const other = await outcome('other', { type: child, name: 'other' });
+        const results = [settled.result, await call('one', task), other.result];
+        await sleep('replay', HOUR);
+        seen.push(...results);
+      }),
+    ]);
+    await (await fleet.submit(parent)).result();
+    expect(seen).toHaveLength(3);
+    for (const each of seen) expectSame(each, make());
+  });
+
+  test('is a message, a reminder and an answer, for clients and workflows', async () => {
+    const seen = [];
+    const [echo, asker] = [defineTask('echo', exact), defineTask('asker', exact)];
+    const { fleet, pass } = await stage([
+      echo.handle(async (_task, { accept, sleep }) => {
+        const taken = [];
+        for (let i = 0; i < 4; i += 1) {
+          const { message, reply } = await accept(`request ${i}`);
+          taken.push(message.value);
+          await reply(message.value);
+        }
+        await sleep('replay', HOUR);
+        seen.push(...taken);
+      }),
+      asker.handle(async (_task, { request, send, sleep }) => {
+        const to = { type: echo, name: 'one' };
+        const answer = await request('ask', to, { value: make() });
+        await send('tell', to, { value: make() }, { delayMs: MINUTE });
+        await sleep('replay', HOUR);
+        return answer;
+      }),
+    ]);
+    const handle = fleet.named(echo, 'one');
+    expectSame(await handle.request({ value: make() }, { orStart: null }), make());
+    await handle.send({ value: make() });
+    expectSame(await (await fleet.submit(asker)).result(), make());
+    await pass(2 * HOUR);
+    expect(seen).toHaveLength(4);
+    for (const each of seen) expectSame(each, make());
+  });
+
+  test("is an actor's argument, step, reminder and result", async () => {
+    const seen = [];
+    const actor = defineActor('actor', {
+      ...exact,
+      state: () => ({}),
+      methods: {
+        async echo({ step, sleep, reminders }, argument) {
+          const value = await step('keep', () => argument);
+          await sleep('replay', HOUR);
+          reminders.set('later', { delayMs: MINUTE, argument: value });
+          return value;
+        },
+        later: (_context, argument) => void seen.push(argument),
+      },
+    });
+    const { fleet, pass } = await stage([actor.handle()]);
+    expectSame(await fleet.actor(actor, 'one').call('echo', make()), make());
+    await pass(2 * MINUTE);
+    const fake = fakeActor(actor);
+    expectSame(await fake.call('echo', make()), make());
+    await fake.fire('later');
+    expect(seen).toHaveLength(2);
+    for (const each of seen) expectSame(each, make());
+  });
+});
+
+const echo = defineTask('work', exact);
+const echoing = echo.handle(({ payload }, { step }) => step('keep', () => payload));
+
+test('readers and handlers without the type see JSON', async () => {
+  const { fleet, worker, agentOf } = await stage([echoing]);
+  const task = await fleet.submit(echo, rich());
+  await task.result();
+  const { payload, result } = await fleet.task(task.id);
+  const { saved } = await fleet.workflow(task.id);
+  expect([payload, result, ...saved.map(({ value }) => value)]).toEqual([json, json, json]);
+  const [listed] = (await fleet.tasks({ preview: JSON.stringify(json).length })).tasks;
+  expect(listed.result).toEqual(json);
+  await agentOf('ada').leave();
+  await worker('bob', { work: ({ payload }) => payload });
+  expect(await (await fleet.submit(echo, rich())).result()).toEqual(json);
+});
+
+test('a machine gives and gets exact values', async () => {
+  const seen = [];
+  const inbox = defineTask('inbox', exact);
+  const machine = defineMachine(
+    'machine',
+    createMachine({
+      entry: sendTo(named(inbox, 'one', { orStart: { at } }), { type: 'note', at }),
+      invoke: [
+        {
+          src: fromTask(echo),
+          input: { at },
+          onDone: { actions: ({ event }) => seen.push(event.output.at) },
+        },
+        { id: 'inbox', src: fromTask(inbox), input: { at } },
+      ],
+      after: { 1_000: { actions: sendTo('inbox', { type: 'note', at }) } },
+    }),
+  );
+  const { fleet, pass } = await stage([
+    echoing,
+    machine.handle(),
+    inbox.handle(async ({ payload }, { receive }) => void seen.push((await receive('note')).at, payload.at)),
+  ]);
+  await fleet.submit(machine);
+  await pass(MINUTE);
+  expect(seen).toEqual([at, at, at, at, at]);
+});
+
+test.each([
+  ['the exact value', z.union([z.date(), z.string()]), at],
+  ['the JSON if it refuses the exact value', z.string(), at.toJSON()],
+])('a schema gets %s', async (_, schema, expected) => {
+  const seen = [];
+  const type = defineTask('work', { ...exact, payload: schema, messages: schema, result: schema });
+  const { fleet } = await stage([
+    type.handle(async ({ payload }, { step, receive, sleep }) => {
+      const values = [payload, await step('a', () => at, { schema }), await receive('b')];
+      await sleep('replay', HOUR);
+      seen.push(...values);
+      return at;
+    }),
+  ]);
+  const task = await fleet.submit(type, at);
+  await task.send(at);
+  expect([await task.result(), ...seen]).toEqual([expected, expected, expected, expected]);
+  await expect(fleet.submit(type, 5n)).rejects.toMatchObject({ code: 'INVALID' });
+});
+
+test.each([
+  ['small', () => ({ at })],
+  ['large', () => ({ at, text: 'x'.repeat(1_000_000) })],
+])('the key of a %s payload or message covers its JSON alone', async (_, make) => {
+  const { fleet } = await stage([echo.handle((_task, { sleep }) => sleep('open', HOUR))]);
+  const keyed = { idempotencyKey: 'one' };
+  const task = await fleet.submit(echo, make(), keyed);
+  const asJson = JSON.parse(JSON.stringify(make()));
+  expect((await fleet.submit({ type: 'work', payload: asJson, ...keyed })).id).toBe(task.id);
+  const receipt = await task.send(make(), keyed);
+  expect(await fleet.send(task.id, asJson, keyed)).toEqual(receipt);
+  const other = { ...make(), at: new Date(0) };
+  await expect(fleet.submit(echo, other, keyed)).rejects.toMatchObject({ code: 'CONFLICT' });
+});
+
+test('a retry from a step gives back the message as it was sent', async () => {
+  let isFixed = false;
+  const { fleet } = await stage([
+    echo.handle(async (_, { step, receive }) => {
+      await step('first', () => undefined);
+      const message = await receive('message');
+      return await step('use', () => (isFixed ? message : Promise.reject(new Error('no'))));
+    }),
+  ]);
+  const task = await fleet.submit(echo, null, { maxRetries: 0 });
+  await task.send({ at });
+  expect((await task.outcome()).status).toBe('failed');
+  isFixed = true;
+  await fleet.retry(task.id, { from: 'first' });
+  expect(await task.result()).toEqual({ at });
+});
+
+test('bad input is refused with its field', async () => {
+  expect(() => defineTask('work', { values: 'json' })).toThrow("values must be 'exact'");
+  const { fleet } = await stage([echoing]);
+  await expect(fleet.submit(echo, { run() {} })).rejects.toThrow('payload.run is a function');
+  await expect(fleet.submit(echo, { page: Promise.resolve(1) })).rejects.toThrow('payload.page is a Promise');
+});
+
+test('a step warns of an instance that comes back as its JSON, and of nothing else', async () => {
+  class Money {
+    toJSON = () => '5 €';
+  }
+  const { fleet } = await stage([echo.handle((_, { step }) => step('a', () => [rich(), new Money()]))]);
+  const log = await logOf(await fleet.submit(echo));
+  expect(log.match(/holds a [\w ]+/g)).toEqual(['holds a value of the class Money']);
+});
+
+describe('never falls back to JSON', () => {
+  test('below ledger format 6', async () => {
+    const { fleet, outcome } = await stage([echoing], { settings: { formatMax: 5 } });
+    await expect(fleet.submit(echo, at)).rejects.toMatchObject({ code: 'CONFLICT' });
+    const { id } = await fleet.submit({ type: 'other', name: 'one' });
+    await expect(fleet.named({ ...echo, type: 'other' }, 'one').send({ at })).rejects.toMatchObject({
+      code: 'CONFLICT',
+    });
+    expect((await fleet.workflow(id)).messages).toEqual([]);
+    expect((await outcome('work', { maxRetries: 0 })).error.message).toContain('needs ledger format 6');
+  });
+
+  test.each([
+    ['was submitted by the type', (fleet) => fleet.submit(echo, 1)],
+    [
+      'has a message with marks',
+      async (fleet) => {
+        const task = await fleet.submit({ type: 'work', name: 'one', delayMs: 30_000 });
+        await fleet.named(echo, 'one').send({ at });
+        return task;
+      },
+    ],
+    [
+      'has begun with exact values',
+      async (fleet, { worker, pass }) => {
+        const agent = await worker('bob', [echo.handle((_, { sleep }) => sleep('cold', 3 * MINUTE))]);
+        const task = await fleet.submit({ type: 'work' });
+        await pass(5_000);
+        await agent.leave();
+        return task;
+      },
+    ],
+  ])('on an agent without the feature, for a task that %s', async (_, submit) => {
+    const simulation = await stage({ other: () => null });
+    const task = await submit(simulation.fleet, simulation);
+    const agent = foreignAgent(simulation.world, 'python-agent', {}, ['durable', 'journal', 'largeValues']);
+    await simulation.pass(5 * MINUTE);
+    expect(agent.running).toEqual([]);
+    expect(JSON.stringify(await simulation.fleet.explain(task.id))).toContain('exactValues');
+  });
+});
+
+describe('a handler with other values', () => {
+  const wrappers = {
+    alone: (handler) => handler,
+    'in a wrapper with steps': ({ type, handler }) => ({
+      type,
+      handler: async (task, context) => {
+        await context.sleep('login', 1_000);
+        return handler(task, context);
+      },
+    }),
+  };
+
+  describe.each(Object.entries(wrappers))('%s', (_, wrap) => {
+    test.each([
+      ['gains the option', {}, exact, false],
+      ['gains the option that the client had', {}, exact, true],
+      ['loses the option', exact, {}, true],
+      ['loses the option that the client lacked', exact, {}, false],
+    ])(
+      '%s: the task diverges, as the check says, and goes on after a rollback',
+      async (_name, before, after, isTyped) => {
+        const effects = [];
+        const code = (options) => [
+          wrap(
+            defineTask('work', options).handle(async (_task, { step, receive }) => {
+              const read = await step('read', () => at);
+              await receive('go');
+              await step('act', () => void effects.push(read));
+            }),
+          ),
+        ];
+        const { fleet, pass, worker, agentOf } = await stage(code(before));
+        const task = await fleet.submit(isTyped ? echo.task(null) : { type: 'work' });
+        await pass(MINUTE);
+        expect(JSON.stringify(await fleet.check(code(after)))).toContain("values: 'exact'");
+        expect(JSON.stringify(await fleet.check(code(before)))).not.toContain("values: 'exact'");
+        await agentOf('ada').leave();
+        const changed = await worker('bob', code(after));
+        await task.send('go');
+        await pass(MINUTE);
+        expect((await fleet.task(task.id)).diverged.message).toContain("values: 'exact'");
+        expect(effects).toEqual([]);
+        await changed.leave();
+        await worker('cy');
+        await task.result();
+        expect(effects).toEqual([before === exact ? at : at.toJSON()]);
+      },
+    );
+  });
+
+  test("holds an actor's call that has begun steps, and no later one", async () => {
+    const typeWith = (options) =>
+      defineActor('actor', {
+        ...options,
+        state: () => ({}),
+        methods: {
+          async read({ step, sleep }) {
+            const read = await step('read', () => at);
+            await sleep('wait', HOUR);
+            return typeof read;
+          },
+        },
+      });
+    const [before, after] = [typeWith({}), typeWith(exact)];
+    const { fleet, pass, worker, agentOf } = await stage([before.handle()]);
+    const actor = fleet.actor(before, 'one');
+    const first = actor.call('read');
+    await pass(MINUTE);
+    await agentOf('ada').leave();
+    const changed = await worker('bob', [after.handle()]);
+    await pass(2 * HOUR);
+    expect((await fleet.task((await actor.current()).id)).diverged).toBeDefined();
+    await changed.leave();
+    const again = await worker('cy');
+    expect(await first).toBe('string');
+    await again.leave();
+    await worker('di', [after.handle()]);
+    expect(await actor.call('read')).toBe('object');
+  });
+});
+
+test('the fakes follow the option of the type', async () => {
+  const request = fakeRequest('read');
+  const run = async (_, { step, accept }) => (await accept('a')).reply(await step('b', () => at));
+  await echo.handle(run).handler(fakeTask(), fakeContext({ accept: () => request }));
+  expect(request.answer).toEqual({ value: at });
+});
