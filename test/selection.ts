@@ -67,6 +67,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/compat/ai-0-4.test.ts',
       'test/compat/format-1.test.ts',
       'test/compat/groups-0-4.test.ts',
+      'test/compat/older-agent-offers.test.ts',
       'test/compat/older-clients.test.ts',
       'test/compat/older-leader-delete.test.ts',
       'test/compat/older-leader-versions.test.ts',

@@ -161,6 +161,26 @@ describe('a diverged task', () => {
     );
   });
 
+  test('goes on after a rollback in a fleet that such tasks have filled', async () => {
+    const settings = {
+      keptBytesMax: 1_200_000,
+      coldAfterMs: 0,
+      entryBytesMax: 100_000,
+      payloadBytesMax: 50_000,
+    };
+    const submit = { payload: 'x'.repeat(17_000) };
+    const { fleet, deploy, good, tasks, pass, effects } = await diverged({ count: 50, settings, submit });
+    const fill = async () => {
+      for (;;) await fleet.submit({ type: 'unhandled', ...submit });
+    };
+    await expect(fill()).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
+    await pass(MINUTE);
+    expect((await fleet.tasks({ diverged: true })).total).toBe(50);
+    await deploy('fixed', good());
+    expect(new Set(await Promise.all(tasks.map((each) => each.result())))).toEqual(new Set(['timed out']));
+    expect(effects).toHaveLength(50);
+  });
+
   test('fails below format 6', async () => {
     const { view } = await diverged({ settings: { formatMax: 5 } });
     expect(await view()).toMatchObject({ status: 'failed', error: { code: 'CONFLICT' } });
