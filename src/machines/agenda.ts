@@ -5,12 +5,15 @@
  * and that no agent comes until 60 s. The order starts a promise, which now has a lag of 60 s. If the promise ends at 61 s, a live
  * actor would have seen that end at 1 s, so the end overtakes the payment. Only at 64 s is it certain that nothing from the promise
  * comes before the payment, so the payment waits until then at most. Whatever the promise's end starts inherits its deadline.
+ *
+ * A wait has a limit, since the promise may never end. It is longer if the current state would ignore the payment: see `catch-up.ts`.
  */
 import { ACTOR_MESSAGE, ACTOR_WAIT_MS, LATE_ACTOR_MS } from '../domain/base/actor-tasks.ts';
 import { given } from '../domain/base/fields.ts';
 import type { DelayedActor, MailboxMessage } from '../wire/messages/workflows.ts';
+import { longWaitUntil } from './catch-up.ts';
 import type { ActorMessage } from './effects.ts';
-import type { Lateness, StoredMachine, StoredTimer } from './stored.ts';
+import type { Lateness, StoredActor, StoredMachine, StoredTimer } from './stored.ts';
 import { earliest, nameOfTimer } from './timers.ts';
 import type { StepTime } from './tree-model.ts';
 
@@ -22,7 +25,8 @@ const PENDING_PAUSE_MS = 250;
 type Subject = { readonly timer: StoredTimer } | { readonly message: MailboxMessage };
 
 export type NextInput =
-  | (Subject & { readonly time: StepTime })
+  /** `overtaken`: a late actor for which this event has not waited long enough to be sure of their order. */
+  | (Subject & { readonly time: StepTime; readonly overtaken?: StoredActor })
   /** Nothing can be taken before this time, or before a new message. */
   | { readonly wakeAt: number | undefined };
 
@@ -30,10 +34,20 @@ interface Item {
   readonly subject: Subject;
   /** Ledger time. */
   readonly at: number;
-  readonly late: Lateness | undefined;
+  readonly late: AwaitedLateness | undefined;
 }
 
-interface LateActor extends Lateness {
+/** A lateness as the oldest message or timer waits for it. */
+interface AwaitedLateness extends Lateness {
+  /** Only in a long wait: what `until` is for other events. Whatever follows inherits this one. */
+  readonly shortUntil?: number;
+}
+
+type Wait = <Late extends Lateness>(late: Late) => Late & AwaitedLateness;
+
+const shortWait: Wait = (late) => late;
+
+interface LateActor extends AwaitedLateness {
   readonly until: number;
   readonly isPending: boolean;
 }
@@ -47,6 +61,8 @@ export interface AgendaOptions {
   readonly waitsForActors: boolean;
   /** An event that was stored before the instance started has the time of the start. */
   readonly startedAt: number;
+  /** Whether an active state has a transition for events of this type. */
+  readonly canTake: (stored: StoredMachine, type: string) => boolean;
 }
 
 export class Agenda {
@@ -58,7 +74,7 @@ export class Agenda {
   constructor(options: AgendaOptions) {
     this.#options = options;
     this.#unread = new Set(options.messages);
-    this.#events = options.messages.filter((message) => senderOf(message) === undefined);
+    this.#events = eventsIn(options.messages);
     this.#delayed = new Map(options.delayedActors.map((each) => [each.key, each]));
   }
 
@@ -91,19 +107,46 @@ export class Agenda {
     const isDue = timer !== undefined && timer.at <= (message?.at ?? knownUntil);
     const subject = isDue ? { timer } : message && { message };
     if (subject === undefined) return { wakeAt: timer?.at };
-    const actors = waitsForActors ? this.#lateActors(stored, subject) : new Map<string, LateActor>();
+    const wait = this.#waitOf(subject, stored);
+    const actors = waitsForActors ? this.#lateActors(stored, subject, wait) : new Map<string, LateActor>();
     const oldest = itemOf(subject, actors);
     let first = oldest;
     if (waitsForActors)
-      for (const rival of this.#rivalsOf(oldest, stored, actors))
+      for (const rival of this.#rivalsOf(oldest, stored, actors, wait))
         if (liveTimeOf(rival) < liveTimeOf(first)) first = rival;
     let wakeAt = first === oldest ? 0 : first.at;
     for (const actor of actors.values()) wakeAt = Math.max(wakeAt, this.#endOfWait(first, actor));
-    return wakeAt > knownUntil ? { wakeAt } : { time: this.#timeOf(first, oldest), ...first.subject };
+    if (wakeAt > knownUntil) return { wakeAt };
+    const overtaken = actors.size === 0 ? undefined : this.#overtakenBy(first, stored, actors);
+    return { time: this.#timeOf(first, oldest), ...first.subject, ...(overtaken && { overtaken }) };
+  }
+
+  #waitOf(oldest: Subject, stored: StoredMachine): Wait {
+    if ('timer' in oldest || senderOf(oldest.message) !== undefined) return shortWait;
+    const canTake = (event: MailboxMessage): boolean =>
+      event.kind === 'sent' && this.#options.canTake(stored, event.type ?? '');
+    return (late) =>
+      late.until === undefined || canTake(oldest.message)
+        ? late
+        : { ...late, shortUntil: late.until, until: longWaitUntil(late.until, this.#events, canTake) };
+  }
+
+  /** An event that was stored after the actor began is left out: its sender has seen that actor run. */
+  #overtakenBy(
+    item: Item,
+    stored: StoredMachine,
+    actors: ReadonlyMap<string, LateActor>,
+  ): StoredActor | undefined {
+    if ('timer' in item.subject || senderOf(item.subject.message) !== undefined) return undefined;
+    return stored.actors.find(({ key }) => {
+      const actor = actors.get(key);
+      if (actor === undefined || item.at > actor.at + actor.lagMs) return false;
+      return this.#endOfWait(item, { ...actor, until: Infinity }) > this.#options.knownUntil;
+    });
   }
 
   /** By key, the running actors whose messages may overtake the oldest message or timer. */
-  #lateActors({ actors, timers }: StoredMachine, oldest: Subject): Map<string, LateActor> {
+  #lateActors({ actors, timers }: StoredMachine, oldest: Subject, wait: Wait): Map<string, LateActor> {
     const { at } = 'timer' in oldest ? oldest.timer : oldest.message;
     // A deadline that was itself set late leaves a promise or task its whole time, as long as that holds up no event.
     const isOnlyDeadline =
@@ -112,14 +155,21 @@ export class Agenda {
       !this.#events.some((each) => this.#unread.has(each));
     const found = new Map<string, LateActor>();
     for (const { key, late, end, kind } of actors) {
-      const actor = end === undefined ? this.#withDelay(late, this.#delayed.get(key), at) : undefined;
-      if (actor === undefined) continue;
+      const delayed = end === undefined ? this.#withDelay(late, this.#delayed.get(key), at) : undefined;
+      if (delayed === undefined) continue;
+      // A listener normally runs for as long as its state lasts, so every ignored event would wait the whole time.
+      const actor: LateActor = kind === 'listener' ? delayed : wait(delayed);
       let until =
         isOnlyDeadline && kind !== 'listener' ? Math.max(actor.until, at + actor.lagMs) : actor.until;
       if (until < at) continue;
       // An actor must not overtake its own timeout.
       for (const timer of timers)
-        if (timer.late?.at === actor.at && timer.late.lagMs > 0 && timer.at > at && !mayOvertake(timer, at))
+        if (
+          timer.late?.at === actor.at &&
+          timer.late.lagMs > 0 &&
+          timer.at > at &&
+          !mayOvertake(timer, at, wait)
+        )
           until = Math.min(until, timer.at);
       // A separate task may have sent any event that was stored since it began, and its end must come after those.
       const mayBeItsOwn =
@@ -145,13 +195,18 @@ export class Agenda {
     return { ...late, at, lagMs, until: until + since - submittedAt, isPending };
   }
 
-  *#rivalsOf(oldest: Item, stored: StoredMachine, actors: ReadonlyMap<string, LateActor>): Iterable<Item> {
+  *#rivalsOf(
+    oldest: Item,
+    stored: StoredMachine,
+    actors: ReadonlyMap<string, LateActor>,
+    wait: Wait,
+  ): Iterable<Item> {
     for (const timer of stored.timers) {
       const { at, late } = timer;
       if (late === undefined || oldest.at > late.at + late.lagMs) continue;
       if (hasOutlivedActors(timer, stored))
-        yield { subject: { timer }, at: at - late.lagMs, late: { ...late, lagMs: 0 } };
-      else if (mayOvertake(timer, oldest.at)) yield itemOf({ timer }, actors);
+        yield { subject: { timer }, at: at - late.lagMs, late: { ...wait(late), lagMs: 0 } };
+      else if (mayOvertake(timer, oldest.at, wait)) yield { subject: { timer }, at, late: wait(late) };
     }
     if (actors.size > 0) for (const message of this.#unread) yield itemOf({ message }, actors);
   }
@@ -173,17 +228,26 @@ export class Agenda {
   #timeOf(item: Item, oldest: Item): StepTime {
     const { subject, late } = item;
     const isWaitedFor = late !== undefined && (late.lagMs === 0 || item.at <= (late.until ?? 0));
-    const { until, fired = [] } = isWaitedFor ? late : {};
+    const { until, shortUntil, fired = [] } = isWaitedFor ? late : {};
+    const inherited =
+      shortUntil === undefined
+        ? { until }
+        : { until: Math.min(shortUntil, until ?? shortUntil), isInLongWait: true as const };
     const liveAt = isWaitedFor ? liveTimeOf(item) : item.at;
     const time = this.timeAt((oldest.late?.lagMs ?? 0) === 0 ? liveAt : item.at);
-    return Object.assign(time, isWaitedFor && given({ liveAt, until }), {
+    return Object.assign(time, isWaitedFor && given({ liveAt, ...inherited }), {
       fired: 'timer' in subject ? [...new Set([...fired, nameOfTimer(subject.timer)])] : fired,
     });
   }
 }
 
+/** The events from outside. */
+export function eventsIn(messages: readonly MailboxMessage[]): MailboxMessage[] {
+  return messages.filter((message) => senderOf(message) === undefined);
+}
+
 /** Key of the actor that the message is from, or undefined for an event from outside. */
-export function senderOf(message: MailboxMessage): string | undefined {
+function senderOf(message: MailboxMessage): string | undefined {
   if (message.kind !== 'sent') return message.key;
   return message.type === ACTOR_MESSAGE ? (message.data as ActorMessage).from : undefined;
 }
@@ -201,8 +265,8 @@ function liveTimeOf({ at, late }: Item): number {
 }
 
 /** A late timer overtakes only what was stored before it was set. A later event may be the very answer that it gives time for. */
-function mayOvertake({ at, late }: StoredTimer, otherAt: number): boolean {
-  return late !== undefined && at <= (late.until ?? 0) && otherAt <= late.at + late.lagMs;
+function mayOvertake({ at, late }: StoredTimer, otherAt: number, wait: Wait): boolean {
+  return late !== undefined && otherAt <= late.at + late.lagMs && at <= (wait(late).until ?? 0);
 }
 
 /** Whether a constant delay counts from the agent's clock only for the sake of actors that have all ended since. */

@@ -18,9 +18,9 @@ export interface NewTimer extends StoredTimer {
 export function latenessAt(site: StepSite): Lateness | undefined {
   if (site.time?.waitsForActors !== true) return undefined;
   const now = site.now();
-  const { liveAt, fired, until = now + ACTOR_WAIT_MS } = site.time;
+  const { liveAt, fired, isInLongWait, until = now + ACTOR_WAIT_MS } = site.time;
   const lagMs = now - liveAt;
-  if (lagMs < LATE_ACTOR_MS || until <= now) return undefined;
+  if (lagMs < LATE_ACTOR_MS || (until <= now && isInLongWait !== true)) return undefined;
   return {
     at: liveAt,
     lagMs,

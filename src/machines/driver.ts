@@ -24,12 +24,13 @@ import { checkKnown } from './known.ts';
 import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs.ts';
 import { restore } from './restore.ts';
 import { save } from './save.ts';
-import { forReaders, MACHINE, type StoredMachine } from './stored.ts';
+import { hasTransition } from './sources.ts';
+import { forReaders, MACHINE, type StoredActor, type StoredMachine } from './stored.ts';
 import { type StepTime, type StepSite } from './tree-model.ts';
 import { ActorTree } from './tree.ts';
 import { migrated } from './versions.ts';
 import { withMoves, withStoredMove, type Cause } from './moves.ts';
-import { Agenda, type NextInput } from './agenda.ts';
+import { Agenda, eventsIn, type NextInput } from './agenda.ts';
 import { catchUpOf, isFallingBehind } from './catch-up.ts';
 import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
 import { startOf } from './start.ts';
@@ -58,6 +59,7 @@ export interface InstanceAttempt {
     | 'freeSlot'
     | 'tag'
     | 'setTimer'
+    | 'warn'
   >;
   readonly write: (value: unknown) => void;
   readonly log: StepSite['log'];
@@ -113,6 +115,7 @@ class Batch implements StepSite {
   #dropped: readonly DroppedEvent[] = [];
   #dropCount = 0;
   #ignored: IgnoredRuns = [];
+  #hasWarnedOfOrder = false;
 
   constructor(chart: CompiledChart, attempt: InstanceAttempt) {
     this.#chart = chart;
@@ -132,7 +135,7 @@ class Batch implements StepSite {
   #newAgenda(): Agenda {
     const { messages, at, instance = {} } = this.#attempt.durable;
     const [stored, cancellation] = [this.#stored, this.#cancellation];
-    const isBehind = isFallingBehind(stored?.catchUp, messages, at);
+    const isBehind = stored?.catchUp !== undefined && isFallingBehind(stored.catchUp, eventsIn(messages), at);
     if (isBehind)
       this.log(
         'events arrive faster than the instance catches up, so they no longer wait for its late actors',
@@ -144,6 +147,7 @@ class Batch implements StepSite {
       // Waiting would use up the time for a cleanup.
       waitsForActors: this.hasEventTimes && cancellation === null && !isBehind,
       startedAt: stored === undefined ? Math.min(instance.dueAt ?? at, at) : (stored.startedAt ?? 0),
+      canTake: ({ snapshot }, type) => hasTransition(this.#chart, snapshot.value, type),
     });
   }
 
@@ -290,7 +294,10 @@ class Batch implements StepSite {
       } else if ('message' in next) {
         const { message } = next;
         this.#agenda.remove(message);
+        const ignored = this.#ignored;
         stored = this.#add(Object.assign({ read: message.number }, await this.#read(stored, message)));
+        if (next.overtaken !== undefined)
+          this.#warnOfOrder(message, next.overtaken, this.#ignored !== ignored);
       } else {
         const step = await this.#take(stored, next.input, next);
         this.#isCleaningUp = true;
@@ -298,6 +305,17 @@ class Batch implements StepSite {
       }
     }
     return undefined;
+  }
+
+  /** Every ignored event is named. That a state takes events beside its listener is nothing unusual. */
+  #warnOfOrder(message: MailboxMessage, { src, kind }: StoredActor, isIgnored: boolean): void {
+    if (message.kind !== 'sent' || (!isIgnored && (this.#hasWarnedOfOrder || kind === 'listener'))) return;
+    this.#hasWarnedOfOrder = true;
+    this.#attempt.durable.warn(
+      `event ${message.type ?? ''} (message ${message.number}) was ${isIgnored ? 'ignored' : 'taken'} while the actor ${src} was still running; ` +
+        'that actor started late, and the event could not wait any longer, so without the delay it might have met a later state' +
+        (isIgnored ? "; send it again, and handle it in the actor's state too" : ''),
+    );
   }
 
   /** The `cancelEvent`, if the machine is yet to take it, and must do so first. */

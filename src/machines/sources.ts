@@ -1,5 +1,5 @@
 /** Finds the logic of every actor that a machine can start, by names that are the same on every agent. */
-import type { AnyActorLogic, AnyStateMachine, AnyStateNode } from 'xstate';
+import type { AnyActorLogic, AnyStateMachine, AnyStateNode, StateValue } from 'xstate';
 import type { FieldProblem } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { fullDuration } from '../lib/duration.ts';
@@ -48,7 +48,7 @@ export function tablesOf(machine: AnyStateMachine): MachineTables {
   for (const { id, src } of all.flatMap((node) => node.invoke))
     getOrMake(invokes, id, () => new Set()).add(src as string);
   const descriptors = new Set(all.flatMap((node) => [...node.transitions.keys()]));
-  const families = [...descriptors].filter((each) => each.endsWith('*')).map((each) => each.slice(0, -1));
+  const families = [...descriptors].filter((each) => each.endsWith('*'));
   const hasHistory = all.some(({ type }) => type === 'history');
   const named = Object.entries<unknown>(machine.implementations.actors);
   const inline = usesIn(machine).map(({ name, src }) => [name, src] as const);
@@ -80,10 +80,25 @@ export function tablesOf(machine: AnyStateMachine): MachineTables {
     keepsNodes:
       hasHistory ||
       (all.some(({ type }) => type === 'parallel') && all.some(({ always }) => always !== undefined)),
-    handles: (type) => descriptors.has(type) || families.some((prefix) => `${type}.`.startsWith(prefix)),
+    handles: (type) => descriptors.has(type) || families.some((each) => matches(each, type)),
   };
   tables.set(machine, made);
   return made;
+}
+
+/** Whether a state that is active in this state value has a transition for events of this type. It runs no guard. */
+export function hasTransition({ machine }: MachineTables, value: StateValue, type: string): boolean {
+  const isIn = (node: AnyStateNode | undefined, inner: StateValue = {}): boolean => {
+    if (node === undefined) return false;
+    if ([...node.transitions.keys()].some((each) => matches(each, type))) return true;
+    if (typeof inner === 'string') return isIn(node.states[inner]);
+    return Object.entries(inner).some(([key, each]) => isIn(node.states[key], each));
+  };
+  return isIn(machine.root, value);
+}
+
+function matches(descriptor: string, type: string): boolean {
+  return descriptor.endsWith('*') ? `${type}.`.startsWith(descriptor.slice(0, -1)) : descriptor === type;
 }
 
 function descendants(node: AnyStateNode): AnyStateNode[] {

@@ -16,6 +16,8 @@ export interface StepTime extends Pick<Lateness, 'until'> {
   readonly lastEventAt: number;
   /** Whether events may wait for the actors that the step starts. */
   readonly waitsForActors: boolean;
+  /** An event is in a long wait for what caused the step. It goes on waiting for the step's actors, even after `until`. */
+  readonly isInLongWait?: true;
 }
 
 /** The attempt in which steps run. */

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { enqueueActions, fromCallback, fromPromise, raise, sendParent, sendTo, createMachine } from 'xstate';
 import { defineMachine, eventTime, fromTask, named } from '../../src/machines/index.ts';
+import { logOf } from '../workflows/support/log.ts';
 import { never, note, typeOf, withoutAgents } from './support/in-fleet.ts';
 
 const bid = { actions: note(() => 'bid') };
@@ -27,6 +28,11 @@ const order = (src: unknown, saving = {}, unpaid = {}) =>
       expired: {},
     },
   });
+
+async function finalLogOf(instance) {
+  await instance.cancel();
+  return logOf(instance);
+}
 
 describe('a delay', () => {
   test.each([
@@ -231,6 +237,80 @@ describe('a stored event', () => {
     expect((await state()).value).toBe('open');
     await play(1_500);
     expect((await state()).value).toBe('closed');
+  });
+
+  test.each([
+    [15_000, 'paid'],
+    [170_000, 'paid'],
+    [190_000, 'unpaid'],
+  ])(
+    'that would be ignored waits for a promise of %i ms as long as it came after its start',
+    async (ms, value) => {
+      const { play, state, instance } = await withoutAgents((sleep) => order(fromPromise(() => sleep(ms))));
+      await play('start', 180_000, 'pay', 2_000, 'join', 12_000, 'other', 200_000);
+      expect((await state()).value).toBe(value);
+      expect(await finalLogOf(instance)).not.toContain('warning');
+    },
+  );
+
+  test('that would be ignored waits for retries and their backoff', async () => {
+    let tries = 0;
+    const { play, state } = await withoutAgents((sleep) =>
+      typeOf('thing', {
+        initial: 'saving',
+        states: {
+          saving: {
+            invoke: {
+              src: fromPromise(() =>
+                sleep(8_000).then(() => ((tries += 1) < 4 ? Promise.reject(new Error('503')) : 1)),
+              ),
+              onDone: 'unpaid',
+              onError: 'resting',
+            },
+          },
+          resting: { after: { 12_000: 'saving' } },
+          unpaid: { on: { pay: 'paid' } },
+          paid: {},
+        },
+      }),
+    );
+    await play('start', 70_000, 'pay', 60_000, 'join', 80_000);
+    expect((await state()).value).toBe('paid');
+  });
+
+  test('that would be ignored waits for a long promise that runs again', async () => {
+    const { play, state, hostOf, join } = await withoutAgents((sleep) =>
+      order(fromPromise(() => sleep(30_000))),
+    );
+    await play('join', 'start', 500);
+    hostOf('ada').crash();
+    await play(40_000, 'pay', 20_000);
+    await join('bob');
+    await play(15_000, 'other', 20_000);
+    expect((await state()).value).toBe('paid');
+  });
+
+  test.each([
+    ['a promise', () => fromPromise(never), 600_000],
+    ['a callback', () => fromCallback(() => undefined), 10_000],
+  ])('is ignored with a warning when the wait for %s is over', async (_, make, ms) => {
+    const { play, state, instance } = await withoutAgents(() => order(make()));
+    await play('start', ms + 60_000, 'pay', 'join', ms - 2_000);
+    expect((await state()).unread).toBe(1);
+    await play(4_000);
+    expect((await state()).unread).toBe(0);
+    expect(await finalLogOf(instance)).toContain(
+      'warning: event pay (message 1) was ignored while the actor',
+    );
+  });
+
+  test('that would be ignored holds up a new event that the state takes for only 10 s', async () => {
+    const { play, state, instance } = await withoutAgents(() =>
+      order(fromPromise(never), { on: { stop: 'expired' } }),
+    );
+    await play('start', 300_000, 'pay', 'join', 60_000, 'stop', 11_000);
+    expect((await state()).value).toBe('expired');
+    expect(await finalLogOf(instance)).toContain('event pay (message 1) was ignored');
   });
 
   test('does not wait for an actor that began on time', async () => {

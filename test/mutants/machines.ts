@@ -11,6 +11,14 @@ export const machines: readonly Mutant[] = [
     tests: of('machines/equivalence'),
   },
   {
+    rule: 'machines, long waits',
+    breaks: 'an event is ignored after 10 s of a late promise',
+    file: 'src/machines/agenda.ts',
+    find: "kind === 'listener' ? delayed : wait(delayed)",
+    replace: 'delayed',
+    tests: of('machines/event-times'),
+  },
+  {
     rule: 'machines, restoring',
     breaks: 'a restore forgets the order of the active states',
     file: 'src/machines/restore.ts',

@@ -33,6 +33,8 @@ const SLOTLESS_PROMISES_MAX = 100;
 export const LATE_ACTOR_MS = 50;
 /** The longest time that an event waits for a late actor, and that an actor waits for its turn to start. */
 export const ACTOR_WAIT_MS = 10_000;
+/** Instead of `ACTOR_WAIT_MS`, for an event that the instance would ignore before the actor has ended. */
+export const LONG_ACTOR_WAIT_MS = 600_000;
 /** Characters of the marks of one input or event: see `src/values/sent-values.ts`. */
 export const MARKS_LENGTH_MAX = 65_536;
 /** In place of a message's marks: they are in its text, where only the value's own limit applies. Format 6. */

@@ -105,6 +105,7 @@ export class ModelTask {
         freeSlot: () => undefined,
         setTimer: () => () => undefined,
         blame: () => undefined,
+        warn: (text) => this.logs.push(text),
         completeWith: (changes: Changes) => (last = changes),
       };
       const task = { id: 'task-1', name: 'one', attempt: (this.#attempts += 1), payload: this.#payload };

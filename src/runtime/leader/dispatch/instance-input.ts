@@ -1,5 +1,10 @@
 /** What an instance of a statechart needs from the leader to start and to order its events, and what a plain actor needs to resume. All of it follows from the state. */
-import { ACTOR_WAIT_MS, LATE_ACTOR_MS, runningRoleOf } from '../../../domain/base/actor-tasks.ts';
+import {
+  ACTOR_WAIT_MS,
+  LATE_ACTOR_MS,
+  LONG_ACTOR_WAIT_MS,
+  runningRoleOf,
+} from '../../../domain/base/actor-tasks.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import {
@@ -73,7 +78,8 @@ function delayedActorsOf({ tasks, members }: FleetState, instance: Task): Delaye
     if (child === undefined || !isDelayedByFleet(child)) continue;
     const [{ submittedAt }, latest, isPending] = [child, currentAttempt(child), child.status === 'pending'];
     const since = isPending ? Math.max(latest?.endedAt ?? submittedAt, joinedAt) : (latest?.assignedAt ?? 0);
-    const isRecent = status !== 'open' || assignedAt - since < ACTOR_WAIT_MS;
+    const waitMs = runningRoleOf(child.spec) === 'listener' ? ACTOR_WAIT_MS : LONG_ACTOR_WAIT_MS;
+    const isRecent = status !== 'open' || assignedAt - since < waitMs;
     if (isRecent && (isPending || since - submittedAt >= LATE_ACTOR_MS))
       delayed.push({ key, submittedAt, since, isPending });
     if (delayed.length === DELAYED_ACTORS_MAX) break;
