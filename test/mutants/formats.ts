@@ -14,6 +14,14 @@ export const formats: readonly Mutant[] = [
     tests,
   },
   {
+    rule: 'formats, rules of 0.4.0',
+    breaks: 'a shared inner step runs twice in format 4',
+    file: 'src/sdk/steps/journal/names.ts',
+    find: 'outer !== undefined && !this.keepsEarlierRules',
+    replace: 'outer !== undefined',
+    tests: of('compat/rules-of-0.4.0'),
+  },
+  {
     rule,
     breaks: 'the format is raised without the delay',
     file: 'src/runtime/leader/watches/format-watch.ts',

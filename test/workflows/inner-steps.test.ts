@@ -108,29 +108,26 @@ test.each([
   },
 );
 
-test.each([3, 4, 5])(
-  'a fixed inner name is a new step in each outer step, in format %i',
-  async (formatMax) => {
-    const keys = [];
-    const failing = new Set(['feb']);
-    const { outcome } = await stage(
-      {
-        work: async (_, { step, sleep }) => {
-          for (const month of ['jan', 'feb', 'mar']) {
-            await step(month, async () => {
-              await step('pay', () => step('charge', ({ key }) => keys.push(key.split('/')[1])));
-              if (failing.delete(month)) fail();
-            });
-            if (month === 'feb') await sleep('pause', MINUTE);
-          }
-        },
+test.each([5, 6])('a fixed inner name is a new step in each outer step, in format %i', async (formatMax) => {
+  const keys = [];
+  const failing = new Set(['feb']);
+  const { outcome } = await stage(
+    {
+      work: async (_, { step, sleep }) => {
+        for (const month of ['jan', 'feb', 'mar']) {
+          await step(month, async () => {
+            await step('pay', () => step('charge', ({ key }) => keys.push(key.split('/')[1])));
+            if (failing.delete(month)) fail();
+          });
+          if (month === 'feb') await sleep('pause', MINUTE);
+        }
       },
-      { settings: { formatMax } },
-    );
-    expect((await outcome('work')).status).toBe('completed');
-    expect(keys).toEqual(['charge', 'feb > pay > charge', 'mar > pay > charge']);
-  },
-);
+    },
+    { settings: { formatMax } },
+  );
+  expect((await outcome('work')).status).toBe('completed');
+  expect(keys).toEqual(['charge', 'feb > pay > charge', 'mar > pay > charge']);
+});
 
 test('an inner step keeps its result for the step that replaces its failed outer step', async () => {
   let charges = 0;

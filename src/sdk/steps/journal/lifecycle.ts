@@ -8,7 +8,7 @@ import { RESULT_DISCARDED } from '../../../runtime/agent/attempts/running-attemp
 import { Continuation } from '../continuation.ts';
 import { isCancellation } from '../../../values/errors/cancelled.ts';
 import { IgnoredMessages } from '../warnings/ignored-messages.ts';
-import { warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
+import { warningOfBackgroundWork, warningOfCutOff, warningOfUnawaited } from '../warnings/abandoned-work.ts';
 import { misuse } from './names.ts';
 import { forever, type OpenWait, type Operation, type StepOutcome, type StepTry } from './operation.ts';
 import { lost, PostponedEnd } from './postponed-end.ts';
@@ -288,7 +288,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (this.#phase === 'running') return true;
     // What an outer step or a `catch` has left behind when it returned, such as the loser of its race.
     for (const each of work.operations)
-      if ((each.scope === null || each.scope.state === 'ended') && isLoser(each))
+      if ((each.scope === null || each.scope.state === 'ended') && this.#isLoser(each))
         this.scopes.drop(each, lost);
     if (work.operations.size + work.commits > 0) return true;
     if (outbox.inFlight > 0) return false;
@@ -400,10 +400,16 @@ export class Lifecycle implements Supervisor, ScopeListener {
     for (const each of work.operations)
       if (each.behaviour.isBackground === true) this.scopes.drop(each, lost);
     const own = [...work.operations].filter(({ scope }) => scope === null);
-    const losers = own.filter(isLoser);
+    const losers = own.filter((each) => this.#isLoser(each));
     const maySuspend = losers.length < own.length;
     const warning = warningOfUnawaited(losers, this.#handler.deliveries);
     if (warning !== null) attempt.warn(warning);
+    // Each later attempt returns again, from records alone.
+    const isFirstReturn = this.isLive || this.#handler.replay === null;
+    const holding = isFirstReturn
+      ? warningOfBackgroundWork(own.filter((each) => !this.#isLoser(each)))
+      : null;
+    if (holding !== null) attempt.warn(holding);
     // What is stored from here on follows from the return, and so from the failures that led to it.
     if (maySuspend) failures.storeHandled(null);
     for (const loser of losers) {
@@ -417,6 +423,15 @@ export class Lifecycle implements Supervisor, ScopeListener {
       }
       this.scopes.drop(loser, lost);
     }
+  }
+
+  /** Whether work that is open when the handler returns is given up. Otherwise it is finished first. */
+  #isLoser({ kind, awaits, isObserved, chainedTo }: Operation): boolean {
+    const { keepsEarlierRules } = this.#parts.names;
+    if (!keepsEarlierRules && chainedTo?.awaits === 0 && chainedTo.callbacks > 0) return false;
+    const { atReturn } = stepKinds[kind];
+    const isAwaited = keepsEarlierRules ? isObserved : awaits > 0;
+    return atReturn === 'withdrawn' || (atReturn === 'finishedIfUnawaited' && isAwaited);
   }
 
   #complete(): void {
@@ -441,13 +456,6 @@ function unawaitedChainOf(cause: Operation | null): Operation | null {
   if (cause === null) return null;
   if (cause.awaits === 0 && hasEffect(cause.kind)) return cause;
   return (cause.chainedTo?.callbacks ?? 0) > 0 ? cause.chainedTo : null;
-}
-
-/** Whether work that is open when the handler returns is given up. Otherwise it is finished first. */
-function isLoser({ kind, awaits, chainedTo }: Operation): boolean {
-  if (chainedTo?.awaits === 0 && chainedTo.callbacks > 0) return false;
-  const { atReturn } = stepKinds[kind];
-  return atReturn === 'withdrawn' || (atReturn === 'finishedIfUnawaited' && awaits > 0);
 }
 
 export function unstorable(step: string, error: unknown): Error {

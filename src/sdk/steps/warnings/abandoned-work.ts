@@ -1,5 +1,5 @@
-/** Warns of work that is given up when the handler returns or throws, although in plain code it would go on. */
-import { hasEffect } from '../../../domain/workflows/step-kinds.ts';
+/** Warns of work that is given up when the handler returns or throws, although in plain code it would go on, and of work that outlasts a return. */
+import { hasEffect, stepKinds } from '../../../domain/workflows/step-kinds.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import type { Operation, StepTry } from '../journal/operation.ts';
 
@@ -12,6 +12,18 @@ export function warningOfUnawaited(losers: readonly Operation[], deliveries: num
   return (
     `the handler returned without waiting for ${listOf(slips)}, so that work and what follows it is given up; ` +
     'await it, for example with Promise.all and map instead of forEach'
+  );
+}
+
+/** `finishing` is the work that goes on after the handler has returned. A `catch` or `finally` suggests that it was meant to hold up nothing. */
+export function warningOfBackgroundWork(finishing: readonly Operation[]): string | null {
+  const caught = finishing.filter(
+    ({ kind, isObserved }) => isObserved && stepKinds[kind].atReturn !== 'finished',
+  );
+  if (caught.length === 0) return null;
+  return (
+    `the handler has returned, but its result waits for ${listOf(caught)}, which nothing awaits; ` +
+    'await that work, stop it with a signal before the return, or use start for a task that should go on alone'
   );
 }
 
