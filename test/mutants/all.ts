@@ -27,6 +27,7 @@ import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
 import { strictReplay } from './strict-replay.ts';
+import { namesInUse } from './names-in-use.ts';
 import { topology } from './topology.ts';
 import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
@@ -44,6 +45,7 @@ export const mutants: readonly Mutant[] = [
   ...answers,
   ...divergence,
   ...reading,
+  ...namesInUse,
   ...failures,
   ...formats,
   ...messages,

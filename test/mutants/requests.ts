@@ -14,6 +14,14 @@ export const requests: readonly Mutant[] = [
     tests: of('simulation/answers', 'no answer leaves before its entry is committed'),
   },
   {
+    rule: 'requests, room',
+    breaks: 'a request beyond the open children is rejected',
+    file: 'src/sdk/steps/kinds/request.ts',
+    find: 'open.size < OPEN_CHILDREN_MAX',
+    replace: 'open.size < Infinity',
+    tests: of('workflows/wide-fan-out'),
+  },
+  {
     rule,
     breaks: 'a ticket is published',
     file: 'src/runtime/reads/events/public-events.ts',

@@ -46,8 +46,8 @@ export async function idOf({ fleet }: Connected, given: string, type?: string): 
     if (given.length <= ID_LENGTH_MAX) return given;
     throw new ConclaveError('NOT_FOUND', `no task is named ${given}`);
   }
-  // The latest task may still be waiting for the name, which it takes from the holder with `replaces`.
-  if (second === undefined) return first.replaces === true ? holderOr(fleet, first) : first.id;
+  // The latest task may still be waiting for the name, or may have been cancelled while it waited.
+  if (second === undefined) return holderOr(fleet, first);
   const listed = candidates.map(({ id, type, status }) => `${id} (${type}, ${status})`);
   throw new ConclaveError(
     'CONFLICT',

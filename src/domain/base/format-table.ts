@@ -129,6 +129,7 @@ export const formatTable = [
       keptHandlers: "an agent's highest version, when it runs a task on an older handler",
       restores: 'the record of a restore from a backup',
       exactValues: 'values that come back as they went in, and results of steps that are stored in part',
+      refusedChildren: 'a child that fails alone, because its name or key is in use',
       divergence: 'a task that cannot follow its code, and waits for other code',
     },
   },

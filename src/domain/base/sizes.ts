@@ -73,6 +73,8 @@ export const bytesInEntry = {
   item: 60,
   /** What the leader adds to a child, as its parent's agent estimates it. */
   child: 300,
+  /** The failure of a `settled` child, without the name or key that its error quotes. */
+  refusedChild: 450,
   /** A field's name and framing. */
   field: 25,
   /** One task of a bulk change: its id twice, plus the event names. */

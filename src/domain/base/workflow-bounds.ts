@@ -76,8 +76,8 @@ export const MOVE_DATA_LENGTH_MAX = 16_384;
 export const WAKE_TYPES_MAX = 64;
 /** Messages that one report may send. */
 export const SENDS_MAX = 1_000;
-/** Tasks that one has started without a parent, and whose ids it has not read. */
-export const UNREAD_STARTS_MAX = 1_000;
+/** Tasks that one has started without a parent, and whose ids it has not read. Each `start` has a saved value, so a handler never exceeds this. */
+export const UNREAD_STARTS_MAX = HANDLER_VALUES_MAX;
 /** A message's idempotency key outlives its window while it is among this many of its open recipient's latest messages. */
 export const KEYED_MESSAGES_KEPT = 10_000;
 

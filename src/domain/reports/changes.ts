@@ -63,6 +63,8 @@ export interface ChildRequest {
   readonly inheritsPriority: boolean;
   readonly actor?: ActorRole;
   readonly cancellable?: false | 'awaited';
+  /** If its name or idempotency key is in use, it fails alone. */
+  readonly settled?: true;
 }
 
 export interface ReportedMessage extends OutgoingMessage {
@@ -199,6 +201,8 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
   if (tooNew !== null) return tooNew;
   if (values.some(isValuesRecord) || sends.some(hasMarksInText))
     return requireFormat(context, formatFor.exactValues, 'a value with marks');
+  if (children.some(({ settled }) => settled === true))
+    return requireFormat(context, formatFor.refusedChildren, 'a child that is settled');
   if ((changes.awaits ?? changes.cancelTask) !== undefined)
     return requireFormat(context, formatFor.otherTasks, 'awaiting or cancelling another task');
   if (sends.some(isReminder)) return requireFormat(context, formatFor.reminders, 'a reminder');
@@ -339,7 +343,7 @@ function refusalOfChildren(
   }
   const approvals = children.flatMap((child) => child.task.approval ?? []);
   return (
-    refusalOfDuplicates(context, task, children, new Set(cancelled.map(({ id }) => id))) ??
+    refusalOfDuplicates(context, task, children, removals.cancelled) ??
     refusalOf(context, [...approvals, ...votes.map(({ proposal }) => proposal)])
   );
 }
@@ -352,11 +356,9 @@ function refusalOfStarts(
   hasLimits: boolean,
 ): Refusal | null {
   if (starts === undefined) return null;
-  const numbers = new Set(read);
-  const unread = [...durable.mailbox.values()].filter(
-    ({ kind, number }) => kind === 'started' && !numbers.has(number),
-  );
-  if (unread.length + starts.length > UNREAD_STARTS_MAX)
+  const room = UNREAD_STARTS_MAX - starts.length;
+  // Each start of a wide fan-out is a report of its own, so the mailbox is searched only if it may be too long.
+  if (durable.mailbox.size > room && unreadStartsOf(durable, read) > room)
     return refused(
       'TOO_LARGE',
       `a task starts at most ${UNREAD_STARTS_MAX} tasks before it reads their ids; start them in batches`,
@@ -374,6 +376,12 @@ function refusalOfStarts(
     context,
     created.flatMap(({ approval }) => approval ?? []),
   );
+}
+
+function unreadStartsOf({ mailbox }: WorkflowState, read: readonly number[]): number {
+  const numbers = new Set(read);
+  return [...mailbox.values()].filter(({ kind, number }) => kind === 'started' && !numbers.has(number))
+    .length;
 }
 
 /** A task belongs to the trace of the one that starts it, unless it has its own. */

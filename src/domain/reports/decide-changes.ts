@@ -22,6 +22,7 @@ import {
   type TaskChanges,
   isRouted,
 } from './changes.ts';
+import { conflictsOf, createRefused } from './duplicate-children.ts';
 import { loggedValues } from './edits.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
@@ -54,6 +55,9 @@ export function emitChanges(
   }
   if (changes.chart !== undefined) decideChart(context, task.spec.type, changes.chart);
   const { read: taken, cancelled } = removalsOf(task, changes);
+  const conflicts = changes.children.some(({ settled }) => settled === true)
+    ? conflictsOf(context, task, changes.children, cancelled)
+    : undefined;
   const read = withStaleReminders(context.state, task, changes, taken);
   const votes = changes.votes.map(({ proposal, ...vote }) => ({
     ...vote,
@@ -99,7 +103,11 @@ export function emitChanges(
   // If the format cannot be raised, fewer promises run at once.
   if (changes.children.some(({ actor }) => actor === 'promise'))
     requireFormat(context, formatFor.slotlessWaits, 'a promise');
-  for (const child of changes.children) createReplacing(context, childRequestOf(task, child));
+  for (const child of changes.children) {
+    const [request, conflict] = [childRequestOf(task, child), conflicts?.get(child)];
+    if (conflict === undefined) createReplacing(context, request);
+    else createRefused(context, request, conflict);
+  }
   if (changes.starts !== undefined) {
     const started = changes.starts.map((each) => ({
       key: each.key,

@@ -6,22 +6,46 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
 import { createTask, notBeforeOf, type TaskRequest } from './create-task.ts';
 import { emitCancelled } from './end-task.ts';
-import { failedHolderText, holderOf, nameRecordOf, latestNamed } from '../workflows/names.ts';
+import { addressedByName, failedHolderText, holderOf, nameRecordOf, nextNamed } from '../workflows/names.ts';
+import { isStopping } from '../workflows/workflow-state.ts';
 
 /** The reason in the `task.cancelled` of a replaced task. The history finds it in entries of every release, so it must not change. */
 export const REPLACED = 'replaced by a task of the same name';
 
-/** The task that a submit returns instead of creating this one. It is open, unless the request has `once`. */
+/**
+ * The task that a submit returns instead of creating this one. Without `once` it is open, and is not being cancelled: a new task waits
+ * behind a cancelled holder, and further submits return that one.
+ */
 export function namesakeOf(state: FleetState, request: TaskRequest<DecidedValue>): Task | undefined {
-  const { name, once } = request.options ?? {};
-  if (once === true && name !== undefined) return latestNamed(state, request.type, name);
-  const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
-  return holder === undefined || isEnded(holder) ? undefined : holder;
+  const { name, once, replaces } = request.options ?? {};
+  if (once === true && name !== undefined) return addressedByName(state, request.type, name);
+  const holder = replaces === true ? undefined : holderOf(state, request);
+  if (holder === undefined || isEnded(holder)) return undefined;
+  if (!isLeaving(state, holder)) return holder;
+  const next = nextNamed(state, request);
+  if (next !== undefined && !isLeaving(state, next)) return next;
+  // A task cannot wait for its approval and its name at once. `refusalOfName` refuses it, unless the same decision has cancelled the holder.
+  return request.approval === null ? undefined : holder;
+}
+
+/** Whether the open task is being cancelled, or is about to be because its parent has given it up. */
+function isLeaving(state: FleetState, task: Task): boolean {
+  return isStopping(task) || state.orphans.has(task.spec.id);
 }
 
 export function refusalOfName(state: FleetState, request: TaskRequest<DecidedValue>): Refusal | null {
   if (request.options?.once === true) return null;
   const holder = holderOf(state, request);
+  if (
+    holder !== undefined &&
+    !isEnded(holder) &&
+    isLeaving(state, holder) &&
+    namesakeOf(state, request) === holder
+  )
+    return refused(
+      'CONFLICT',
+      `task ${holder.spec.id} is being cancelled, and a task with approval cannot wait for its name; await its outcome, and submit again`,
+    );
   if (holder?.status !== 'failed') return null;
   // A replaced task cannot be retried, so an actor's state would be lost.
   const isReplaced = request.options?.replaces === true && !isFailedActor(holder);
@@ -37,8 +61,7 @@ export function createReplacing(context: DecisionContext, request: TaskRequest<D
     return createTask(context, bounded(request, at, at));
   const hasBegun = holder.attempt > 0 || holder.durable?.predecessor !== undefined;
   const queued = hasBegun ? ({ isQueued: true } as const) : {};
-  const waiting = record.next === null ? undefined : state.tasks.get(record.next);
-  const replaced = hasBegun ? waiting : holder;
+  const replaced = hasBegun ? nextNamed(state, request) : holder;
   if (replaced === undefined) return createTask(context, bounded(request, at, at), queued);
   emitCancelled(context, replaced, { reason: REPLACED });
   const { burstAt } = record;

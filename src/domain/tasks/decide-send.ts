@@ -19,20 +19,22 @@ import type { TaskId } from '../base/ids.ts';
 import type { Address, MessageReceipt } from '../base/request-fields.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
+import { tasksLimitOf, type TaskRequest } from './create-task.ts';
+import { createReplacing } from './decide-names.ts';
 import { noTask } from './missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
 import { ledgerForm, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
 import { requireFormatOfOptions, decideOnce } from './decide-tasks.ts';
 import { wakingLimitOf } from '../capacity/waking-limits.ts';
 import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
-import { wakesFor } from '../workflows/workflow-state.ts';
+import { isStopping, messagesToPassOn, wakesFor } from '../workflows/workflow-state.ts';
 import {
+  addressedByName,
   failedHolderText,
   holderOf,
   lacksItsName,
-  latestNamed,
   nameKeyOf,
+  nextNamed,
   noNamedTask,
 } from '../workflows/names.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -195,20 +197,37 @@ function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Tas
   const { to, start, once } = outgoing;
   const task = taskAt(state, outgoing);
   if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
-  if (!isEnded(task)) return accepted(task);
+  if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
   const keepsName =
     task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
   if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
   return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
 }
 
+/** A task passes no reminder on. So one with `orStart` starts a task that waits behind a cancelled holder. */
+function startsBehind(state: FleetState, holder: Task, outgoing: AddressedMessage): boolean {
+  const mayStart = isReminder(outgoing) && outgoing.start !== null && outgoing.once !== true;
+  return mayStart && isStopping(holder) && nextNamed(state, holder.spec) === undefined;
+}
+
 export function taskAt(
   state: FleetState,
-  { to, once }: Pick<AddressedMessage, 'to' | 'once'>,
+  {
+    to,
+    once,
+    start,
+    delayMs,
+  }: Pick<AddressedMessage, 'to' | 'once' | 'delayMs'> & { readonly start?: object | null },
 ): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
   const { type, name } = to;
-  return once === true ? latestNamed(state, type, name) : holderOf(state, { type, options: { name } });
+  if (once === true) return addressedByName(state, type, name);
+  const holder = holderOf(state, { type, options: { name } });
+  if (holder === undefined) return undefined;
+  const task = addressedByName(state, type, name);
+  // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
+  const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;
+  return mayFollow && messagesToPassOn(holder.durable).length > 0 ? holder : task;
 }
 
 function noRecipient(state: FleetState, to: Address): Refusal {
@@ -287,7 +306,7 @@ export function store(
   if (found.kind === 'refused') return null;
   const task = found.value;
   const { type, data, start, once, request } = outgoing;
-  const id = task?.spec.id ?? createTask(context, start as TaskRequest);
+  const id = task?.spec.id ?? createReplacing(context, start as TaskRequest);
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
   if (outgoing.delayMs !== undefined) {
     context.emit({

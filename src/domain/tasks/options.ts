@@ -59,7 +59,8 @@ export interface TaskOptionValues {
   /** What each attempt uses of a `starts` limit, such as a model's tokens. A task that costs more than the limit fails. Default 1. */
   readonly cost?: number | undefined;
   /**
-   * At most one open task of a type has this name, and a second submit returns it. A failed task keeps its name until it is retried,
+   * At most one open task of a type has this name, and a second submit returns it, or waits behind it if it is being cancelled.
+   * A failed task keeps its name until it is retried,
    * dropped or replaced. `fleet.named` finds the task. Default none.
    */
   readonly name?: string | undefined;

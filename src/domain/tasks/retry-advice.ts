@@ -59,6 +59,12 @@ export function obstacleOf(state: FleetState, task: Task): RetryAdvice | null {
     const text = `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`;
     return { allows: 'none', text };
   }
+  // A retry would run it beside the task that has the name or key.
+  if (task.attempt === 0 && task.error?.code === 'CONFLICT')
+    return {
+      allows: 'none',
+      text: `task ${id} never started, because its name or idempotency key was in use; submit it again`,
+    };
   if (task.status === 'failed' && lacksItsName(state, task))
     return {
       allows: 'none',

@@ -1,6 +1,7 @@
 /** Looks up tasks by their name. At most one task of a type holds a name: an open one, or a failed one that may still be retried. */
 import type { TaskSpec } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
+import { isStopping } from './workflow-state.ts';
 import type { NameRecord } from './workflows-model.ts';
 import { kindOf } from '../base/task-kind.ts';
 
@@ -20,6 +21,22 @@ export function nameRecordOf({ names }: NameState, { type, options }: Named): Na
 export function latestNamed({ names, tasks }: NameState, type: string, name: string): Task | undefined {
   const record = names.get(nameKeyOf(type, name));
   return record === undefined ? undefined : tasks.get(record.latest);
+}
+
+/** The task that waits for the end of the name's holder. */
+export function nextNamed(state: NameState, named: Named): Task | undefined {
+  const next = nameRecordOf(state, named)?.next ?? null;
+  return next === null ? undefined : state.tasks.get(next);
+}
+
+/**
+ * The task that a name means when it is read, cancelled or sent to. That is `latestNamed`, unless a submit has returned a task that waits
+ * behind a cancelled holder. A task with `replaces` may have waited since before the cancellation, so it leaves the name to the holder.
+ */
+export function addressedByName(state: NameState, type: string, name: string): Task | undefined {
+  const latest = latestNamed(state, type, name);
+  const next = latest !== undefined && isStopping(latest) ? nextNamed(state, latest.spec) : undefined;
+  return next === undefined || next.spec.options?.replaces === true ? latest : next;
 }
 
 /** The task that holds the name of this task or request, if it has a name. */

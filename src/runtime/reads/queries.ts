@@ -47,7 +47,7 @@ import { schedulesPage } from './views/schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/messages/send.ts';
 import { addressedTask, withAdvice, workflowView } from './views/workflow-views.ts';
 import { keptOrLatest, latestOf } from '../../domain/workflows/chains.ts';
-import { latestNamed } from '../../domain/workflows/names.ts';
+import { addressedByName } from '../../domain/workflows/names.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
@@ -129,7 +129,7 @@ export class Queries {
 
   /** The id of the task that has this name or, if it is free, had it last. */
   namedTask(type: string, name: string): string | null {
-    return latestNamed(this.#stateNow(), type, name)?.spec.id ?? null;
+    return addressedByName(this.#stateNow(), type, name)?.spec.id ?? null;
   }
 
   /** The message for an id that names no task. It says whether the task was dropped. */

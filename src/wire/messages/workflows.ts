@@ -86,6 +86,8 @@ const AddressSchema = Type.Union([...addresses]);
 
 /** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
 const cancellable = Type.Optional(Type.Literal(false));
+/** If the child's name or idempotency key is in use, it fails at once, and the report is not refused. Format 6. */
+const settled = Type.Optional(Type.Literal(true));
 /** `awaited`: the child is cancelled then, and a message reports its end once its descendants have ended too. Format 5. */
 const childCancellable = Type.Optional(Type.Union([Type.Literal(false), Type.Literal('awaited')]));
 /** The child is an actor of a statechart: see `ActorRole`. Format 4. */
@@ -164,7 +166,9 @@ export const ChangesSchema = Closed({
   cancel: Type.Optional(Type.Array(Label)),
   /** A key is unique among the task's open children and votes. */
   children: Type.Optional(
-    Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cancellable: childCancellable, actor })),
+    Type.Array(
+      Closed({ key: Label, task: SubmittedTaskSchema, cancellable: childCancellable, actor, settled }),
+    ),
   ),
   /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
   stop: Type.Optional(Type.Array(Label)),

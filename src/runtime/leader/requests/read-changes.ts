@@ -231,6 +231,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   for (const key of cancel) bytes += bytesInEntry.event + valueBytes(key);
   for (const { key } of [...children, ...votes])
     bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);
+  for (const { settled } of changes.children) if (settled === true) bytes += bytesInEntry.refusedChild;
   // The event of a delayed message has its address.
   for (const send of sends)
     bytes += bytesOfOutgoing(send, state) + ('name' in send.to ? valueBytes(send.to) : 0);

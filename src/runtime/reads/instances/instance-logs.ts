@@ -4,7 +4,7 @@
  * the log continues with the current snapshot. An event of any other task costs one lookup.
  */
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
-import { latestNamed, nameKeyOf } from '../../../domain/workflows/names.ts';
+import { addressedByName, latestNamed, nameKeyOf } from '../../../domain/workflows/names.ts';
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -100,7 +100,8 @@ export class InstanceLogs {
   /** Keeps the instance's log until the watch is closed. A name without a task stands for the next task that gets it. Throws `NOT_FOUND` for an id. */
   watch(address: InstanceAddress, onChange: () => void): InstanceWatch {
     if ('id' in address && !this.#byTask.has(address.id)) this.#taskOf(address.id);
-    const id = 'id' in address ? address.id : latestNamed(this.#state(), address.type, address.name)?.spec.id;
+    const id =
+      'id' in address ? address.id : addressedByName(this.#state(), address.type, address.name)?.spec.id;
     const key = 'id' in address ? address.id : (id ?? nameKeyOf(address.type, address.name));
     const hasTask = id !== undefined;
     const log = getOrMake(hasTask ? this.#byTask : this.#byName, key, (): Log => ({

@@ -5,7 +5,7 @@ import type {
   DurableValue,
   StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
-import { latestNamed, noNamedTask } from '../../../domain/workflows/names.ts';
+import { addressedByName, noNamedTask } from '../../../domain/workflows/names.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { given } from '../../../domain/base/fields.ts';
 import {
@@ -137,7 +137,7 @@ export function addressedTask(state: FleetState, address: Addressed): Task {
   const fields = wrongAddress(address);
   if (fields.length > 0) throw invalidFields(fields);
   const { id, type = '', name = '' } = address;
-  const task = id === undefined ? latestNamed(state, type, name) : keptOrLatest(state, id as TaskId);
+  const task = id === undefined ? addressedByName(state, type, name) : keptOrLatest(state, id as TaskId);
   if (task !== undefined) return task;
   throw new ConclaveError('NOT_FOUND', id === undefined ? noNamedTask(type, name) : noTask(id, state));
 }

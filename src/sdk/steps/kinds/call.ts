@@ -187,7 +187,10 @@ function submit(
     [from, bytes] = [end, 0];
   };
   for (const [i, child] of children.entries()) {
-    const size = bytesInEntry.child + bytesOfChild({ ...child, ...awaited });
+    const size =
+      bytesInEntry.child +
+      (child.settled === true ? bytesInEntry.refusedChild : 0) +
+      bytesOfChild({ ...child, ...awaited });
     if (i > from && bytes + size > journal.attempt.changesBytesMax) addUpTo(i);
     journal.mailbox.open.add(child.key);
     bytes += size;
@@ -356,7 +359,18 @@ async function childrenOf(call: Call, places: readonly number[]): Promise<Child[
   await call.journal.requireExactValues(copies.map(({ task }) => task));
   const exempt =
     call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};
-  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt }));
+  return copies.map(({ i, task }) => ({
+    key: keyOf(call, i),
+    task,
+    ...exempt,
+    ...(mayFailAlone(call, task) && { settled: true as const }),
+  }));
+}
+
+/** Whether the child may have a conflict, which is then its own outcome. */
+function mayFailAlone({ settled, journal }: Call, { name, idempotencyKey }: Child['task']): boolean {
+  const mayConflict = (name ?? idempotencyKey) !== undefined;
+  return settled === true && mayConflict && journal.attempt.reachableFormat >= formatFor.refusedChildren;
 }
 
 function keyOf({ name, tasks }: Call, index: number): string {

@@ -6,6 +6,7 @@ import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
 import { formatFor, type NamedFormat } from '../../../domain/base/format-table.ts';
+import { OPEN_CHILDREN_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { AnswerView } from '../../../wire/messages/waits.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
@@ -26,6 +27,8 @@ import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
 /** The record of a request that has no answer yet. */
 interface Waiting {
   readonly until?: number;
+  /** It waits until the task has room for another open request. */
+  readonly isUnsent?: true;
 }
 
 /** The record of a request that has its answer. */
@@ -132,10 +135,11 @@ function awaitAnswer(
           : outcomeOf(resultOf(answer));
       },
       run: async (operation) => {
-        const waiting = (operation.saved?.value ??
-          (ms === undefined ? {} : { until: operation.startedAt + ms })) as Waiting;
-        const refused =
-          operation.saved === undefined ? await sent(journal, operation, question, waiting) : null;
+        const { isUnsent, ...waiting } = (operation.saved?.value ?? {
+          isUnsent: true,
+          ...(ms !== undefined && { until: operation.startedAt + ms }),
+        }) as Waiting;
+        const refused = isUnsent === true ? await sent(journal, operation, question, waiting) : null;
         if (refused !== null) return refused;
         const arrived = await arrival(journal, operation, question, waiting);
         return arrived === undefined ? timedOut(name, question) : answered(arrived, question);
@@ -144,13 +148,14 @@ function awaitAnswer(
   });
 }
 
-/** Returns the failure if the leader refuses the request. */
+/** Returns the failure if the leader refuses the request, or its time is up before there is room for it. */
 async function sent(
   journal: Journal,
   operation: Operation,
-  { kind, format, changesOf }: Question,
+  question: Question,
   waiting: Waiting,
 ): Promise<End | null> {
+  const { kind, format, changesOf, note } = question;
   const { name: key, behaviour } = operation;
   const { open } = journal.mailbox;
   const fields = {
@@ -159,6 +164,20 @@ async function sent(
   };
   const changes = await changesOf(fields);
   await journal.requireFormat(format, `${kind} ${key}`);
+  const hasRoom = (): boolean => open.size < OPEN_CHILDREN_MAX;
+  const { until = Infinity } = waiting;
+  while (!hasRoom()) {
+    await journal.park(operation, {
+      note: note(key),
+      until,
+      keys: () => [],
+      arrivedAt: () => (hasRoom() ? 0 : null),
+      beginning: { value: { ...waiting, isUnsent: true } },
+    });
+    if (until <= journal.attempt.now()) return timedOut(key, question);
+    // If a timeout has made the room, the leader learns of that with its failure.
+    journal.failures.storeHandled(null);
+  }
   // A fetch for another wait may bring the answer before the commit is acknowledged.
   open.add(key);
   const refused = await stored(journal, operation, changes, waiting);
