@@ -38,6 +38,7 @@ export function withShape(
     instance: durable.instance,
     freeSlot: () => durable.freeSlot(),
     tag: (tags) => durable.tag(tags),
+    warn: (text) => durable.warn(text),
     setTimer: (ms, clock, run) => durable.setTimer(ms, clock, run),
     blame: (blame) => durable.blame(blame),
     commit: (changes) => durable.commit({ ...changes, chart }),

@@ -19,7 +19,7 @@ export const formats: readonly Mutant[] = [
     file: 'src/sdk/steps/journal/names.ts',
     find: 'outer !== undefined && !this.keepsEarlierRules',
     replace: 'outer !== undefined',
-    tests: of('compat/rules-of-0.4.0'),
+    tests: of('compat/workflow-rules-0-4'),
   },
   {
     rule,
