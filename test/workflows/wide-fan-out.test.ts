@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
+const codeOf = ({ code }) => code;
 const upTo = (length) => Array.from({ length }, (_, i) => i);
 const rejectedIn = async (promises) =>
   (await Promise.allSettled(promises)).flatMap(({ reason }) => reason?.code ?? []);
@@ -27,7 +28,7 @@ test.each([{}, { replay: 'strict' }])(
         );
         await sleep('open', 1_000);
         const answers = Promise.all([
-          request('hasty', to, 1, { timeoutMs: MINUTE }).catch(({ code }) => code),
+          request('hasty', to, 1, { timeoutMs: MINUTE }).catch(codeOf),
           request('patient', to, 2),
           outcome('end', to).then(({ status }) => status),
         ]);

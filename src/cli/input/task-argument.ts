@@ -47,7 +47,8 @@ export async function idOf({ fleet }: Connected, given: string, type?: string): 
     throw new ConclaveError('NOT_FOUND', `no task is named ${given}`);
   }
   // The latest task may still be waiting for the name, or may have been cancelled while it waited.
-  if (second === undefined) return holderOr(fleet, first);
+  const mayLackName = first.replaces === true || first.status === 'cancelled';
+  if (second === undefined) return mayLackName ? holderOr(fleet, first) : first.id;
   const listed = candidates.map(({ id, type, status }) => `${id} (${type}, ${status})`);
   throw new ConclaveError(
     'CONFLICT',
