@@ -64,7 +64,7 @@ function lazyModules(): Plugin {
     name: 'lazy-modules',
     resolveId: {
       filter: {
-        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|\/load-exact\.ts|^\.\/(actors|charts|errors|exact)\.cjs)$/,
+        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\..*\/load-exact\.ts|^\.\/(actors|charts|errors|exact)\.cjs)$/,
       },
       handler: (id) =>
         id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),

@@ -101,6 +101,19 @@ test('every path that a client must not load exists', () => {
   expect(notForClients.filter((path) => !existsSync(join(import.meta.dirname, '../..', path)))).toEqual([]);
 });
 
+test('the codec of exact values loads at its first use', async () => {
+  const { stdout, bytes } = await loadedBy(
+    script(`
+      import { connectFleet, defineTask } from 'conclave';
+      const fleet = await connectFleet({ servers: '${server().url}' });
+      const task = await fleet.submit(defineTask('answer', { values: 'exact' }), 2n ** 64n);
+      console.log((await fleet.task(task.id)).payload);
+      await fleet.close();`),
+  );
+  expect(stdout).toContain('18446744073709551616');
+  expect([...bytes.keys()]).toContain('src/values/exact.ts');
+});
+
 test('an exported chart loads at its first use, and is an XState machine whatever that use is', async () => {
   const { stdout, bytes } = await loadedBy(
     script(`
