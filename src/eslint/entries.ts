@@ -53,7 +53,7 @@ const definers: readonly Definer[] = [
 /** It also matches the import of a type in a JSDoc comment. */
 const importOfConclave = /\b(?:from|import|require)\s*\(?\s*['"]conclave['"]/;
 const contextType =
-  /^:\s*(?:(?:Pick|Omit|Readonly)<\s*)?(?:\w+\.)?(?:(?:Task|Handler|Workflow|Method)Context|(?:Step|Workflow|Request)Functions)\b/;
+  /^:\s*(?:(?:Pick|Omit|Readonly)<\s*)?(?:\w+\.)?(?:(?:Task|Handler|Workflow|Method|Exact|ExactMethod)Context|(?:Step|Workflow|Request)Functions)\b/;
 
 /** The most certain come first. A function may have several. */
 export function entriesOf(file: LintedFile): ContextEntry[] {

@@ -305,6 +305,9 @@ export const samples: readonly Sample[] = [
     [],
     [
       `defineTask('a').handle((_, context) => context.signal.aborted)`,
+      `defineTask('a', { values: 'exact' }).handle(async (_, { step }) => (await step('a', a)) instanceof Date)`,
+      `defineWorkflow('a').handle(async (_, { step }) => (await step('a', a)) === undefined)`,
+      `import { order } from './types.js'; order.handle(async (_, { step }) => (await step('a', a)) === undefined)`,
       `defineTask('a', { cleanupMs: 1 }).handle((_, c) => c.step('a', () => c.signal.aborted))`,
       `defineTask('a', { cleanupMs: 1 }).handle((_, c) => { const { signal } = c; return [signal.aborted, c.signal.aborted] })`,
     ],

@@ -26,6 +26,7 @@ import { reading } from './reading.ts';
 import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
+import { exactValues } from './exact-values.ts';
 import { strictReplay } from './strict-replay.ts';
 import { namesInUse } from './names-in-use.ts';
 import { topology } from './topology.ts';
@@ -72,6 +73,7 @@ export const mutants: readonly Mutant[] = [
   ...versions,
   ...steps,
   ...strictReplay,
+  ...exactValues,
   ...output,
   ...ai,
   ...caches,

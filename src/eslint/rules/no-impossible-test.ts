@@ -1,5 +1,14 @@
 import type { Node } from 'estree';
-import { ancestorsOf, comparedWith, contains, memberOn, nameOf, parentOf, receiverOf } from '../nodes.ts';
+import {
+  ancestorsOf,
+  comparedWith,
+  contains,
+  memberOn,
+  nameOf,
+  parentOf,
+  propertyOf,
+  receiverOf,
+} from '../nodes.ts';
 import { ruleOf, type Mistake } from '../rule.ts';
 import type { RecordedCall, Workflows } from '../workflows.ts';
 
@@ -12,8 +21,23 @@ export const noImpossibleTest = ruleOf(
     code: "The code of a child's error is a string. Compare it with `'{{number}}'`.",
   },
   (workflows) =>
-    workflows.calls.flatMap((each) => [...resultTests(each, workflows), ...codeTests(each, workflows)]),
+    workflows.calls.flatMap((each) => [
+      ...(returnsJson(each, workflows) ? resultTests(each, workflows) : []),
+      ...codeTests(each, workflows),
+    ]),
 );
+
+/** A type from another file may have exact values, where the test is right and the advice would break it. */
+function returnsJson({ call }: RecordedCall, { reaches, file }: Workflows): boolean {
+  return reaches.some(({ calls, entry: { definition, fn, needs } }) => {
+    if (!calls.some((each) => each.call === call)) return false;
+    // A handler in the record `tasks` has no type.
+    if (definition === undefined) return needs === 'step' && parentOf(fn)?.type === 'Property';
+    const [, options] = definition.arguments;
+    const hasOption = options !== undefined && propertyOf(file.valueOf(options), 'values') !== undefined;
+    return !hasOption && file.exportedNameOf(definition.callee) !== 'defineWorkflow';
+  });
+}
 
 function resultTests(
   { kind, call, name }: RecordedCall,

@@ -1,0 +1,54 @@
+/** Mutants of `values: 'exact'`, and of results that are stored in part. */
+import { of, type Mutant } from './mutant.ts';
+
+export const exactValues: readonly Mutant[] = [
+  {
+    rule: 'exact values',
+    breaks: 'a handler with other values follows a begun task',
+    file: 'src/sdk/steps/journal/value-mode.ts',
+    find: 'if (outside.includes(step)) continue;',
+    replace: 'if (step !== "") continue;',
+    tests: of(
+      'workflows/exact-values',
+      'gains the option: the task diverges, as the check says, and goes on after a rollback',
+    ),
+  },
+  {
+    rule: 'exact values',
+    breaks: 'an agent that ignores marks gets a task that has them',
+    file: 'src/domain/placement/pending-task.ts',
+    find: "if (needsExactValues(task)) features.push('exactValues');",
+    replace: '',
+    tests: of(
+      'workflows/exact-values',
+      'on an agent without the feature, for a task that was submitted by the type',
+    ),
+  },
+  {
+    rule: 'exact values',
+    breaks: 'a fleet below format 6 stores a message with marks',
+    file: 'src/domain/tasks/decide-send.ts',
+    find: 'messages.some(hasMarksInText)',
+    replace: 'false',
+    tests: of('workflows/exact-values', 'below ledger format 6'),
+  },
+  {
+    rule: 'exact values',
+    breaks: 'the key of a large value covers its marks',
+    file: 'src/runtime/leader/requests/uploaded-texts.ts',
+    find: 'jsonHashes.get(value) ?? value.hash',
+    replace: 'value.hash',
+    tests: of('workflows/exact-values', 'the key of a large payload or message covers its JSON alone'),
+  },
+  {
+    rule: 'exact values',
+    breaks: 'a catch acts on the use of a part that was not stored',
+    file: 'src/sdk/steps/kinds/step-result.ts',
+    find: 'void journal.attempt.fail(failure, { step: name });',
+    replace: 'void [journal, failure];',
+    tests: of(
+      'workflows/partial-results',
+      'a use fails the task, and no catch begins a step: result of step query._types was',
+    ),
+  },
+];
