@@ -93,6 +93,7 @@ class Batch implements StepSite {
   readonly name: string | null;
   readonly parent: string | undefined;
   readonly hasTreeFormat: boolean;
+  readonly lacksExactValues: boolean;
   readonly hasEventTimes: boolean;
   readonly log: StepSite['log'];
   time: StepTime | null = null;
@@ -124,6 +125,7 @@ class Batch implements StepSite {
     this.name = attempt.task.name ?? null;
     this.parent = attempt.task.parent;
     this.hasTreeFormat = attempt.durable.reachableFormat >= formatFor.actorTrees;
+    this.lacksExactValues = attempt.durable.reachableFormat < formatFor.exactValues;
     this.log = attempt.log;
     const { cancellation, at } = attempt.durable;
     this.#cancellation = cancellation !== null && cancellation.at <= at ? cancellation : null;

@@ -18,6 +18,9 @@ import type { ActorTree } from './tree.ts';
 import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts';
 import { activeNodes, isRunning, subscriptionsOf, syncsSnapshots } from './xstate-internals.ts';
 import { latenessAt } from './deadlines.ts';
+import { formatFor } from '../domain/base/format-table.ts';
+import { isExact } from '../values/typed-values.ts';
+import type { StepEffect } from './effects.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
 const ENDED_KEPT = 100;
@@ -41,6 +44,8 @@ export async function save(tree: ActorTree, moves: StoredMachine['moves']): Prom
   const startsActor = effects.some((each) => each.kind === 'task' && each.child.actor !== undefined);
   if (!tree.site.hasTreeFormat && (startsActor || needsTreeFormat(stored)))
     throw needsFormat("XState's own actors and a delayed sendTo");
+  if (tree.site.lacksExactValues === true && effects.some(hasExactValues))
+    throw needsFormat("tasks of a type with values: 'exact'", formatFor.exactValues);
   if (!isDone) return { stored, effects };
   for (const node of tree.nodes.values()) if (isOpenTask(node)) effects.push(cancelOf(tree, node.key));
   const output = references.sent(snapshot.output, 'output');
@@ -208,4 +213,9 @@ function taskStateOf({ references }: ActorTree, node: TreeNode): Partial<StoredA
 /** Snapshots have several fields that are undefined, each of which would need a mark. */
 function defined(snapshot: object): object {
   return Object.fromEntries(Object.entries(snapshot).filter(([, value]) => value !== undefined));
+}
+
+function hasExactValues(effect: StepEffect): boolean {
+  if (effect.kind === 'task') return isExact(effect.child.task);
+  return effect.kind === 'send' && (isExact(effect.send) || isExact(effect.send.orStart));
 }

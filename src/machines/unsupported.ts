@@ -24,10 +24,10 @@ export const advice = {
   late: 'was sent after its action had returned, and is lost: return a promise from the action, or use a delay or fromCallback',
 } as const;
 
-export function needsFormat(features: string): ConclaveError {
+export function needsFormat(features: string, format = formatFor.actorTrees): ConclaveError {
   return new ConclaveError(
     'CONFLICT',
-    `${features} need ledger format ${formatFor.actorTrees}: upgrade every electable agent, then retry the task`,
+    `${features} need ledger format ${format}: upgrade every electable agent, then retry the task`,
   );
 }
 

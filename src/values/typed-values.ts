@@ -86,14 +86,21 @@ export async function receivedOrJson<Output>(
   }
 }
 
-/** The member of a handler's task that has its payload with the marks. The same symbol in every copy of this package. */
+/** The member of a handler's task and context that has the payload with its marks. The same symbol in every copy of this package. */
 export const packedPayloadKey: unique symbol = Symbol.for('conclave.packedPayload');
 
-/** The marks describe the payload that was sent, and not one that a wrapper around the handler has put in its place. */
-export function packedPayloadOf(task: {
-  readonly payload: unknown;
+interface HasPackedPayload {
   readonly [packedPayloadKey]?: PackedValue;
-}): PackedValue {
-  const sent = task[packedPayloadKey];
-  return sent !== undefined && sent.json === task.payload ? sent : { json: task.payload };
+}
+
+/** A wrapper's copy of the task lacks that member, while its copy of the context keeps it. */
+export function passPackedPayload(task: object, context: object): void {
+  const sent = (task as HasPackedPayload)[packedPayloadKey];
+  if (sent !== undefined) Object.assign(context, { [packedPayloadKey]: sent });
+}
+
+/** The marks describe the payload that was sent, and not one that a wrapper has put in its place. */
+export function packedPayloadOf(payload: unknown, context: object): PackedValue {
+  const sent = (context as HasPackedPayload)[packedPayloadKey];
+  return sent !== undefined && sent.json === payload ? sent : { json: payload };
 }

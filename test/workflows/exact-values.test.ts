@@ -31,7 +31,8 @@ const json = {
   constructor: 'x',
 };
 /** Beyond the limit of a machine's marks, and large enough for the value stream. */
-const rows = () => Array.from({ length: 12_000 }, (_, i) => ({ id: BigInt(i), at: new Date(i) }));
+const rows = () =>
+  Array.from({ length: 2_000 }, (_, i) => ({ id: BigInt(i), at: new Date(i), text: 'x'.repeat(150) }));
 /** `toStrictEqual` takes a field named `constructor` for a class. */
 const expectSame = (actual, expected) => {
   expect(actual).toEqual(expected);
@@ -158,6 +159,12 @@ test('readers and handlers without the type see JSON', async () => {
   expect(await (await fleet.submit(echo, rich())).result()).toEqual(json);
 });
 
+test('a wrapper may copy the task and the context, and the handler may store its task', async () => {
+  const { handler } = echo.handle((task, { save }) => save('task', task).then(() => task.payload));
+  const { fleet } = await stage({ work: (task, context) => handler({ ...task }, { ...context }) });
+  expect(await (await fleet.submit(echo, at)).result()).toEqual(at);
+});
+
 test('a machine gives and gets exact values', async () => {
   const seen = [];
   const inbox = defineTask('inbox', exact);
@@ -264,6 +271,15 @@ describe('never falls back to JSON', () => {
     });
     expect((await fleet.workflow(id)).messages).toEqual([]);
     expect((await outcome('work', { maxRetries: 0 })).error.message).toContain('needs ledger format 6');
+  });
+
+  test('for the child of a machine below ledger format 6', async () => {
+    const machine = defineMachine(
+      'machine',
+      createMachine({ invoke: { src: fromTask(echo), input: { at } } }),
+    );
+    const { outcome } = await stage([echoing, machine.handle()], { settings: { formatMax: 5 } });
+    expect((await outcome('machine', { maxRetries: 0 })).error.message).toContain('need ledger format 6');
   });
 
   test.each([

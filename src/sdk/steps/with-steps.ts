@@ -26,6 +26,7 @@ import type { ReplayMode } from './journal/replay-rule.ts';
 import { modeOfType, type ModeFor } from './replay-modes.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
+import { passPackedPayload } from '../../values/typed-values.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -40,8 +41,10 @@ export function withSteps(
 ): Record<string, AttemptHandler> {
   const extended =
     (handler: AnyHandler): AttemptHandler =>
-    (task, context) =>
-      handler(task, addSteps(task.id, context, handler, modeFor));
+    (task, context) => {
+      passPackedPayload(task, context);
+      return handler(task, addSteps(task.id, context, handler, modeFor));
+    };
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, extended(handler)]));
 }
 

@@ -236,7 +236,7 @@ export function defineTask<
       let resultsToExamine = 10;
       const handler: Handler = async (task, context) => {
         const { startVersion = version } = task;
-        const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task);
+        const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task.payload, context);
         const taken = Object.assign({}, task, {
           startVersion,
           payload: await receivedExactly(payload, sent, 'payload'),

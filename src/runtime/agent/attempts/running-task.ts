@@ -81,7 +81,8 @@ export function assignedTaskOf(assignment: Assignment): AssignedTask {
     startVersion,
   };
   const marks = marksAfter(assignment.payload);
-  if (marks !== undefined) Object.assign(task, { [packedPayloadKey]: { json: payload, marks } });
+  // Not enumerable, because a handler may store or send its task.
+  if (marks !== undefined) Object.defineProperty(task, packedPayloadKey, { value: { json: payload, marks } });
   if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
   if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
   if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });

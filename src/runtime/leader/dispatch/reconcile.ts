@@ -48,6 +48,9 @@ export function reconcile(
   // A large value that arrives after the assignment keeps that from being sent to this agent.
   if (heartbeat.features?.includes('largeValues') !== true)
     takeBackUndelivered(leader, member, ({ durable }) => durable?.large !== undefined);
+  // So does a message with marks.
+  if (heartbeat.features?.includes('exactValues') !== true)
+    takeBackUndelivered(leader, member, ({ durable }) => durable?.hasMarks === true);
   leader.dispatch.flush();
 }
 
