@@ -25,6 +25,8 @@ const RACE_SEEDS = [380, 998, 1277, 1449, 1961, 4684, 5029, 11122, 12363, 15890,
 const CLEANUP_SEEDS = [10747, 14003];
 /** A step that takes no time ties with a withdrawal, or with a stored message. */
 const TIE_SEEDS = [16880, 18844];
+/** A plain timer leads to a step while a `save` waits for a new leader. */
+const SLOW_SAVE_SEEDS = [41293];
 
 const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES, REPLAY } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);
@@ -38,6 +40,7 @@ const seeds = SEED
         ...RACE_SEEDS,
         ...CLEANUP_SEEDS,
         ...TIE_SEEDS,
+        ...SLOW_SAVE_SEEDS,
       ];
 const allowed = parseFeatures(FEATURES);
 const tally = new Tally();

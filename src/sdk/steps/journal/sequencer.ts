@@ -49,6 +49,14 @@ export interface ScopeListener {
   idle?(waits: readonly OpenWait[]): void;
 }
 
+/** Why the scope's code is running. */
+interface Reaction {
+  /** The operation whose end it is reacting to, `start` before the first turn, and null if only plain I/O can make it go on. */
+  readonly cause: Operation | 'start' | null;
+  /** When plain I/O made it go on, and whether work was open then. */
+  unprompted?: { readonly at: number; readonly isBesideWork: boolean };
+}
+
 export class ScopeSequencer {
   /** Null if the scope has no records. */
   replay: ReplayRule | null;
@@ -59,8 +67,7 @@ export class ScopeSequencer {
   deliveries = 0;
   /** Grows whenever something has happened. */
   changes = 0;
-  /** The operation whose end the code is reacting to, `start` before the first turn, and null if only plain I/O can make it go on. */
-  cause: Operation | 'start' | null = 'start';
+  #reaction: Reaction = { cause: 'start' };
   readonly #parts: JournalParts;
   readonly #scope: StepTry | null;
   readonly #listener: ScopeListener;
@@ -73,8 +80,6 @@ export class ScopeSequencer {
   #backgroundCount = 0;
   /** The wait that is due and works out its end. No other end may come before it. */
   #resuming: DueWait | null = null;
-  /** When plain I/O made the code go on in this turn, and whether work was open then. */
-  #unprompted: { readonly at: number; readonly isBesideWork: boolean } | null = null;
   #saving = 0;
   #isScheduled = false;
   #isStopped = false;
@@ -91,6 +96,10 @@ export class ScopeSequencer {
     this.replay = names === undefined ? null : this.#ruleFor(new History(parts.records, names));
     this.#lateWork = new LateWork(parts);
     this.#ends = new NewEnds(parts, () => this.schedule());
+  }
+
+  get cause(): Reaction['cause'] {
+    return this.#reaction.cause;
   }
 
   /** Like `cause`, but null before the first turn. */
@@ -122,10 +131,11 @@ export class ScopeSequencer {
   /** Registers an operation that the code has begun. The caller then replays or runs it. */
   open(operation: Operation): void {
     const now = this.#parts.attempt.now();
-    if (this.cause === null && this.#scope === null)
-      this.#unprompted ??= { at: now, isBesideWork: this.#openCount > this.#backgroundCount };
-    operation.isUnprompted = this.#unprompted?.isBesideWork === true;
-    operation.startedAt = this.#unprompted?.at ?? now;
+    const reaction = this.#reaction;
+    if (reaction.cause === null && this.#scope === null)
+      reaction.unprompted ??= { at: now, isBesideWork: this.#openCount > this.#backgroundCount };
+    operation.isUnprompted = reaction.unprompted?.isBesideWork === true;
+    operation.startedAt = reaction.unprompted?.at ?? now;
     operation.after = this.delivered;
     operation.lagMs = this.causingEnd?.lagMs ?? 0;
     operation.deliveries = this.deliveries;
@@ -213,13 +223,18 @@ export class ScopeSequencer {
     this.schedule();
   }
 
-  /** Takes no turn until a `save` is answered. A replay skips that write, so its duration must not decide a race. */
+  /**
+   * Takes no turn until a `save` is answered. A replay skips that write, so its duration must not decide a race, and the code after it
+   * has the same cause as the code before it. Other code that runs meanwhile was led there by plain I/O.
+   */
   async pauseFor(save: Promise<void>): Promise<void> {
+    const reaction = this.#reaction;
     this.#saving += 1;
     try {
       await save;
     } finally {
       this.#saving -= 1;
+      this.#reaction = reaction;
       this.schedule();
     }
   }
@@ -252,7 +267,9 @@ export class ScopeSequencer {
     this.#isScheduled = true;
     this.#parts.attempt.afterMicrotasks(() => {
       this.#isScheduled = false;
-      if (!this.#isStopped && this.#saving === 0) this.#turn();
+      if (this.#isStopped) return;
+      this.#reaction = { cause: null };
+      if (this.#saving === 0) this.#turn();
     });
   }
 
@@ -265,7 +282,6 @@ export class ScopeSequencer {
 
   #turn(): void {
     const { replay } = this;
-    this.cause = this.#unprompted = null;
     if (!this.#listener.beforeTurn()) return;
     if (this.#parts.failures.isUndecided(this.#scope) && !this.#parts.failures.storeHandled(this.#scope))
       return;
@@ -461,7 +477,7 @@ export class ScopeSequencer {
     if (order !== 0) this.replay?.delivered(operation, order);
     this.delivered = Math.max(this.delivered, order);
     this.deliveries += 1;
-    this.cause = operation;
+    this.#reaction = { cause: operation };
     this.#close(operation);
     if ('error' in outcome) this.#parts.failures.own(outcome.error);
     operation.settle(outcome);
