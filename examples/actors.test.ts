@@ -1,6 +1,6 @@
 /** The examples of the guide to actors. They run in a simulated fleet. */
 import { expect, test } from 'vitest';
-import { defineActor, defineTask } from 'conclave';
+import { defineActor, defineWorkflow } from 'conclave';
 import { fakeActor, simulateFleet } from 'conclave/testing';
 
 const DAY = 86_400_000;
@@ -26,7 +26,7 @@ const account = defineActor('account', {
   },
 });
 
-const salary = defineTask('salary').handle(async (_, { request }) => {
+const salary = defineWorkflow('salary').handle(async (_, { request }) => {
   return await request('pay', { type: account, name: 'alice' }, { type: 'deposit', argument: 900 });
 });
 
@@ -41,7 +41,7 @@ const cart = defineActor('cart', {
   },
 });
 
-const lock = defineTask('lock').handle(async ({ payload }, { accept, receive, continueAsNew }) => {
+const lock = defineWorkflow('lock').handle(async ({ payload }, { accept, receive, continueAsNew }) => {
   const token = Number(payload) + 1;
   const { reply } = await accept('acquire', { type: 'acquire' });
   await reply(token);

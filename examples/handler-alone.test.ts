@@ -1,11 +1,11 @@
 /** A unit test that calls a handler directly, without a fleet. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineTask } from 'conclave';
+import { defineWorkflow } from 'conclave';
 import { fakeContext, fakeTask } from 'conclave/testing';
 
-const { handler } = defineTask('refund', { payload: z.number() }).handle(async ({ payload }, { receive }) =>
-  (await receive('approval')) === 'yes' ? payload : 0,
+const { handler } = defineWorkflow('refund', { payload: z.number() }).handle(
+  async ({ payload }, { receive }) => ((await receive('approval')) === 'yes' ? payload : 0),
 );
 
 test('an approved refund pays the whole amount', async () => {

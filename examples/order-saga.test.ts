@@ -1,7 +1,7 @@
 /** An order that can fail or be cancelled at any moment. Each payment ends in a shipment or a refund, never both. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { ConclaveError, defineTask } from 'conclave';
+import { ConclaveError, defineWorkflow } from 'conclave';
 import { simulateFleet, type SimulationOptions } from 'conclave/testing';
 
 const MINUTE = 60_000;
@@ -28,17 +28,17 @@ class Shop {
 let shop: Shop;
 beforeEach(() => void (shop = new Shop()));
 
-const order = defineTask('order', {
+const order = defineWorkflow('order', {
   messages: z.object({ type: z.literal('paid'), charge: z.string() }),
   cleanupMs: 7 * DAY,
 });
 const orderHandler = order.handle(async ({ id }, { step, receive }) => {
   let isShipped = false;
   try {
-    await step('reserve', () => shop.reserve(id), { retries: 3 });
+    await step('reserve', () => shop.reserve(id));
     const paid = await receive('payment', { type: 'paid', timeoutMs: 3 * DAY });
     if (paid === null) return 'not paid';
-    await step('ship', () => shop.ship(id, paid.charge), { retries: 3, cancellable: false });
+    await step('ship', () => shop.ship(id, paid.charge), { cancellable: false });
     isShipped = true;
     return 'shipped';
   } finally {
@@ -46,7 +46,7 @@ const orderHandler = order.handle(async ({ id }, { step, receive }) => {
   }
 });
 
-const payment = defineTask('payment', { payload: z.object({ name: z.string(), charge: z.string() }) });
+const payment = defineWorkflow('payment', { payload: z.object({ name: z.string(), charge: z.string() }) });
 const paymentHandler = payment.handle(async ({ payload: { name, charge } }, { send, outcome, step }) => {
   try {
     await send('tell', { type: order, name }, { type: 'paid', charge });
@@ -56,7 +56,7 @@ const paymentHandler = payment.handle(async ({ payload: { name, charge } }, { se
     if (!isLate) throw error;
   }
   if (await step('check', () => shop.hasShipped(charge))) return 'kept';
-  await step('refund', () => shop.refund(charge), { retries: 10 });
+  await step('refund', () => shop.refund(charge));
   return 'refunded';
 });
 

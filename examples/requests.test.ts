@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { assign, setup } from 'xstate';
 import { z } from 'zod';
-import { defineTask } from 'conclave';
+import { defineWorkflow } from 'conclave';
 import { defineMachine, reply } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
@@ -10,7 +10,7 @@ const DAY = 86_400_000;
 const warehouse = { hasPacked: false, isPacked: (): boolean => warehouse.hasPacked };
 class TooLate extends Error {}
 
-const checkout = defineTask('checkout', {
+const checkout = defineWorkflow('checkout', {
   messages: z.object({ type: z.literal('change'), quantity: z.number() }),
   answers: { change: z.object({ total: z.number() }) },
 });

@@ -5,7 +5,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { z } from 'zod';
-import { ConclaveError, defineActor, defineTask } from 'conclave';
+import { ConclaveError, defineActor, defineTask, defineWorkflow } from 'conclave';
 import { defineMachine } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
@@ -58,6 +58,18 @@ test('defineTask', async () => {
     defaults: ({ file }) => ({ target: file, maxRetries: 5 }),
   });
   expect(resize.task({ file: 'cat.png' })).toMatchObject({ type: 'resize', target: 'cat.png' });
+});
+
+test('defineWorkflow', async () => {
+  class CardDeclined extends Error {}
+  const order = defineWorkflow('order', { errors: { CardDeclined }, steps: { timeoutMs: 30_000 } });
+  const handler = order.handle(async (_, { step, now, uuid }) => {
+    const offer = await step('offer', () => ({ id: uuid('offer'), expiresAt: new Date('2099-01-01') }));
+    return offer.expiresAt.getTime() > now();
+  });
+  const orders = await joinFleet({ id: 'orders', tasks: [handler] });
+  expect(await (await fleet.submit(order)).result()).toBe(true);
+  await orders.leave();
 });
 
 test('type.task', async () => {

@@ -1,9 +1,9 @@
 /** The example of tags in docs/guides/tasks.md. */
-import { defineTask } from 'conclave';
+import { defineWorkflow } from 'conclave';
 import { simulateFleet } from 'conclave/testing';
 import { expect, test } from 'vitest';
 
-const order = defineTask('order');
+const order = defineWorkflow('order');
 const handler = order.handle(async (_, { step, tag }) => {
   const invoice = await step('bill', () => 17);
   tag(`invoice:${invoice}`);

@@ -1,20 +1,20 @@
 /** The example of docs/guides/versions.md. */
 import { expect, test } from 'vitest';
-import { defineTask } from 'conclave';
+import { defineWorkflow } from 'conclave';
 import { simulateFleet } from 'conclave/testing';
 
 test('a new step runs only for the orders that the new version began', async () => {
   const checked: string[] = [];
   const [reserve, ship] = [() => 'reserved', () => 'shipped'];
   const check = ({ key }: { readonly key: string }) => checked.push(key);
-  const earlier = defineTask('order');
+  const earlier = defineWorkflow('order');
   const earlierHandler = earlier.handle(async (_, { step, sleep }) => {
     await step('reserve', reserve);
     await sleep('settle', 60_000);
     await step('ship', ship);
   });
 
-  const order = defineTask('order', { version: 2 });
+  const order = defineWorkflow('order', { version: 2 });
   const handler = order.handle(async ({ startVersion }, { step, sleep }) => {
     await step('reserve', reserve);
     if (startVersion >= 2) await step('check', check); // orders that version 1 began skip it

@@ -1,7 +1,7 @@
 /** The patterns of the workflows guide: a saga, a timeout, a cleanup, a long conversation and a deployment. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineTask, type TaskHandler } from 'conclave';
+import { defineTask, defineWorkflow, type TaskHandler, type WorkflowHandler } from 'conclave';
 import { simulateFleet } from 'conclave/testing';
 
 const HOUR = 3_600_000;
@@ -18,12 +18,12 @@ test('a saga that cannot ship refunds once, and fails', async () => {
   const charge = (_order: unknown, _key: string) => effects.push('charge');
   const refund = (_order: unknown, _key: string) => effects.push('refund');
   const ship = (_order: unknown) => Promise.reject(new Error('503 from the carrier'));
-  const saga = defineTask('order').handle(async ({ payload: order }, { step }) => {
-    await step('charge', ({ key }) => charge(order, key), { retries: 5, timeoutMs: 30_000 });
+  const saga = defineWorkflow('order').handle(async ({ payload: order }, { step }) => {
+    await step('charge', ({ key }) => charge(order, key), { timeoutMs: 30_000 });
     try {
-      await step('ship', () => ship(order), { retries: 3 });
+      await step('ship', () => ship(order));
     } catch (error) {
-      await step('refund', ({ key }) => refund(order, key), { retries: 10 });
+      await step('refund', ({ key }) => refund(order, key));
       throw error;
     }
   });
@@ -32,9 +32,35 @@ test('a saga that cannot ship refunds once, and fails', async () => {
   expect(effects).toEqual(['charge', 'refund']);
 });
 
+test('a declined card is charged once', async () => {
+  class CardDeclined extends Error {}
+  const subscription = defineWorkflow('subscription', { errors: { CardDeclined } });
+  const handler = subscription.handle((_, { step }) =>
+    step('charge', ({ attempt }) => Promise.reject(new CardDeclined(`try ${attempt}`))).catch(String),
+  );
+  const { fleet } = await fleetOf(handler);
+  expect(await (await fleet.submit(subscription)).result()).toBe('Error: try 1');
+});
+
+test('a type moves to defineWorkflow beside its old handler', async () => {
+  const run: WorkflowHandler = (_, { receive }) => receive('paid');
+  const orderV1 = defineTask('order').handle(run);
+  const orderV2 = defineWorkflow('order', { version: 2 }).handle(run);
+  const tasks = [orderV1, orderV2];
+  const { fleet, joinFleet, pass } = await fleetOf();
+  const old = await joinFleet({ id: 'old', tasks: [orderV1] });
+  const begun = await fleet.submit({ type: 'order' });
+  await pass(HOUR);
+  await old.leave();
+  await joinFleet({ id: 'new', tasks });
+  const later = await fleet.submit({ type: 'order' });
+  for (const task of [begun, later]) await task.send('paid');
+  expect([await begun.result(), await later.result()]).toEqual(['paid', 'paid']);
+});
+
 test('a quote that takes a day times out', async () => {
   const quote = defineTask('quote');
-  const buyer = defineTask('buy').handle(async ({ payload: order }, { call, receive, sleep }) => {
+  const buyer = defineWorkflow('buy').handle(async ({ payload: order }, { call, receive, sleep }) => {
     const winner = await Promise.race([
       call('quote', quote.task(order)),
       receive('stop', { type: 'stop' }).then(() => 'stopped'),
@@ -53,7 +79,7 @@ test('a rented machine is destroyed after a cancellation', async () => {
   const machines = new Set<string>();
   const create = () => (machines.add('vm-1'), 'vm-1');
   const destroy = (machine: string) => machines.delete(machine);
-  const rent = defineTask('rent', { cleanupMs: HOUR });
+  const rent = defineWorkflow('rent', { cleanupMs: HOUR });
   const renter = rent.handle(async (_, { step, sleep }) => {
     const machine = await step('create', create);
     try {
@@ -72,7 +98,7 @@ test('a rented machine is destroyed after a cancellation', async () => {
 
 test('a conversation continues in a successor, under the same id', async () => {
   const model = { answer: (summary: string, text: string) => `${Number(summary) + text.length}` };
-  const chat = defineTask('chat', {
+  const chat = defineWorkflow('chat', {
     payload: z.string(),
     messages: z.object({ type: z.literal('say'), text: z.string() }),
   });
@@ -94,8 +120,8 @@ test('a conversation continues in a successor, under the same id', async () => {
 test('a new step runs only in the tasks that the new version starts', async () => {
   const checked: string[] = [];
   const checkFraud = (id: string) => checked.push(id);
-  const before = defineTask('checkout').handle((_, { receive }) => receive('paid'));
-  const checkout = defineTask('checkout', { version: 2 });
+  const before = defineWorkflow('checkout').handle((_, { receive }) => receive('paid'));
+  const checkout = defineWorkflow('checkout', { version: 2 });
   const after = checkout.handle(async ({ id, startVersion }, { step, receive }) => {
     if (startVersion >= 2) await step('fraud', () => checkFraud(id));
     return receive('paid');
@@ -114,13 +140,13 @@ test('a new step runs only in the tasks that the new version starts', async () =
 
 test('a workflow reminds, cancels and awaits a task that is not its child', async () => {
   const seen: unknown[] = [];
-  const trial = defineTask('trial');
+  const trial = defineWorkflow('trial');
   const user = trial.handle(async (_, { receive, step }) => {
     const message = await receive('first');
     await step('note', () => seen.push(message));
     await receive('second');
   });
-  const closer = defineTask('close').handle(async (_, { send, sleep, cancel, outcome }) => {
+  const closer = defineWorkflow('close').handle(async (_, { send, sleep, cancel, outcome }) => {
     const other = { type: trial, name: 'trial-17' };
     await send('warn', other, { type: 'ending' }, { delayMs: 6 * DAY, reminder: 'warning' });
     await sleep('week', 7 * DAY);

@@ -1,7 +1,7 @@
 /** A workflow that fans out, asks a person, sleeps and waits for a message; and its tests, which take no real time. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineTask } from 'conclave';
+import { defineTask, defineWorkflow } from 'conclave';
 import { simulateFleet, type SimulationOptions } from 'conclave/testing';
 
 const DAY = 86_400_000;
@@ -9,7 +9,7 @@ const model = { plan: (alert: string) => Promise.resolve({ hosts: [`${alert}-1`,
 
 const scan = defineTask('scan', { payload: z.object({ host: z.string() }), result: z.number() });
 const isolate = defineTask('isolate', { payload: z.array(z.number()) });
-const triage = defineTask('triage', { payload: z.string() });
+const triage = defineWorkflow('triage', { payload: z.string() });
 
 const triager = triage.handle(async ({ payload }, { step, sleep, call, ask, receive }) => {
   const plan = await step('plan', () => model.plan(payload));

@@ -30,6 +30,7 @@ const sources = [
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/check/types.ts',
   'src/sdk/tasks/task-type.ts',
+  'src/sdk/tasks/define-workflow.ts',
   ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
   ),
@@ -64,7 +65,7 @@ const sources = [
 
 /** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
 const called: readonly (readonly [heading: string, ...(readonly [declaration: string, as: string])[]])[] = [
-  ['Entry points', ['joinFleet', ''], ['connectFleet', ''], ['defineTask', '']],
+  ['Entry points', ['joinFleet', ''], ['connectFleet', ''], ['defineTask', ''], ['defineWorkflow', '']],
   ['TaskType', ['TaskType', 'type']],
   ['Fleet', ['Fleet', 'fleet']],
   ['TaskHandle', ['TaskHandle', 'task']],
@@ -144,6 +145,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'StepFunctions',
     'WorkflowFunctions',
     'RequestFunctions',
+    'StableValues',
   ],
   ['Options of step', '', 'StepOptions', 'CancellableOptions'],
   ['Argument of a step', '', 'StepInfo', 'TryInfo'],

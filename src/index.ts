@@ -124,6 +124,7 @@ export {
   type TaskTypeOptions,
   type TypedTask,
 } from './sdk/tasks/task-type.ts';
+export { defineWorkflow } from './sdk/tasks/define-workflow.ts';
 export type {
   NamedHandle,
   NamedRequestOptions,
@@ -156,6 +157,8 @@ export type {
   ChildOutcome,
   NamedRecipient,
   ReceiveOptions,
+  StableValues,
+  StepDefaults,
   StepFunctions,
   StepInfo,
   StepOptions,

@@ -1,12 +1,12 @@
 /** Version 2 saves cents instead of euros. An order that began before the deployment ends on the old code. */
-import { defineTask, joinFleet, type TaskHandler } from 'conclave';
+import { defineWorkflow, joinFleet, type TaskHandler } from 'conclave';
 
-const orderV1 = defineTask('order').handle(async (_, { step, receive }) => {
+const orderV1 = defineWorkflow('order').handle(async (_, { step, receive }) => {
   const euros = await step('price', () => 12);
   await receive('paid');
   return `version 1 charged ${euros} euros`;
 });
-const orderV2 = defineTask('order', { version: 2 }).handle(async (_, { step, receive }) => {
+const orderV2 = defineWorkflow('order', { version: 2 }).handle(async (_, { step, receive }) => {
   const cents = await step('price', () => 1200);
   await receive('paid');
   return `version 2 charged ${cents / 100} euros`;

@@ -1,9 +1,9 @@
 /** A workflow that reserves an item, waits up to three days for its payment, and ships it. */
-import { defineTask, joinFleet } from 'conclave';
+import { defineWorkflow, joinFleet } from 'conclave';
 import { z } from 'zod';
 
 const DAY = 86_400_000;
-const purchase = defineTask('purchase', {
+const purchase = defineWorkflow('purchase', {
   payload: z.object({ item: z.string() }),
   messages: z.object({ type: z.literal('paid') }),
   result: z.string(),
@@ -13,7 +13,7 @@ const handler = purchase.handle(async ({ payload }, { step, receive }) => {
   await step('reserve', () => console.log(`reserving ${payload.item}`));
   const payment = await receive('payment', { type: 'paid', timeoutMs: 3 * DAY });
   if (payment === null) return 'not paid';
-  await step('ship', () => console.log(`shipping ${payload.item}`), { retries: 3 });
+  await step('ship', () => console.log(`shipping ${payload.item}`));
   return 'shipped';
 });
 

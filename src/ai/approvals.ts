@@ -11,6 +11,7 @@ import { calledToolsOf, shortName } from './history/saved-answer.ts';
 import { isOfRelease4 } from './saved-rounds.ts';
 import { valueAt, type ExecuteOptions } from './sdk.ts';
 import { loaded, storedLeniently } from './stored.ts';
+import { libraryStep } from '../sdk/steps/library.ts';
 
 const MAY_HAVE_RUN =
   'The call was interrupted before it needed an approval, and may have had its effect. Running it again was not approved.';
@@ -76,7 +77,8 @@ export class Approvals {
     if (valueAt(approval, ['approved']) === true) return call;
     // The rule is newer than this call, which a crash may have cut off after its effect.
     const doubt = calledToolsOf(work, round).ungated?.includes(toolName) === true ? MAY_HAVE_RUN : undefined;
-    if (output.shows(call)) await context.step(`${request.name} denied`, () => output.denied(call, doubt));
+    if (output.shows(call))
+      await context.step(`${request.name} denied`, () => output.denied(call, doubt), libraryStep());
     const reason = valueAt(approval, ['reason']);
     const error = new Error(
       doubt ?? `The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`,
@@ -112,17 +114,21 @@ export class Approvals {
       throw error;
     }
     // The type is unique in the fleet, so that a repeated answer cannot approve another call.
-    const { type } = await context.step(`${name} request`, async ({ key }) => {
-      const request = {
-        type: `approval:${digestOf(key)}`,
-        toolName,
-        toolCallId,
-        input: storedLeniently(input, 'input').value,
-      };
-      if (options.chat === undefined) context.write(request);
-      await output.approvalRequested(call, request.type);
-      return request;
-    });
+    const { type } = await context.step(
+      `${name} request`,
+      async ({ key }) => {
+        const request = {
+          type: `approval:${digestOf(key)}`,
+          toolName,
+          toolCallId,
+          input: storedLeniently(input, 'input').value,
+        };
+        if (options.chat === undefined) context.write(request);
+        await output.approvalRequested(call, request.type);
+        return request;
+      },
+      libraryStep(),
+    );
     return generation.abortable(() => context.receive(name, { type, schema: anyMessage }));
   }
 
@@ -139,8 +145,10 @@ export class Approvals {
     const isStep = typeof rule === 'function' || work.hasRecord(name);
     const status: unknown = isStep
       ? await generation.guarded(() =>
-          context.step(name, (): unknown =>
-            typeof rule === 'function' ? Reflect.apply(rule, undefined, args) : rule,
+          context.step(
+            name,
+            (): unknown => (typeof rule === 'function' ? Reflect.apply(rule, undefined, args) : rule),
+            libraryStep(),
           ),
         )
       : rule;

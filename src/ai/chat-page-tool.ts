@@ -4,6 +4,7 @@ import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import { digestOf } from '../wire/encoding/digest.ts';
 import { anyMessage } from './conditions.ts';
 import { fits, shown } from './ui-chunks.ts';
+import { libraryStep } from '../sdk/steps/library.ts';
 
 export interface PageToolCall {
   /** Begins the names of its step and its wait. */
@@ -21,11 +22,15 @@ export async function runInPage(
 ): Promise<unknown> {
   if (!fits(JSON.stringify(input ?? null))) throw new Error('The input is too large for a tool in the page.');
   // The page runs the tool at this chunk, and not at the model's call, which a crash could still withdraw.
-  const type = await step(`${name}/output request`, ({ key }) => {
-    const data = { type: `tool-output:${digestOf(key)}`, toolCallId, input: shown(input) };
-    write({ type: 'data-tool-request', transient: true, data });
-    return data.type;
-  });
+  const type = await step(
+    `${name}/output request`,
+    ({ key }) => {
+      const data = { type: `tool-output:${digestOf(key)}`, toolCallId, input: shown(input) };
+      write({ type: 'data-tool-request', transient: true, data });
+      return data.type;
+    },
+    libraryStep(),
+  );
   const message = await receive(`${name}/output`, { type, signal, schema: anyMessage });
   const { output, errorText } = message as { readonly output?: unknown; readonly errorText?: unknown };
   if (typeof errorText === 'string') throw new Error(errorText);

@@ -6,7 +6,7 @@ import type { ModelMessage, UserModelMessage } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
-import { checkedOptions, journalOf, misuse, type LibraryJournal } from '../sdk/steps/library.ts';
+import { checkedOptions, journalOf, libraryStep, misuse, type LibraryJournal } from '../sdk/steps/library.ts';
 import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
 import { FormerAnswer } from './chat-former-answer.ts';
 import { ChatHistory } from './chat-history.ts';
@@ -177,7 +177,7 @@ export class Chat implements Conversation {
       // It came too late for its answer, and would otherwise stay in the mailbox.
       if (message['type'] === STOP) continue;
       const question = this.#completed(questionIn(message));
-      const wasRefused = await this.#context.step(`${name}/shown`, () => this.#show(question));
+      const wasRefused = await this.#context.step(`${name}/shown`, () => this.#show(question), libraryStep());
       // A page's mistake must not end the conversation.
       if (wasRefused || question.problem !== undefined) continue;
       this.#history.asked(question);
@@ -355,18 +355,22 @@ export class Chat implements Conversation {
     const said = isReplaced ? [] : messagesIn(turn.rounds);
     if (former !== null) said.push(...(await former.messages()));
     if (fixed !== undefined) said.push(...(await this.#say(fixed)));
-    const saved = await this.#context.step(`${turn.name}/answered`, async (): Promise<unknown> => {
-      const isStopped = turn.stop.signal.aborted;
-      this.closeRound(former?.round);
-      this.#showEnd(failure, fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop');
-      if (!isStopped && failure === null && former === null) return null;
-      const end: EarlyEnd = {
-        isFailed: !isStopped && failure !== null && !isOutage(failure.error),
-        isCutOff: former !== null,
-        messages: [...said, ...(await turn.round.messages(isStopped))],
-      };
-      return storedLeniently(end, 'answer');
-    });
+    const saved = await this.#context.step(
+      `${turn.name}/answered`,
+      async (): Promise<unknown> => {
+        const isStopped = turn.stop.signal.aborted;
+        this.closeRound(former?.round);
+        this.#showEnd(failure, fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop');
+        if (!isStopped && failure === null && former === null) return null;
+        const end: EarlyEnd = {
+          isFailed: !isStopped && failure !== null && !isOutage(failure.error),
+          isCutOff: former !== null,
+          messages: [...said, ...(await turn.round.messages(isStopped))],
+        };
+        return storedLeniently(end, 'answer');
+      },
+      libraryStep(),
+    );
     former?.release();
     const { messages, isFailed } = isRecord(saved)
       ? (loaded(saved, 'answer') as EarlyEnd)
@@ -380,12 +384,16 @@ export class Chat implements Conversation {
   }
 
   async #say(text: string): Promise<ModelMessage[]> {
-    const part = await this.#context.step(`${this.#turn.name}/text`, () => {
-      const said = asJson({ type: 'text', text } as const);
-      for (const type of ['text-start', 'text-delta', 'text-end'])
-        for (const chunk of chunksOf({ ...said, type, id: 'text' }, String)) this.#context.write(chunk);
-      return said;
-    });
+    const part = await this.#context.step(
+      `${this.#turn.name}/text`,
+      () => {
+        const said = asJson({ type: 'text', text } as const);
+        for (const type of ['text-start', 'text-delta', 'text-end'])
+          for (const chunk of chunksOf({ ...said, type, id: 'text' }, String)) this.#context.write(chunk);
+        return said;
+      },
+      libraryStep(),
+    );
     return part.text === '' ? [] : [{ role: 'assistant', content: [part] }];
   }
 

@@ -2,7 +2,7 @@
 import { getOrMake } from '../lib/get-or-make.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../values/errors/cancelled.ts';
-import { journalOf } from '../sdk/steps/library.ts';
+import { journalOf, libraryStep } from '../sdk/steps/library.ts';
 import type { StepOptions, TryInfo } from '../sdk/steps/steps.ts';
 import type { WorkflowContext } from '../sdk/tasks/handler.ts';
 import type { Chat } from './chat.ts';
@@ -15,6 +15,7 @@ import type { DurableOptions } from './options.ts';
 import type { SdkOptions } from './sdk.ts';
 import { loaded } from './stored.ts';
 import { TimeLimits } from './time-limits.ts';
+import { classesIn } from '../values/errors/error-class.ts';
 
 export interface TimedStep extends Omit<StepOptions, 'retryAfter' | 'schema'> {
   /** Names the result in errors. */
@@ -186,12 +187,12 @@ export class Generation {
       this.signal.aborted ? false : retryAfter?.(error, { tookMs: tookMs(), leftMs: leftMs - tookMs() });
     const mayPause = retryAfter !== undefined || (options.retries ?? 0) > 0;
     const saved: { readonly ms?: number } = await this.abortable(() =>
-      this.context.step(name, once, mayPause ? { ...options, retryAfter: pause } : options),
+      this.context.step(name, once, libraryStep(mayPause ? { ...options, retryAfter: pause } : options)),
     );
     // The retry of a failed task starts the time again. Otherwise it would meet the same timeout.
     if (earlier?.kind !== 'step' || attempt.failingPlace === null)
       time.spentMs = Math.max(time.spentMs, spentMs + (saved.ms ?? 0));
-    const result = loaded(saved, field, options.errors);
+    const result = loaded(saved, field, classesIn(options.errors, 'step'));
     this.recorder.stepEnded(name, result);
     return result;
   }

@@ -22,6 +22,7 @@ import {
 } from './sdk.ts';
 import { loaded } from './stored.ts';
 import { runTool } from './tool-call.ts';
+import { classesIn } from '../values/errors/error-class.ts';
 
 /** The parts that version 6 gives to `onChunk`. Version 7 gives it all. */
 const CHUNK_OF_VERSION_6 = /-delta$|^(source|raw|tool-(call|result|input-start))$/;
@@ -123,7 +124,7 @@ function optionsOf(generation: Generation): SdkOptions {
 
 function stepResults({ work, options }: Generation): (step: string) => unknown {
   const results = new Map<string, unknown>();
-  const classes = Object.values(options.tools ?? {}).flatMap(({ errors = [] }) => errors);
+  const classes = Object.values(options.tools ?? {}).flatMap(({ errors }) => classesIn(errors, 'step'));
   return (step) => getOrMake(results, step, () => loaded(work.resultOf(step), `result of ${step}`, classes));
 }
 

@@ -13,6 +13,7 @@ import type { ShownOutcome, ToolCall } from './live-output.ts';
 import { shortName } from './history/saved-answer.ts';
 import type { AiTool, ExecuteOptions } from './sdk.ts';
 import { stored, storedLeniently, withMarks } from './stored.ts';
+import { libraryStep } from '../sdk/steps/library.ts';
 
 export interface ToolStep {
   /** Unique in the task. A tool that is workflow code begins the names of its steps and waits with it. */
@@ -178,7 +179,7 @@ async function outsideStep(
 ): Promise<SavedOutcome> {
   const { context, output, aborted } = generation;
   if (call.isGated && output.shows(call))
-    await context.step(`${call.name} begun`, () => output.toolBegan(call));
+    await context.step(`${call.name} begun`, () => output.toolBegan(call), libraryStep());
   aborted.throwIfAborted();
   let outcome: SavedOutcome;
   try {
@@ -187,7 +188,8 @@ async function outsideStep(
     if (isCondition(error, context) || aborted.aborted) throw error;
     outcome = { error };
   }
-  if (output.shows(call)) await context.step(`${call.name} shown`, () => output.toolGave(call, outcome));
+  if (output.shows(call))
+    await context.step(`${call.name} shown`, () => output.toolGave(call, outcome), libraryStep());
   return outcome;
 }
 

@@ -37,11 +37,11 @@ const HANDLER = ['task', 'context'];
 
 /** The functions that define a type. */
 const definers: readonly Definer[] = [
-  {
-    name: 'defineTask',
+  ...['defineTask', 'defineWorkflow'].map((name): Definer => ({
+    name,
     parameters: HANDLER,
     handlersOf: (call, file) => file.placesOf(call).flatMap((type) => handlerGivenTo(type) ?? []),
-  },
+  })),
   {
     name: 'defineActor',
     parameters: ['context'],

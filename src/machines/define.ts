@@ -32,7 +32,12 @@ import { runInstance } from './driver.ts';
 import { shapeOf, withShape } from './shape.ts';
 import { checkXState } from './xstate-check.ts';
 import { runActorTask } from './actor-task.ts';
-import type { ErrorClass } from '../sdk/steps/steps.ts';
+import {
+  classesCheck,
+  classesIn,
+  warningOfMinified,
+  type ErrorClasses,
+} from '../values/errors/error-class.ts';
 import { createHash } from 'node:crypto';
 import { instanceOf, type InstanceHandle } from './instance.ts';
 import { markingKey, type Marking } from '../values/marking.ts';
@@ -62,8 +67,8 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly actors?: Readonly<Record<string, ActorOptions>> | undefined;
   /** The `systemId` of the instance's own machine, as in the options of `createActor`. Default none. */
   readonly systemId?: string | undefined;
-  /** Classes that stored errors get at once. Any other class comes back at the first `instanceof` with it. Default: the built-in ones. */
-  readonly errors?: readonly ErrorClass[] | undefined;
+  /** Classes that stored errors get at once, such as `{ CardDeclined }`. Any other class comes back at the first `instanceof` with it. Default: the built-in ones. */
+  readonly errors?: ErrorClasses | undefined;
   /**
    * Makes a cancellation or expiry graceful: the machine gets `cancelEvent`, and has this long to reach a final state, at most a year.
    * Needs ledger format 4. Default: an instance ends at once.
@@ -114,7 +119,8 @@ export function defineMachine<
     type,
     given({ payload: options.input, result: options.output, defaults }),
   );
-  const { actors = {}, errors = [] } = options;
+  const { actors = {} } = options;
+  const errors = classesIn(options.errors, 'type');
   const actorType = actorTypeOf(type);
   const cleanup = cleanupOf(tablesOf(machine), options);
   const chart = chartOf(machine, {
@@ -130,13 +136,17 @@ export function defineMachine<
     systemId: options.systemId,
   });
   const shape = shapeOf(machine, version);
-  const handler: Handler = (task, context) =>
-    runInstance(chart, {
+  const handler: Handler = (task, context) => {
+    const attempt = workflowOf(context);
+    const warning = warningOfMinified(errors);
+    if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
+    return runInstance(chart, {
       task,
-      durable: withShape(workflowOf(context), shape),
+      durable: withShape(attempt, shape),
       write: context.write,
       log: context.log,
     });
+  };
   const code = { version: announced, digest: shape.digest };
   const actorHandler: Handler = (task, context) => runActorTask(chart, task, context);
   const companions = chart.sources.hasActorTasks ? { [actorType]: withCode(actorHandler, code) } : {};
@@ -253,10 +263,7 @@ function checkDefinition(machine: unknown, options: unknown): void {
     systemId: (value: unknown) =>
       typeof value === 'string' && value !== '' ? null : 'must be a string that is not empty',
     actors: (value: unknown) => (isRecord(value) ? null : 'must be an object of options by actor'),
-    errors: (value: unknown) =>
-      Array.isArray(value) && value.every((each) => typeof each === 'function')
-        ? null
-        : 'must be a list of classes',
+    errors: classesCheck,
   });
   const known = { ...Object.fromEntries(actorOptionNames.map((name) => [name, true])), cancellable: flag };
   for (const [name, each] of Object.entries((options as { actors?: object }).actors ?? {}))

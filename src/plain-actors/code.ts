@@ -6,7 +6,7 @@ import { marksOf, withMarks } from '../values/sent-values.ts';
 import type { Serialized } from '../values/marks.ts';
 import { serialize } from '../values/serialize.ts';
 import type { ChangedCodeOptions } from '../sdk/steps/library.ts';
-import type { ErrorClass } from '../sdk/steps/steps.ts';
+import type { ErrorClass, StepDefaults } from '../sdk/steps/steps.ts';
 import { asSent, received, type StandardSchema } from '../values/standard-schema.ts';
 import type { ReadableState } from '../wire/messages/instances.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
@@ -23,6 +23,7 @@ export interface ActorCode extends ChangedCodeOptions {
   readonly migrate: ((old: unknown, fromVersion: number) => unknown) | undefined;
   readonly values: 'exact' | undefined;
   readonly errors: readonly ErrorClass[];
+  readonly steps: StepDefaults | undefined;
 }
 
 /** The key under which an `ActorType` has its code. It is the same symbol in every copy of this package. */

@@ -9,7 +9,7 @@ import { marksOf } from '../values/sent-values.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, positiveNumber } from '../sdk/options/option-values.ts';
-import { classesCheck, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
+import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
 import { withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
 import { markingKey, type Marking } from '../values/marking.ts';
@@ -22,7 +22,8 @@ import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
 import type { ActorDefinition, ActorMethods, ActorType, ExactMethods } from './types.ts';
 import { actorDefaults } from '../wire/messages/calls.ts';
-import { valuesCheck } from '../values/typed-values.ts';
+import { valuesCheck, type ValuesOption } from '../values/typed-values.ts';
+import { classesCheck, classesIn } from '../values/errors/error-class.ts';
 
 const marking: Marking = {
   eventMarks: (message) => marksOf(message, 'message'),
@@ -36,7 +37,7 @@ const marking: Marking = {
 export function defineActor<
   State extends object,
   Methods extends ActorMethods<State, Values>,
-  Values extends 'exact' | undefined = undefined,
+  Values extends ValuesOption = undefined,
 >(
   type: string,
   definition: ActorDefinition<State, Methods, Values>,
@@ -71,9 +72,11 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
     errors: classesCheck,
     values: valuesCheck,
+    steps: true,
     ...replayChecks,
   });
-  const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors = [] } = definition;
+  checkStepDefaults(definition.steps);
+  const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors, steps } = definition;
   if (typeof state !== 'function')
     throw invalidField('state', 'must be a function, such as () => ({ count: 0 })');
   if (!isRecord(methods)) throw invalidField('methods', 'must be an object of functions');
@@ -97,8 +100,9 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     methods: new Map(bound),
     schemas: new Map(Object.entries(schemas)),
     migrate,
-    errors,
-    values: definition.values,
+    errors: classesIn(errors, 'type'),
+    steps: steps && { ...steps },
+    values: definition.values === 'exact' ? 'exact' : undefined,
     replay: definition.replay,
     changed: [...(definition.changed ?? [])],
   } as ActorCode;

@@ -17,6 +17,7 @@ import { NeedsVersion } from '../runtime/agent/attempts/versions.ts';
 import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
 import {
   bytesOf,
+  derivedUuid,
   journalOf,
   type ActorCall,
   type OmittedWork,
@@ -40,6 +41,7 @@ import {
 import { methodContextOf } from './method-context.ts';
 import { remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
 import { StepGuard } from './step-guard.ts';
+import { warningOfMinified } from '../values/errors/error-class.ts';
 
 type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 
@@ -61,6 +63,8 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
     await journalOf(context).requireFormat(formatFor.exactValues, "values: 'exact'");
   if (stored !== undefined && stored.version > code.version && !attempt.isLowered)
     throw new NeedsVersion(stored.version);
+  const warning = warningOfMinified(code.errors);
+  if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
   const state = await upToDate(code, task.name ?? task.id, stored);
   const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt.changesBytesMax);
   return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
@@ -247,9 +251,24 @@ class ActorAttempt {
     const reminders = remindersFor(code, this.#reminders, () => guard?.refuseInStep('reminders'));
     // A migration is not stored during a call, so the stored version is the one that began it.
     const startVersion = Math.min(code.version, (this.#isResumed ? stored?.version : undefined) ?? Infinity);
+    const { freshGeneration } = attempt;
+    const uuid = (name: string): string =>
+      derivedUuid({ task: task.id, freshGeneration, call: call.number }, name);
+    // Without a guard, the call has begun no step, and any journal is that of a later call.
+    const now = (): number =>
+      (guard === null ? undefined : this.#journal?.now(call.at)) ?? Math.floor(call.at);
     if (this.#isResumed) beforeStep();
     try {
-      const scope = { state, name: task.name ?? task.id, startVersion, end, reminders, beforeStep };
+      const scope = {
+        state,
+        name: task.name ?? task.id,
+        startVersion,
+        end,
+        reminders,
+        uuid,
+        now,
+        beforeStep,
+      };
       const value = await new Promise((resolve, reject) => {
         this.#abandonMethod = reject;
         Promise.resolve(method(methodContextOf(context, scope))).then(resolve, reject);
@@ -269,8 +288,15 @@ class ActorAttempt {
   /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
   #beginSteps({ number }: Call, state: object): StepGuard {
     const { code, task, context, attempt, batch } = this.#parts;
-    const { replay, changed, values } = code;
-    const journal = journalOf(context, { keyPrefix: `${task.id}-${number}`, replay, changed, values });
+    const { replay, changed, errors, values } = code;
+    const journal = journalOf(context, {
+      keyPrefix: `${task.id}-${number}`,
+      replay,
+      changed,
+      errors,
+      values,
+      steps: code.steps,
+    });
     const first = this.#isResumed ? null : { call: number, ...batch.take() };
     const steps = journal.beginCall(first, (error) => {
       this.#mistake = { error };

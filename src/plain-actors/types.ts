@@ -1,13 +1,15 @@
 /** The public types of plain actors. */
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
-import type { ErrorClass, ExactFunctions } from '../sdk/steps/steps.ts';
+import type { ExactFunctions, StepDefaults } from '../sdk/steps/steps.ts';
 import type { Exact, Stored } from '../values/stored.ts';
+import type { ErrorClasses } from '../values/errors/error-class.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
+import type { ValuesOption } from '../values/typed-values.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
 export const stepFunctions = [
@@ -26,7 +28,7 @@ export const stepFunctions = [
 /** The first argument of a method. Later releases may add members. */
 export interface MethodContext<State = object> extends Pick<
   TaskContext,
-  (typeof stepFunctions)[number] | 'signal' | 'write' | 'log' | 'progress' | 'tag'
+  (typeof stepFunctions)[number] | 'signal' | 'write' | 'log' | 'progress' | 'tag' | 'uuid' | 'now'
 > {
   /** Change it in place, and not inside a step. The changes are stored when the method returns, and discarded if it throws. */
   readonly state: State;
@@ -96,7 +98,7 @@ export type CallMessage<Methods> = {
     : { readonly argument: ArgumentOf<Methods[Name]> });
 }[keyof Methods];
 
-export interface ActorDefinition<State, Methods, Values extends 'exact' | undefined = 'exact' | undefined> {
+export interface ActorDefinition<State, Methods, Values extends ValuesOption = ValuesOption> {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
   /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */
@@ -113,13 +115,18 @@ export interface ActorDefinition<State, Methods, Values extends 'exact' | undefi
     | undefined;
   /** Options for the task of each actor. Default `{ maxRetries: 5 }`. */
   readonly defaults?: NamedSendOptions['startOptions'];
-  /** Classes of the errors whose name, code and message a page may see. Errors in a state or argument get these classes at once, and any other at the first `instanceof`. Default none. */
-  readonly errors?: readonly ErrorClass[] | undefined;
+  /**
+   * The expected errors, such as `{ Overdrawn }`. A page may see their name, code and message, and they get none of the retries of `steps`.
+   * Stored errors get these classes at once, and any other at the first `instanceof`. Default none.
+   */
+  readonly errors?: ErrorClasses | undefined;
+  /** Options for each step of a method, merged by key under its own, as in `defineTask`. Default none. */
+  readonly steps?: StepDefaults | undefined;
   /** With `'strict'`, a call that has begun steps must follow their records, as in `defineTask`. Default: steps match by name, and new ones run. */
-  readonly replay?: 'strict' | undefined;
+  readonly replay?: 'strict' | 'lenient' | undefined;
   /** Names of steps and waits that this code adds, removes or moves on purpose, as in `defineTask`. Default none. */
   readonly changed?: readonly string[] | undefined;
-  /** With `'exact'`, the results of its methods and of their steps keep what JSON lacks, as in `defineTask`. Default: they arrive as JSON. */
+  /** With `'exact'`, the results of its methods and of their steps keep what JSON lacks, as in `defineTask`. Default `'json'`. */
   readonly values?: Values | undefined;
 }
 

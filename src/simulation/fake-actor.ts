@@ -13,9 +13,9 @@ import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
 import { StepGuard } from '../plain-actors/step-guard.ts';
-import { define, fakeStepScopes } from '../sdk/steps/library.ts';
+import { define, derivedUuid, fakeStepScopes } from '../sdk/steps/library.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { fakeContext, type FakeContextOptions } from './fakes.ts';
+import { contextIn, fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
 import { arriving } from '../values/typed-values.ts';
 import { unpacked } from '../values/exact.ts';
@@ -48,24 +48,36 @@ export function fakeActor<State, Methods>(
 ): FakeActor<State, Methods> {
   const code = (type as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
   if (code === undefined) throw invalidField('type', 'must be what defineActor returns');
-  const context = fakeContext(members);
-  define(context, { values: code.values });
+  // Bad members are refused at once.
+  fakeContext(members);
   let stored = storedStateOf(code, first ?? code.state(name));
   let queue: Promise<unknown> = Promise.resolve();
   const pending = new Map<string, OwnReminder>();
+  let calls = 0;
   const take = async ({ message, eventMarks }: ReturnType<typeof callFields>): Promise<unknown> => {
+    const call = (calls += 1);
     const { json: data, marks: exactMarks } = arriving(message);
     const method = await boundMethod(code, { data, marks: eventMarks, exactMarks });
     const state = stateIn(code, stored);
     let next: unknown = state;
-    const { guard, guarded, run } = guardedSteps(code, state, context);
+    const { guard, guarded, run } = guardedSteps(code, state, members);
     const end = (): void => {
       guard.refuseInStep('end');
       next = code.state(name);
     };
     const changes: ReminderChanges = new Map();
     const reminders = remindersFor(code, changes, () => guard.refuseInStep('reminders'));
-    const scope = { reminders, state, name, startVersion: code.version, end, beforeStep: () => guard };
+    const uuid = members.uuid ?? ((of: string) => derivedUuid({ task: name, freshGeneration: 0, call }, of));
+    const scope = {
+      reminders,
+      state,
+      name,
+      startVersion: code.version,
+      end,
+      uuid,
+      now: guarded.now,
+      beforeStep: () => guard,
+    };
     const result = sentResult(code, await run(() => method(methodContextOf(guarded, scope))));
     stored = storedStateOf(code, next);
     for (const [key, reminder] of changes)
@@ -105,8 +117,10 @@ interface GuardedSteps {
 }
 
 /** Stands in for the journal during one call. As in a fleet, the end of a step reaches the method in a later turn. */
-function guardedSteps(code: ActorCode, state: object, context: TaskContext): GuardedSteps {
+function guardedSteps(code: ActorCode, state: object, members: FakeContextOptions): GuardedSteps {
   const scopes = fakeStepScopes();
+  const context = contextIn(scopes, members);
+  define(context, { values: code.values });
   const afterMicrotasks = (run: () => void): void => void Promise.resolve().then(() => nextTick(run));
   const nextTurn = (): Promise<void> => new Promise(afterMicrotasks);
   let isRefused = false;

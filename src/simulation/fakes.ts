@@ -11,6 +11,7 @@ import type {
   WorkflowFunctions,
   AcceptedRequest,
   RequestFunctions,
+  StableValues,
   WaitOptions,
 } from '../sdk/steps/steps.ts';
 import type { TaskHandle } from '../sdk/tasks/task.ts';
@@ -18,7 +19,13 @@ import { checkNames } from '../wire/validation/unknown-name.ts';
 import { checkTags } from '../domain/tags/tags.ts';
 import { isExact, receivedExactly } from '../values/typed-values.ts';
 import { packed, packedAsJson, packedResult, unpacked, type PackedValue } from '../values/exact.ts';
-import { definitionKey, type Definition } from '../sdk/steps/library.ts';
+import {
+  definitionKey,
+  derivedUuid,
+  fakeStepScopes,
+  nowInStep,
+  type Definition,
+} from '../sdk/steps/library.ts';
 
 const ID = '00000000000000000000000000';
 
@@ -48,16 +55,24 @@ type Functions = {
 
 /** The members that replace the defaults of `fakeContext`. */
 export type FakeContextOptions = Partial<
-  AttemptContext & Tagging & Functions & Pick<WorkflowFunctions, 'continueAsNew'>
+  AttemptContext & Tagging & StableValues & Functions & Pick<WorkflowFunctions, 'continueAsNew'>
 >;
 
 /**
  * Returns the second argument of a handler, with `members` in place of the defaults. `step` calls its function once and returns the
  * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once, and a given one gets a date as its number.
  * The functions that need another task or a message, such as `call` and `receive`,
- * throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
+ * throw `INVALID` unless they are given. `now` is the time at which the context was made, plus its sleeps. Nothing is retried or replayed: `simulateFleet` tests that.
  */
 export function fakeContext(members: FakeContextOptions = {}): TaskContext {
+  return contextIn(fakeStepScopes(), members);
+}
+
+/** Like `fakeContext`, for a caller that also asks `scopes` which step is running. */
+export function contextIn(
+  scopes: ReturnType<typeof fakeStepScopes>,
+  members: FakeContextOptions,
+): TaskContext {
   const { signal = new AbortController().signal, saved = {} } = members;
   const nothing = (): void => undefined;
   const needed = (member: string) => (name: string) => {
@@ -67,11 +82,16 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     );
   };
   let definition: Definition = {};
+  let time = Date.now();
+  const run = (name: string, fn: () => unknown): Promise<unknown> =>
+    scopes.run(name, fn).finally(() => scopes.release());
   const functions: Functions = {
     save: nothing,
     step: async (name, fn, options) => {
       const isSaved = Object.hasOwn(saved, name);
-      const result = isSaved ? saved[name] : await fn({ key: `${ID}:${name}`, signal, attempt: 1 });
+      const result = isSaved
+        ? saved[name]
+        : await run(name, () => fn({ key: `${ID}:${name}`, signal, attempt: 1 }));
       const stored = isExact(definition) ? packedResult(result, name) : resultAsJson(result, name);
       return receivedExactly(options?.schema ?? null, stored, name);
     },
@@ -96,15 +116,25 @@ export function fakeContext(members: FakeContextOptions = {}): TaskContext {
     log: nothing,
     tag: (...tags: unknown[]) => checkTags(tags),
     continueAsNew,
+    uuid: (name: string) => derivedUuid({ task: ID, freshGeneration: 0, call: 0 }, name),
+    now: () => {
+      const inside = scopes.currentStep();
+      if (inside !== null) throw nowInStep(inside.step);
+      return time;
+    },
     ...functions,
   };
   checkNames(members, Object.fromEntries(Object.keys(defaults).map((name) => [name, true])));
   const context: Record<string, unknown> = { ...defaults, ...given(members) };
-  context['sleep'] = (name: string, time: number | Date, ...rest: [WaitOptions?]) =>
-    members.sleep?.(name, time instanceof Date ? time.getTime() : time, ...rest);
+  context['sleep'] = async (name: string, length: number | Date, ...rest: [WaitOptions?]) => {
+    const until = length instanceof Date ? length.getTime() : time + length;
+    const result = await members.sleep?.(name, length instanceof Date ? until : length, ...rest);
+    time = Math.max(time, until);
+    return result;
+  };
   for (const name of Object.keys(functions)) {
-    const run = context[name] as (...args: unknown[]) => unknown;
-    context[name] = async (...args: unknown[]) => await run(...args);
+    const member = context[name] as (...args: unknown[]) => unknown;
+    context[name] = async (...args: unknown[]) => await member(...args);
   }
   const accept = context['accept'] as (...args: unknown[]) => Promise<object | null>;
   context['accept'] = async (...args: unknown[]) => {

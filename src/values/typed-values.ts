@@ -15,8 +15,10 @@ export function isExact(type: unknown): boolean {
 
 /** The check of the option `values`, for `checkNames`. */
 export function valuesCheck(value: unknown): string | null {
-  return value === 'exact' ? null : "must be 'exact', or left out";
+  return value === 'exact' || value === 'json' ? null : "must be 'exact' or 'json'";
 }
+
+export type ValuesOption = 'exact' | 'json' | undefined;
 
 /** What stands for the value in a request or a report. */
 export function sendable({ json, marks }: PackedValue): unknown {

@@ -36,6 +36,7 @@ const handler = `async (_, { step }) => { ${lose()} }`;
 
 const seen = [
   `const order = defineTask('order'); order.handle(${handler})`,
+  `const order = defineWorkflow('order'); order.handle(${handler})`,
   `import { defineTask as define } from 'conclave'; define('order').handle(${handler})`,
   `c.defineTask('order').handle(traced('order', retrying(${handler})))`,
   `import { order } from './types.js'; order.handle(${handler})`,

@@ -27,6 +27,7 @@ import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
 import { exactValues } from './exact-values.ts';
+import { stepDefaults } from './step-defaults.ts';
 import { strictReplay } from './strict-replay.ts';
 import { namesInUse } from './names-in-use.ts';
 import { topology } from './topology.ts';
@@ -74,6 +75,7 @@ export const mutants: readonly Mutant[] = [
   ...steps,
   ...strictReplay,
   ...exactValues,
+  ...stepDefaults,
   ...output,
   ...ai,
   ...caches,

@@ -246,7 +246,7 @@ test('a retry from a step gives back the message as it was sent', async () => {
 });
 
 test('bad input is refused with its field', async () => {
-  expect(() => defineTask('work', { values: 'json' })).toThrow("values must be 'exact'");
+  expect(() => defineTask('work', { values: 'all' })).toThrow("values must be 'exact'");
   const { fleet } = await stage([echoing]);
   await expect(fleet.submit(echo, { run() {} })).rejects.toThrow('payload.run is a function');
   await expect(fleet.submit(echo, { page: Promise.resolve(1) })).rejects.toThrow('payload.page is a Promise');

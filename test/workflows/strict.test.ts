@@ -545,7 +545,7 @@ test('a step that a wrapper leaves open is named as the reason for a lenient rep
 });
 
 test.each([
-  [{ replay: 'lenient' }, "replay must be 'strict'"],
+  [{ replay: 'loose' }, "replay must be 'strict'"],
   [{ replay: 'strict', changed: 'audit' }, 'changed must be a list of names'],
   [{ replay: 'strict', changed: ['*'] }, 'none of them may be only *'],
   [{ replay: 'strict', changed: [''] }, 'changed must be a list of names'],

@@ -131,6 +131,7 @@ export const formatTable = [
       exactValues: 'values that come back as they went in, and results of steps that are stored in part',
       refusedChildren: 'a child that fails alone, because its name or key is in use',
       divergence: 'a task that cannot follow its code, and waits for other code',
+      recordedTimes: 'when a workflow began or began afresh, and when its first steps ended',
     },
   },
 ] as const satisfies readonly FormatRow[];

@@ -46,16 +46,21 @@ export function timeOrderedId(of: {
  * the latest task from any earlier id. The time is added to that ordinal, because `IdMap` hashes an id's last characters.
  */
 export function successorId(id: TaskId, at: number): TaskId {
-  const time = Math.max(Math.floor(at), numberIn(id.slice(0, 10)) + 1);
+  const time = Math.max(Math.floor(at), timeIn(id) + 1);
   const ordinal = base32((chainOf(id) + time) % ORDINALS, 9);
   return `${base32(time, 10)}${id.slice(10, 16)}${MARKS.successor}${ordinal}` as TaskId;
+}
+
+/** The ledger time at which the task or proposal was created. */
+export function timeIn(id: string): number {
+  return numberIn(id.slice(0, 10));
 }
 
 /** The ordinal of the task or, for a successor, of the first task of its chain. */
 export function chainOf(id: string): number {
   const ordinal = numberIn(id.slice(17));
   if (id[16] !== MARKS.successor) return ordinal;
-  return (ordinal + ORDINALS - (numberIn(id.slice(0, 10)) % ORDINALS)) % ORDINALS;
+  return (ordinal + ORDINALS - (timeIn(id) % ORDINALS)) % ORDINALS;
 }
 
 /** The parts of a task id of the fleet with this genesis, or null if the text is not one. `ordinal` is that of `chainOf`. */
@@ -65,7 +70,7 @@ export function parseTaskId(
 ): { readonly at: number; readonly ordinal: number } | null {
   if (id.length !== ID_LENGTH || id.slice(10, 16) !== tagOf(genesis)) return null;
   if (id[16] !== MARKS.task && id[16] !== MARKS.successor) return null;
-  const [at, ordinal] = [numberIn(id.slice(0, 10)), chainOf(id)];
+  const [at, ordinal] = [timeIn(id), chainOf(id)];
   return Number.isNaN(at + ordinal) ? null : { at, ordinal };
 }
 

@@ -91,6 +91,10 @@ export interface Task {
   retriedAt?: number;
   /** How often it was retried with `from` or `fresh`, if ever. Format 4. */
   generation?: number;
+  /** The `generation` that its latest retry with `fresh` began. Format 6. */
+  freshGeneration?: number;
+  /** Ledger time of that retry, or of a late first assignment: see `workflows/start-time.ts`. Format 6. */
+  startAt?: number;
   /** Its latest manual retry came with that of its parent. Format 4. */
   isRetriedWithParent?: true;
   status: TaskStatus;

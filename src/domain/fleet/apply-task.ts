@@ -46,6 +46,7 @@ import { countSlotless } from '../workflows/slotless.ts';
 import { inheritTags } from '../tags/tags.ts';
 import { settleSkipped, settleUnanswered } from '../workflows/apply-requests.ts';
 import { forgetReminders } from '../messages/messages-feature.ts';
+import { keepStart, startAfresh } from '../workflows/start-time.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -233,6 +234,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       // A task that follows again must first forget its divergence, or its unread messages would not wake it.
       if (event.divergence === undefined && task.durable?.divergence !== undefined)
         endDivergence(state, task);
+      keepStart(state, task);
       suspend(state, task, event);
       if (event.divergence !== undefined) diverge(state, task, event.divergence);
       break;
@@ -285,6 +287,7 @@ function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): v
   if (event.fresh === true && task.storedOutput !== undefined)
     task.storedOutput = { ...task.storedOutput, discarded: task.attempt };
   if (event.fresh === true || event.from !== undefined) task.generation = (task.generation ?? 0) + 1;
+  if (event.fresh === true) startAfresh(state, task);
   if (event.isWithParent === true) task.isRetriedWithParent = true;
   else if (task.isRetriedWithParent === true) delete task.isRetriedWithParent;
   // The task may fail again before its next attempt. The rest of the blame must not decide that retry.
@@ -300,6 +303,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
     throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
   if (mustRunAlone(task)) member.apart = task.spec.id;
   noteAssigned(task, event.version);
+  keepStart(state, task);
   task.attempt = event.attempt;
   const attempt: Attempt = {
     attempt: event.attempt,

@@ -86,6 +86,8 @@ const addedFields = [
   'isSmallRun',
   'addedTags',
   'inheritedTags',
+  'freshGeneration',
+  'startAt',
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {

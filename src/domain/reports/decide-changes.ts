@@ -67,7 +67,9 @@ export function emitChanges(
     commit,
     values: unlessEmpty(
       loggedValues(
-        changes.values.map((each) => storeSaved(context, withKeptErrors(context, each))),
+        changes.values.map((each) =>
+          storeSaved(context, withKeptErrors(context, withKeptTime(context, each))),
+        ),
         changes.edits,
       ),
     ),
@@ -136,6 +138,13 @@ function hasOnlyTags({ tags: _, ...others }: TaskChanges): boolean {
 function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChanges): TaskChanges['moves'] {
   if (moves === undefined || spec.options?.keepHistory === false) return undefined;
   return requireFormat(context, formatFor.history, 'a history') === null ? moves : undefined;
+}
+
+/** Nor for the time of a step's end. */
+function withKeptTime({ state }: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<RequestValue> {
+  if (saved.at === undefined || state.format >= formatFor.recordedTimes) return saved;
+  const { at: _, ...others } = saved;
+  return others;
 }
 
 /** Nor is anything refused for the errors of a step's tries. */

@@ -25,6 +25,8 @@ export interface NamedValue<Value> {
   readonly value: Value;
   readonly kind?: string;
   readonly tookMs?: number;
+  /** Ledger time at which a step without `journal` ended, which is kept in place of that of its save. Format 6. */
+  readonly at?: number;
   /** Format 4. */
   readonly journal?: JournalEntry;
 }

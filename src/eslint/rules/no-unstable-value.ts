@@ -29,7 +29,7 @@ export const noUnstableValue = ruleOf(
   'The time and random values must come from a step if steps depend on them',
   {
     handler:
-      "A replay gets another value from `{{value}}`, and a step or wait depends on it. Return it from a step: `await step('name', () => {{value}})`.",
+      "A replay gets another value from `{{value}}`, and a step or wait depends on it. Use the context's `now()` or `uuid(name)`, or return it from a step: `await step('name', () => {{value}})`.",
     inner:
       "Each try of this step gets another value from `{{value}}`, but its inner step does not run again. Return the value from an inner step: `await step('name', () => {{value}})`.",
   },

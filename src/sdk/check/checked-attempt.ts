@@ -8,6 +8,7 @@ import { parsedMessage } from '../../runtime/agent/reports/stored-changes.ts';
 import { AttemptValue, SavedRecord } from '../../runtime/agent/workflows/saved-values.ts';
 import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import type { CheckedInput } from './read-input.ts';
+import { timeIn } from '../../domain/base/ids.ts';
 
 interface Host {
   readonly clock: Clock;
@@ -49,6 +50,8 @@ export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, 
     at: durable.at,
     now: () => Math.ceil(durable.at + clock.now() - loadedAt),
     generation: durable.generation ?? 0,
+    freshGeneration: assignment.freshGeneration ?? 0,
+    startAt: assignment.startAt ?? timeIn(assignment.id),
     saved: new Map(durable.saved.map((each) => [each.name, new AttemptValue(new SavedRecord(each))])),
     messages: durable.messages.map(parsedMessage),
     open: new Set(durable.open),

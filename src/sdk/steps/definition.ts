@@ -1,14 +1,18 @@
 /** What a task's type tells the steps of its handler. */
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
+import type { ErrorClass, StepDefaults } from './steps.ts';
 
 /** How the open tasks of a type meet changed code. */
 export interface ChangedCodeOptions {
-  readonly replay?: 'strict' | undefined;
+  readonly replay?: 'strict' | 'lenient' | undefined;
   readonly changed?: readonly string[] | undefined;
 }
 
 export interface Definition extends ChangedCodeOptions {
+  readonly steps?: StepDefaults | undefined;
+  /** The type's expected errors. */
+  readonly errors?: readonly ErrorClass[];
   readonly cleanupMs?: number | undefined;
   readonly values?: 'exact' | undefined;
   readonly hasPayloadSchema?: boolean;
@@ -58,7 +62,7 @@ export function requireJournal(context: object): void {
 
 /** The checks of `ChangedCodeOptions`, for `checkNames`. */
 export const replayChecks: Record<keyof ChangedCodeOptions, (value: unknown) => string | null> = {
-  replay: (value) => (value === 'strict' ? null : "must be 'strict', or left out"),
+  replay: (value) => (value === 'strict' || value === 'lenient' ? null : "must be 'strict' or 'lenient'"),
   changed: (names) =>
     Array.isArray(names) && names.every((name) => typeof name === 'string' && /[^*]/.test(name))
       ? null

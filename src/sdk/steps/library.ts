@@ -33,8 +33,10 @@ export {
   type ChangedCodeOptions,
   type Definition,
 } from './definition.ts';
-export { misuse } from './journal/names.ts';
-export { checkedOptions, checkedStepOptions, classesCheck, schemaCheck } from './kinds/options.ts';
+export { misuse, nowInStep } from './journal/names.ts';
+export { checkedOptions, checkedStepOptions, schemaCheck } from './kinds/options.ts';
+export { checkStepDefaults, libraryStep } from '../options/step-defaults.ts';
+export { derivedUuid } from './uuid.ts';
 export { bytesOf } from './kinds/parts.ts';
 export { inBackground } from './kinds/waits.ts';
 

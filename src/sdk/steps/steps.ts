@@ -9,7 +9,7 @@ import type { TaskInput, TaskOptions, ReminderOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
 import type { Exact, Stored } from '../../values/stored.ts';
 import type { AnswerFor, MessageType } from '../tasks/answers.ts';
-import type { ErrorClass } from '../../values/errors/error-class.ts';
+import type { ErrorClass, ErrorClasses } from '../../values/errors/error-class.ts';
 
 export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
@@ -105,6 +105,17 @@ export interface RequestFunctions<Message = unknown, Answers = unknown> {
   ) => Promise<void>;
 }
 
+/** Values that every replay gets alike, without a step or a write. */
+export interface StableValues {
+  /** `uuid(name)` returns a UUID for this name in this task, or this call of an actor. Only a retry with `fresh` or a successor changes it. */
+  readonly uuid: (name: string) => string;
+  /**
+   * `now()` returns the time of the start, or of the latest end of a step or wait, in milliseconds like `Date.now()`. It never decreases.
+   * Throws `INVALID` inside a step. Needs ledger format 6.
+   */
+  readonly now: () => number;
+}
+
 export interface AnswerWaitOptions extends WaitOptions {
   /** Time after which it throws `TIMEOUT`. Like the signal, this ends only the wait, and the callee keeps the request. Default none. */
   readonly timeoutMs?: number | undefined;
@@ -162,7 +173,7 @@ export interface CancellableOptions {
 export interface SendStepOptions extends CancellableOptions, ReminderOptions {}
 
 export interface StepOptions extends CancellableOptions {
-  /** How often a failed step is tried again before it throws. `DoNotRetry` ends the tries. Default 0. */
+  /** How often a failed step is tried again before it throws. `DoNotRetry` ends the tries. Default: that of the type's `steps`, or 0. */
   readonly retries?: number | undefined;
   /** The pause before the first retry, which doubles up to `maxMs`. Each is shortened by up to half, at random. Default 500 ms and 60 s. */
   readonly backoff?: TaskOptions['backoff'];
@@ -173,11 +184,14 @@ export interface StepOptions extends CancellableOptions {
   readonly retryAfter?: ((error: unknown) => number | false | undefined) | undefined;
   /** Time limit of each try. Then its signal is aborted, and it fails with `TIMEOUT`. Default none. */
   readonly timeoutMs?: number | undefined;
-  /** Classes that a stored error gets at once in a replay. Any other comes back at the first `instanceof` with it. Default none. */
-  readonly errors?: readonly ErrorClass[] | undefined;
+  /** Classes that a stored error gets at once in a replay, such as `{ CardDeclined }`. Any other comes back at the first `instanceof` with it. Default none. */
+  readonly errors?: ErrorClasses | undefined;
   /** A Standard Schema that parses the stored result, also on replay. A mismatch fails the try with `INVALID`. Default none. */
   readonly schema?: StandardSchema | undefined;
 }
+
+/** The option `steps` of a type. */
+export type StepDefaults = Pick<StepOptions, 'retries' | 'backoff' | 'retryAfter' | 'timeoutMs'>;
 
 export interface WaitOptions extends CancellableOptions {
   /** Withdraws the wait, which then throws the signal's reason. Its children are cancelled, and it takes no message. Default none. */

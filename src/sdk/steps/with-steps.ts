@@ -27,6 +27,8 @@ import { modeOfType, type ModeFor } from './replay-modes.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
 import { passPackedPayload } from '../../values/typed-values.ts';
+import type { StableValues } from './steps.ts';
+import { derivedUuid } from './uuid.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -65,7 +67,7 @@ function addSteps(
       handler,
       (mode ??= modeFor(definition, context)),
     ));
-  const steps: Untyped & TakesDefinition & { readonly [journalKey]: () => Journal } = {
+  const steps: Untyped & StableValues & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
     step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),
     sleep: (name, ms, options) => sleep(journal(), name, ms, options),
@@ -80,6 +82,9 @@ function addSteps(
     cancel: (name, task, options) => cancel(journal(), name, task, options),
     cancelReminder: (name, to, reminder, options) => cancelReminder(journal(), name, to, reminder, options),
     continueAsNew: (payload) => continueAsNew(journal(), payload),
+    now: () => journal().now(workflowOf(context).startAt),
+    uuid: (name) =>
+      derivedUuid({ task: taskId, freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name),
     [definitionKey]: (given, handed = context) => {
       if (given.values === 'exact') beginExactly(workflowOf(context));
       definition = given;

@@ -6,6 +6,7 @@ import type {
   StepFunctions,
   WorkflowFunctions,
   RequestFunctions,
+  StableValues,
   WaitOptions,
 } from '../steps/steps.ts';
 
@@ -23,7 +24,7 @@ export type WorkflowHandler = (task: AssignedTask, context: WorkflowContext) => 
 
 /** The second argument as an agent passes it. Later releases may add members, so a test builds it with `fakeContext`. */
 export interface TaskContext<Message = unknown, Payload = unknown, Answers = unknown>
-  extends WorkflowContext<Message, Payload>, RequestFunctions<Message, Answers>, Tagging {
+  extends WorkflowContext<Message, Payload>, RequestFunctions<Message, Answers>, StableValues, Tagging {
   /** Like that of `StepFunctions`, for this many milliseconds or until this date. */
   readonly sleep: (name: string, time: number | Date, options?: WaitOptions) => Promise<void>;
 }

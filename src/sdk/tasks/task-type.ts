@@ -35,10 +35,14 @@ import {
   receivedExactly,
   sentExactly,
   valuesCheck,
+  type ValuesOption,
 } from '../../values/typed-values.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
 import { packed } from '../../values/load-exact.ts';
 import type { PackedValue } from '../../values/exact.ts';
+import { classesCheck, classesIn, type ErrorClasses } from '../../values/errors/error-class.ts';
+import { checkStepDefaults } from '../options/step-defaults.ts';
+import type { StepDefaults } from '../steps/steps.ts';
 
 export interface TaskTypeOptions<
   PayloadInput,
@@ -48,7 +52,7 @@ export interface TaskTypeOptions<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
-  Values extends 'exact' | undefined = 'exact' | undefined,
+  Values extends ValuesOption = ValuesOption,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -78,9 +82,9 @@ export interface TaskTypeOptions<
   readonly cleanupMs?: number | undefined;
   /**
    * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
-   * other code. Default: steps match by name, and new ones run.
+   * other code. With `'lenient'`, steps match by name, and new ones run. Default `'lenient'`, and `'strict'` in `defineWorkflow`.
    */
-  readonly replay?: 'strict' | undefined;
+  readonly replay?: 'strict' | 'lenient' | undefined;
   /**
    * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
    * holds nor requires them. `*` stands for any text. Default none.
@@ -88,9 +92,16 @@ export interface TaskTypeOptions<
   readonly changed?: readonly string[] | undefined;
   /**
    * With `'exact'`, the results of its steps, and its payloads, messages, answers and results between typed ends, keep their dates, maps,
-   * sets, bytes, big integers and `undefined`. Needs ledger format 6. Default: they arrive as JSON.
+   * sets, bytes, big integers and `undefined`. Needs ledger format 6. Default `'json'`, and `'exact'` in `defineWorkflow`.
    */
   readonly values?: Values | undefined;
+  /**
+   * Options for each step, merged by key under its own. They do not apply to an inner step, a step of `conclave/ai`, or one that begins
+   * after a cancellation. Default none, and `{ retries: 5, backoff: { firstMs: 4000 } }` in `defineWorkflow`.
+   */
+  readonly steps?: StepDefaults | undefined;
+  /** The expected errors, such as `{ CardDeclined }`. They get none of the retries of `steps`, and keep their classes in a replay. Default none. */
+  readonly errors?: ErrorClasses | undefined;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */
@@ -184,7 +195,7 @@ export function defineTask<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
-  Values extends 'exact' | undefined = undefined,
+  Values extends ValuesOption = undefined,
 >(
   type: string,
   options: TaskTypeOptions<
@@ -202,13 +213,16 @@ export function defineTask<
   : TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const { messages, answers, cleanupMs, replay, changed = [], values } = options;
+  const { messages, answers, cleanupMs, replay, changed = [] } = options;
+  const values = options.values === 'exact' ? ('exact' as const) : undefined;
   const exactly = values === undefined ? null : { values };
   const forSteps = {
     hasPayloadSchema: payload !== null,
     values,
     replay,
     changed: [...changed],
+    steps: options.steps && { ...options.steps },
+    errors: classesIn(options.errors, 'type'),
     messages,
     answers,
     cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
@@ -288,8 +302,11 @@ function checkDefinition(type: string, options: object): void {
         : 'must be an object with a Standard Schema for each type of request',
     cleanupMs: cleanupTime,
     values: valuesCheck,
+    steps: true,
+    errors: classesCheck,
     ...replayChecks,
   });
+  checkStepDefaults((options as { readonly steps?: unknown }).steps);
   const fields: FieldProblem[] = [];
   if (typeof type !== 'string' || !isTypeName(type))
     fields.push({ field: 'type', message: nameProblem('type') });

@@ -1,9 +1,17 @@
 /**
- * Gives a restored error its class. Only the names of its classes are stored, and a name cannot be looked up: the class becomes known
+ * Gives a restored error its class. Only the names and keys of its classes are stored, and a name cannot be looked up: the class becomes known
  * when the user lists it in `errors`, or tests the error with `instanceof`. Until then, an empty class of the same name stands in for it.
  */
 import { processWide } from '../../lib/process-wide.ts';
-import { classNamesFrom, defineHidden, prototypesFrom } from './prototypes.ts';
+import {
+  isStoredClass,
+  keyOf,
+  lendKey,
+  prototypeUnder,
+  type ErrorClass,
+  type StoredClass,
+} from './error-class.ts';
+import { defineHidden, prototypesFrom } from './prototypes.ts';
 
 /** For each restored error that lacks a class: takes the class with this prototype if it is a missing one, and says whether it did. */
 type Matchers = WeakMap<object, (prototype: object) => boolean>;
@@ -19,23 +27,46 @@ export function unmatchedClassOf(error: unknown): string | null {
   return unmatched.get(error as object) ?? null;
 }
 
-/** `known` is the prototype of the class `names[missing]`. The more specific classes before it are not known yet. */
-export function giveClass(error: Error, names: readonly string[], known: object, missing: number): void {
-  setClass(error, known, names.slice(0, missing));
+/** `known` is the prototype of the class `stored[missing]`. The more specific classes before it are not known yet. */
+export function giveClass(
+  error: Error,
+  stored: readonly StoredClass[],
+  { known, missing, listed }: { known: object; missing: number; listed: readonly ErrorClass[] },
+): void {
+  setClass(error, known, stored.slice(0, missing));
   if (missing === 0) return;
-  unmatched.set(error, names[0] ?? '');
+  unmatched.set(error, stored[0]?.key ?? stored[0]?.name ?? '');
   let stillMissing = missing;
-  processWide('errorMatchers', extendInstanceof).set(error, (prototype) => {
-    const asked = classNamesFrom(prototype);
-    const level = names.length - asked.length;
-    if (level < 0 || level >= stillMissing) return false;
-    // Nothing tells one anonymous class from another.
-    if (asked[0] === '' || asked.some((name, i) => name !== names[level + i])) return false;
-    stillMissing = level;
-    unmatched.delete(error);
-    setClass(error, prototype, names.slice(0, level));
-    return true;
+  processWide('errorMatchers', extendInstanceof).set(error, (asked) => {
+    for (const [level, { key }] of stored.slice(0, stillMissing).entries()) {
+      // A base class needs no key of its own if the class under the stored key extends it.
+      const keyed = prototypeUnder(key);
+      const prototype = keyed !== undefined && prototypesFrom(keyed).includes(asked) ? keyed : asked;
+      if (!hasClasses(prototype, stored.slice(level), listed)) continue;
+      stillMissing = level;
+      unmatched.delete(error);
+      setClass(error, prototype, stored.slice(0, level));
+      return true;
+    }
+    return false;
   });
+}
+
+/** Whether a class and those that it extends are the stored ones. A key vouches for all that its class extends. */
+function hasClasses(
+  prototype: object,
+  stored: readonly StoredClass[],
+  listed: readonly ErrorClass[],
+): boolean {
+  const chain = prototypesFrom(prototype);
+  // Nothing but a key tells one anonymous class from another.
+  if (stored[0]?.name === '' && stored[0].key === null) return false;
+  for (const [i, each] of stored.entries()) {
+    const own = chain[i];
+    if (own === undefined || !isStoredClass(own, each, listed)) return false;
+    if (keyOf(own) !== null) return true;
+  }
+  return chain.length === stored.length;
 }
 
 /**
@@ -52,15 +83,16 @@ function extendInstanceof(): Matchers {
   return matchers;
 }
 
-function setClass(error: Error, known: object, missing: readonly string[]): void {
+function setClass(error: Error, known: object, missing: readonly StoredClass[]): void {
   Reflect.setPrototypeOf(error, missing.reduceRight(standIn, known));
   guardConversions(error, known);
 }
 
-/** It keeps `constructor.name`, and so the names of an error that is stored again. */
-function standIn(parent: object, name: string): object {
+/** It keeps `constructor.name`, and so the names and keys of an error that is stored again. */
+function standIn(parent: object, { name, key }: StoredClass): object {
   const named = Object.defineProperty(class extends Error {}, 'name', { value: name });
   standIns.add(named);
+  if (key !== null) lendKey(named.prototype, key);
   return Object.setPrototypeOf(named.prototype, parent) as object;
 }
 

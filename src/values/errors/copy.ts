@@ -2,8 +2,17 @@
 import { isRecord } from '../../domain/base/fields.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { isPlainObject } from '../../wire/encoding/plain.ts';
-import { classNamesFrom, prototypesFrom } from './prototypes.ts';
-import { CLASSES, isStoredMethod, MARKS, type FieldMark, type FieldPath, type MarkedKind } from './marks.ts';
+import { keyOf } from './error-class.ts';
+import { prototypesFrom } from './prototypes.ts';
+import {
+  CLASSES,
+  isStoredMethod,
+  KEYS,
+  MARKS,
+  type FieldMark,
+  type FieldPath,
+  type MarkedKind,
+} from './marks.ts';
 
 /** What is kept of one thrown value: characters of plain fields, of all else, of one string and of a stack, and levels of fields. */
 const LENGTH_MAX = 32_768;
@@ -151,7 +160,7 @@ class Copy {
       ...(typeof stack === 'string' && { stack: this.#text(stack, STACK_LENGTH_MAX) }),
       ...this.#hidden(error, [...keys, 'stack'], path),
       ...(traits !== null && { _zod: { traits } }),
-      [CLASSES]: classNamesFrom(Object.getPrototypeOf(error) as object | null),
+      ...classFieldsOf(error),
     };
   }
 
@@ -233,6 +242,15 @@ class Copy {
     if (this.#extraRoom.left > -TEXT_LENGTH_MAX)
       this.marks.push([kind, ...path.map((key) => (typeof key === 'string' ? wellFormed(key) : key))]);
   }
+}
+
+function classFieldsOf(error: object): object {
+  const prototypes = prototypesFrom(Object.getPrototypeOf(error) as object | null);
+  const keys = prototypes.map(keyOf);
+  return {
+    [CLASSES]: prototypes.map((each) => each.constructor.name),
+    ...(keys.some((key) => key !== null) && { [KEYS]: keys }),
+  };
 }
 
 /** Zod 4 answers `instanceof` from these names, without the prototype. So its methods never come back, and their results are stored. */

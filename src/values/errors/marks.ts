@@ -4,6 +4,8 @@ import { defineHidden } from './prototypes.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */
 export const CLASSES = '$classes';
+/** Beside it, if any of those classes has a key: the key of each, or null. */
+export const KEYS = '$keys';
 /** The field of the outermost stored object that lists its marks. Those of a value come before those of its holder. */
 export const MARKS = '$marks';
 

@@ -6,11 +6,6 @@ export function prototypesFrom(prototype: object | null): object[] {
   return prototype === null || parent === null ? [] : [prototype, ...prototypesFrom(parent)];
 }
 
-/** The most specific first. */
-export function classNamesFrom(prototype: object | null): string[] {
-  return prototypesFrom(prototype).map((each) => each.constructor.name);
-}
-
 /** Defines a field that is not enumerable. Does nothing to a frozen object. */
 export function defineHidden(holder: object, key: PropertyKey, value: unknown): void {
   Reflect.defineProperty(holder, key, { value, enumerable: false, writable: true, configurable: true });

@@ -4,11 +4,11 @@ import { isRecord } from '../../domain/base/fields.ts';
 import { DoNotRetry } from './do-not-retry.ts';
 import { Cancelled } from './cancelled.ts';
 import { ChildFailed } from './child-failed.ts';
-import type { ErrorClass } from './error-class.ts';
+import { isStoredClass, type ErrorClass, type StoredClass } from './error-class.ts';
 import { giveClass } from './classes.ts';
 import { prototypesFrom } from './prototypes.ts';
 import { copyOfThrown } from './copy.ts';
-import { CLASSES, MARKS, withMarksApplied, type FieldMark } from './marks.ts';
+import { CLASSES, KEYS, MARKS, withMarksApplied, type FieldMark } from './marks.ts';
 import { Unanswered } from './unanswered.ts';
 import type { GivenAnswer } from '../../domain/answers/answers-model.ts';
 import { PUBLIC_KEY } from '../../wire/messages/send.ts';
@@ -18,6 +18,9 @@ export { isError } from './copy.ts';
 
 /** Fields that an error has without listing them. */
 const hidden: ReadonlySet<string> = new Set(['message', 'stack', 'cause', 'errors']);
+
+/** The fields that describe a stored error, and are none of its own. */
+const describing: ReadonlySet<string> = new Set([CLASSES, KEYS, MARKS]);
 
 const builtIn: readonly ErrorClass[] = [
   ...[
@@ -57,7 +60,7 @@ export function storedInResult(error: Error): unknown {
 /** An error as release 0.3.0 can read it: a plain object. */
 export function withoutClasses(stored: unknown): unknown {
   return JSON.parse(
-    JSON.stringify(stored, (key, value: unknown) => (key === CLASSES || key === MARKS ? undefined : value)),
+    JSON.stringify(stored, (key, value: unknown) => (describing.has(key) ? undefined : value)),
   );
 }
 
@@ -65,23 +68,33 @@ export function withoutClasses(stored: unknown): unknown {
 export function restored(stored: unknown, listed: readonly ErrorClass[] = []): unknown {
   if (Array.isArray(stored)) return stored.map((each) => restored(each, listed));
   if (!isRecord(stored)) return stored;
-  const { [CLASSES]: names, [MARKS]: marks } = stored;
+  const [classes, marks] = [classesOf(stored), stored[MARKS]];
   const fields = Object.entries(stored)
-    .filter(([key, value]) => !((key === CLASSES || key === MARKS) && Array.isArray(value)))
+    .filter(([key, value]) => !(describing.has(key) && Array.isArray(value)))
     .map(([key, value]) => [key, restored(value, listed)] as const);
-  const copy = Array.isArray(names)
-    ? errorWith(fields, names.map(String), listed)
-    : Object.fromEntries(fields);
+  const copy = classes === null ? Object.fromEntries(fields) : errorWith(fields, classes, listed);
   return Array.isArray(marks) ? withMarksApplied(copy, marks as FieldMark[]) : copy;
+}
+
+/** The most specific first. Null if it is no stored error. */
+function classesOf({
+  [CLASSES]: names,
+  [KEYS]: keys,
+}: Readonly<Record<string, unknown>>): StoredClass[] | null {
+  if (!Array.isArray(names)) return null;
+  return names.map((name, i) => {
+    const key: unknown = Array.isArray(keys) ? keys[i] : null;
+    return { name: String(name), key: typeof key === 'string' ? key : null };
+  });
 }
 
 function errorWith(
   fields: readonly (readonly [string, unknown])[],
-  names: readonly string[],
+  classes: readonly StoredClass[],
   listed: readonly ErrorClass[],
 ): Error {
-  const level = names.findIndex((name) => classNamed(name, listed) !== undefined);
-  const known = (classNamed(names[level], listed) ?? Error).prototype as object;
+  const level = classes.findIndex((each) => classFor(each, listed) !== undefined);
+  const known = (classFor(classes[level], listed) ?? Error).prototype as object;
   // No constructor is called, since its arguments are unknown.
   const error = new Error();
   for (const [key, value] of fields) {
@@ -93,7 +106,7 @@ function errorWith(
       configurable: true,
     });
   }
-  giveClass(error, names, known, level === -1 ? names.length : level);
+  giveClass(error, classes, { known, missing: level === -1 ? classes.length : level, listed });
   return error;
 }
 
@@ -105,11 +118,12 @@ function inheritedName(prototype: object): unknown {
 
 /** The name of the stored error's class if it is neither listed nor built in, or null. */
 export function lostClassOf(stored: unknown, listed: readonly ErrorClass[] = []): string | null {
-  const names = isRecord(stored) ? stored[CLASSES] : undefined;
-  const name: unknown = Array.isArray(names) ? names[0] : undefined;
-  return typeof name === 'string' && classNamed(name, listed) === undefined ? name : null;
+  const [own] = (isRecord(stored) ? classesOf(stored) : null) ?? [];
+  return own !== undefined && classFor(own, listed) === undefined ? (own.key ?? own.name) : null;
 }
 
-function classNamed(name: unknown, listed: readonly ErrorClass[]): ErrorClass | undefined {
-  return [...listed, ...builtIn].find((each) => each.name === name);
+function classFor(stored: StoredClass | undefined, listed: readonly ErrorClass[]): ErrorClass | undefined {
+  return (
+    stored && [...listed, ...builtIn].find((each) => isStoredClass(each.prototype as object, stored, listed))
+  );
 }

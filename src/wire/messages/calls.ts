@@ -43,9 +43,10 @@ export interface RejectionView {
 export function rejectionView(stored: unknown): RejectionView {
   if (!isRecord(stored))
     return { name: 'Error', message: typeof stored === 'string' ? stored : JSON.stringify(stored) };
-  const { name, message, $classes: classes } = stored;
+  const { name, message, $classes: classes, $keys: keys } = stored;
   // A subclass that sets no name of its own is still told apart by its caller.
-  const shownName: unknown = name === 'Error' && Array.isArray(classes) ? classes[0] : name;
+  const key: unknown = Array.isArray(keys) ? keys[0] : null;
+  const shownName: unknown = name === 'Error' && Array.isArray(classes) ? (key ?? classes[0]) : name;
   return {
     ...Object.fromEntries(Object.entries(stored).filter(([field]) => !field.startsWith('$'))),
     name: typeof shownName === 'string' ? shownName : 'Error',

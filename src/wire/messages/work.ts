@@ -170,6 +170,10 @@ export const AssignmentSchema = Type.Object({
   lostVersion: Type.Optional(Count),
   /** The task was submitted with `values: 'exact'`. */
   isExact: Type.Optional(Type.Boolean()),
+  /** Ledger time at which the task began, or was last retried with `fresh`. Default: the time in its id. */
+  startAt: Type.Optional(Type.Number()),
+  /** The `generation` that its latest retry with `fresh` began. Default 0. */
+  freshGeneration: Type.Optional(Count),
   /** The task's option of that name. */
   keepOutput: Type.Optional(Type.Boolean()),
   /** Id of the task that submitted this one as its child. */

@@ -150,6 +150,8 @@ export const ChangesSchema = Closed({
         valueUpload: upload,
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
+        /** When a step without `journal` ended. Default: when it is stored. Only in format 6. */
+        at: Type.Optional(Elapsed),
         journal: Type.Optional(Closed({ ...journalFields, errors })),
         /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only with a suspension, in `columns`. Format 4. */
         edit: Type.Optional(
@@ -337,6 +339,9 @@ const pageFields = {
       large,
       kind: Type.Optional(Type.String()),
       journal: Type.Optional(Type.Object(journalFields)),
+      /** Work with an `order` ended this long after its `startedAt`, and a step without `journal` ended `at`. */
+      tookMs: Type.Optional(Type.Number()),
+      at: Type.Optional(Type.Number()),
     }),
   ),
   /** Unread, in ledger order. */

@@ -30,6 +30,7 @@ import { SAVED_VALUE_BYTES_MAX, workflowBoundsIn } from '../../../domain/base/wo
 import { FailingPlace } from './failing-place.ts';
 import { finalIfLasting } from '../attempts/lasting-refusals.ts';
 import { AttemptTags } from './attempt-tags.ts';
+import { timeIn } from '../../../domain/base/ids.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -182,6 +183,14 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
 
   listen(listener: Listener): void {
     setListener(this.#running, listener, this.#host.drainedMs() >= 0);
+  }
+
+  get freshGeneration(): number {
+    return this.#running.assignment.freshGeneration ?? 0;
+  }
+
+  get startAt(): number {
+    return this.#running.assignment.startAt ?? timeIn(this.#running.id);
   }
 
   get instance(): WorkflowAttempt['instance'] {

@@ -28,6 +28,8 @@ export class SavedRecord {
   readonly name: string;
   readonly kind: string | undefined;
   readonly journal: JournalEntry | undefined;
+  readonly tookMs: number | undefined;
+  readonly at: number | undefined;
   readonly bytes: number;
   readonly marks: string | undefined;
   /** The stored form. A step's is dropped once it is parsed, since nothing compares it with a later one. */
@@ -35,10 +37,12 @@ export class SavedRecord {
   #parsed: unknown;
 
   /** `parsed`: what parsing the value would give, if nothing else refers to it. */
-  constructor({ name, value, kind, journal }: WorkflowPage['saved'][number], parsed?: unknown) {
+  constructor({ name, value, kind, journal, tookMs, at }: WorkflowPage['saved'][number], parsed?: unknown) {
     this.name = name;
     this.kind = kind;
     this.journal = journal;
+    this.tookMs = tookMs;
+    this.at = at;
     this.bytes = valueBytes(value);
     this.marks = marksAfter(value);
     this.stored = value;
@@ -79,6 +83,14 @@ export class AttemptValue implements SavedValue {
 
   get marks(): string | undefined {
     return this.#record.marks;
+  }
+
+  get tookMs(): number | undefined {
+    return this.#record.tookMs;
+  }
+
+  get at(): number | undefined {
+    return this.#record.at;
   }
 
   get stored(): unknown {

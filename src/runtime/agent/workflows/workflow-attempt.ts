@@ -21,6 +21,9 @@ export interface SavedValue {
   readonly marks?: string | undefined;
   readonly kind?: string | undefined;
   readonly journal?: JournalEntry | undefined;
+  /** Of work that has ended: how long it took, or else, for a step without a journal entry, when it ended. Not from a leader before 0.6.0. */
+  readonly tookMs?: number | undefined;
+  readonly at?: number | undefined;
   /** The stored form, which a change to `value` does not affect. A step or wait may lack it. */
   readonly stored: unknown;
 }
@@ -73,6 +76,10 @@ export interface WorkflowAttempt {
   now(): number;
   /** How often the task was retried with `from` or `fresh`. Steps that run again then get new keys. */
   readonly generation: number;
+  /** The generation that its latest retry with `fresh` began, or 0. */
+  readonly freshGeneration: number;
+  /** Ledger time at which the task began, which is the same in every attempt. */
+  readonly startAt: number;
   readonly saved: ReadonlyMap<string, SavedValue>;
   /** The handler has read `context.saved`. */
   isSavedRead: boolean;

@@ -17,6 +17,7 @@ import type { CachedValues, Cancellation } from '../../../wire/messages/workflow
 import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { instanceInputOf } from './instance-input.ts';
 import { ownTagsOf } from '../../../domain/tags/tags.ts';
+import { lateStartOf } from '../../../domain/workflows/start-time.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -83,6 +84,9 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     if (versions.ranBefore < versions.ran && task.attempts.at(-2)?.end === 'lost')
       assignment.lostVersion = versions.ranBefore;
   }
+  const startAt = lateStartOf(task);
+  if (startAt !== undefined) assignment.startAt = startAt;
+  if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   const instance = instanceInputOf(task, draft);

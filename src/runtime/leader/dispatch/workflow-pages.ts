@@ -57,6 +57,7 @@ export function pageOf(
           ...largeField(item.value),
           ...(item.kind !== undefined && { kind: item.kind }),
           ...(item.journal !== undefined && { journal: item.journal }),
+          ...endTimeField(item),
         });
     }
     position += 1;
@@ -112,6 +113,17 @@ function sizeOf(item: Item): number {
     valueBytes(item.key) +
     (item.kind === 'child' ? storedBytes(item.result) + valueBytes(item.error) : contentBytes(item))
   );
+}
+
+/** What a replay lacks to know when the work ended. */
+function endTimeField({
+  kind,
+  journal,
+  tookMs,
+  at,
+}: DurableValue): { at: number } | { tookMs: number } | null {
+  if (journal === undefined) return kind === 'step' ? { at } : null;
+  return journal.order === undefined || tookMs === undefined ? null : { tookMs };
 }
 
 function largeField(

@@ -20,7 +20,7 @@ import { Failures } from './failures.ts';
 import { LateBranches } from './late-branches.ts';
 import { Lifecycle } from './lifecycle.ts';
 import type { Mailbox } from './mailbox.ts';
-import { checkName, misuse, StepNames } from './names.ts';
+import { checkName, misuse, nowInStep, StepNames } from './names.ts';
 import { OpenWork } from './open-work.ts';
 import { forever, Operation, type Behaviour, type OpenWait, type StepTry } from './operation.ts';
 import { PendingChanges } from './pending-changes.ts';
@@ -33,6 +33,12 @@ import { WaitSignals } from './wait-signals.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { formatFor, type NamedFormat } from '../../../domain/base/format-table.ts';
 import { ValueMode } from './value-mode.ts';
+import {
+  classesIn,
+  warningOfMinified,
+  type ErrorClass,
+  type ErrorClasses,
+} from '../../../values/errors/error-class.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
@@ -198,6 +204,25 @@ export class Journal implements JournalParts {
   /** A conversion that changes nothing, and warns of the instances in a value that no schema restores. */
   noteLosses(field: string): (value: object | bigint) => void {
     return (value) => this.warnings.storing(field, value);
+  }
+
+  /** The classes that a step with this option `errors` gives its stored errors. */
+  classesFor(errors: ErrorClasses | undefined): readonly ErrorClass[] {
+    const { errors: expected = [] } = this.definition;
+    const classes = errors === undefined ? expected : [...classesIn(errors, 'step'), ...expected];
+    const warning = warningOfMinified(classes);
+    if (warning !== null) this.attempt.warn(warning, { isAboutReplay: true });
+    return classes;
+  }
+
+  /** The later of `start` and the ends that the handler has been given. Throws `INVALID` inside a step. */
+  now(start: number): number {
+    const scope = this.scopes.current;
+    if (scope !== null) throw nowInStep(scope.step);
+    // Without that format, a replay would not be told the times of the ends.
+    if (this.requireFormat(formatFor.recordedTimes, 'now()') !== null)
+      throw misuse(`now() needs ledger format ${formatFor.recordedTimes}`, 'CONFLICT');
+    return Math.floor(Math.max(start, this.scopes.handler.latestEndAt));
   }
 
   cancelledAt(operation: Operation): number | null {

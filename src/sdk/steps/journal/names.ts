@@ -27,6 +27,11 @@ export function misuse(message: string, code: ErrorCode = 'INVALID', cause?: unk
   return Object.assign(new DoNotRetry(message, cause === undefined ? undefined : { cause }), { code });
 }
 
+/** A step runs in one attempt only, and may begin at any time, so the time of the handler would mislead it. */
+export function nowInStep(step: string): DoNotRetry {
+  return misuse(`now() is called inside step ${step}; call it before the step, or use Date.now() there`);
+}
+
 /** The error for code that no longer matches the record `expected`, and begins `instead` in its place. Other code may follow that record. */
 export function changed(what: string, expected: NamedOperation, instead = expected): ConclaveError {
   const error = new ConclaveError(

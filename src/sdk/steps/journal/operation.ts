@@ -36,6 +36,8 @@ export interface End {
   readonly stored: 'first' | 'beforeEffects' | 'lazily' | 'ifHandled';
   /** The try whose output the record keeps. */
   readonly writer?: StepTry | undefined;
+  /** Called when the handler goes on from this failure. */
+  readonly onHandled?: (() => void) | undefined;
 }
 
 export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mark' | 'hasErrors'> {

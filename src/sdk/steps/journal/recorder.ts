@@ -125,7 +125,9 @@ export class Recorder {
     const isPlain = kind === 'step' && (isFailure ?? tries ?? hasErrors) === undefined;
     if (isPlain && isAlone && order - 1 === this.#rowOrder) {
       this.#rowOrder = order;
-      return record;
+      return this.#attempt.format >= formatFor.recordedTimes
+        ? Object.assign(record, { at: startedAt + tookMs })
+        : record;
     }
     const canList = others.length > 0 && this.#attempt.format >= formatFor.stepOrigins;
     const alsoBeside = canList ? others.map(stepDigestOf).join('') : undefined;

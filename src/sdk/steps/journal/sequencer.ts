@@ -9,6 +9,7 @@ import type { AttemptParts } from './attempt-parts.ts';
 import { notBegun } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
+import { newTimeOf, recordedTimeOf } from './end-times.ts';
 import { interruptedEnd, replayedOutcome } from './ends.ts';
 import { NewEnds, type OrderedEnd } from './new-ends.ts';
 import { OpenWaits, type DueWait } from './open-waits.ts';
@@ -65,6 +66,8 @@ export class ScopeSequencer {
   /** The highest order that has been delivered. */
   delivered: number;
   deliveries = 0;
+  /** The latest ledger time among the ends that have been delivered. */
+  latestEndAt = 0;
   /** Grows whenever something has happened. */
   changes = 0;
   #reaction: Reaction = { cause: 'start' };
@@ -463,12 +466,14 @@ export class ScopeSequencer {
     if ('error' in outcome && kind === recordKinds.failure)
       this.replay?.restoredFailure?.(operation, saved, outcome.error);
     this.#lateWork.replayed(operation, saved);
+    this.latestEndAt = Math.max(this.latestEndAt, recordedTimeOf(saved));
     this.#deliver({ operation, outcome, order, record, isReplayed: true });
   }
 
   #deliverNew(ordered: OrderedEnd): void {
     const { operation, end, order } = ordered;
     this.#ends.take(ordered);
+    this.latestEndAt = Math.max(this.latestEndAt, newTimeOf(ordered));
     this.#deliver({ operation, outcome: end.outcome, order, record: end.record, isReplayed: false });
   }
 

@@ -15,9 +15,12 @@ import { plain } from '../../../wire/encoding/plain.ts';
 import type { Journal } from '../journal/journal.ts';
 import { misuse } from '../journal/names.ts';
 import type { Operation } from '../journal/operation.ts';
-import type { StepOptions } from '../steps.ts';
+import type { ErrorClass, StepOptions } from '../steps.ts';
 
-type Step = StepOptions & { readonly journal: Journal };
+type Step = Pick<StepOptions, 'schema'> & {
+  readonly journal: Journal;
+  readonly errors: readonly ErrorClass[];
+};
 
 export interface StoredResult extends PackedValue {
   /** The JSON has stored errors. */

@@ -19,7 +19,8 @@ import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from '../journal/step-scope.ts';
 import { announceTry, recordPause, retractTry } from '../journal/try-records.ts';
-import type { StepOptions, TryInfo } from '../steps.ts';
+import { isLibraryStep, mergedDefaults } from '../../options/step-defaults.ts';
+import type { ErrorClass, StepOptions, TryInfo } from '../steps.ts';
 import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
@@ -28,6 +29,8 @@ import { warnOfSavedInnerSteps } from '../warnings/repeated-steps.ts';
 import { parsedResult, resultIn, storedResult, type StoredResult } from './step-result.ts';
 
 interface Step extends StepOptions {
+  /** The step's own classes, and then those of its type. */
+  readonly errors: readonly ErrorClass[];
   readonly journal: Journal;
   readonly taskId: string;
   readonly fn: (step: TryInfo) => unknown;
@@ -47,18 +50,18 @@ export function step(
     if (typeof fn !== 'function')
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
     const options = given === undefined ? {} : checkedStepOptions(given);
-    const described = Object.assign({ journal, taskId, fn }, options);
+    const errors = journal.classesFor(options.errors);
+    const described = Object.assign({ journal, taskId, fn }, options, { errors });
+    const { steps } = journal.definition;
+    const { retries = steps?.retries ?? 0, retryAfter = steps?.retryAfter } = options;
     // An actor has no `cleanupMs` to give.
     const { cleanupMs, keyPrefix } = journal.definition;
     if (options.cancellable === false && (cleanupMs ?? keyPrefix) === undefined)
       journal.warnings.cleanupWithoutTime();
     return {
-      errors: options.errors,
+      errors,
       cancellable: options.cancellable,
-      needsOrder:
-        (options.retries ?? 0) > 0
-          ? 'the option retries of step'
-          : options.retryAfter && 'the option retryAfter of step',
+      needsOrder: retries > 0 ? 'the option retries of step' : retryAfter && 'the option retryAfter of step',
       replay: (saved, operation) => replayed(described, saved, operation),
       run: (operation) => run(described, operation),
     };
@@ -73,8 +76,18 @@ function replayed(step: Step, saved: SavedValue, operation: Operation): StepOutc
   return replayedThrough(step.journal, operation, parsedResult(step, operation, stored));
 }
 
-async function run(step: Step, operation: Operation): Promise<End> {
-  const { journal, retries = 0 } = step;
+/** Whether the type's `steps` are meant for this step. An outer step repeats its inner ones, and a cleanup has only so much time. */
+function takesDefaults(step: Step, { scope, saved, startedAt }: Operation): boolean {
+  const { cancellation } = step.journal.attempt;
+  const isAfterCancellation = cancellation !== null && (saved === undefined || startedAt >= cancellation.at);
+  return scope === null && !isAfterCancellation && !isLibraryStep(step);
+}
+
+async function run(own: Step, operation: Operation): Promise<End> {
+  const { journal } = own;
+  const { steps, errors: expected } = journal.definition;
+  const hasDefaults = takesDefaults(own, operation);
+  const step = steps !== undefined && hasDefaults ? Object.assign({}, own, mergedDefaults(steps, own)) : own;
   const { attempt, outbox } = journal;
   let until = (operation.saved?.value as TryRecord | undefined)?.until;
   for (let tries = (operation.saved?.journal?.tries ?? 0) + 1; ; tries += 1) {
@@ -111,9 +124,11 @@ async function run(step: Step, operation: Operation): Promise<End> {
     }
     if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
+    const deciding = isAmong(error, expected) ? own : step;
+    const { retries = 0 } = deciding;
     let askedMs: number | false | undefined;
     try {
-      askedMs = isFinal(journal, error) || isCancelled ? false : askedPause(step, error);
+      askedMs = isFinal(journal, error) || isCancelled ? false : askedPause(deciding, error);
     } catch (thrown) {
       return journal.fail(thrown, operation);
     }
@@ -124,7 +139,9 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (isLast && tries > 1) warnOfSavedInnerSteps(attempt, current);
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
-      const end = { ...failedEnd(error, tries), writer: current };
+      const isUnplanned = hasDefaults && askedMs === undefined && tries === 1 && hasNoPlanFor(step, error);
+      const onHandled = isUnplanned ? () => journal.warnings.handlingOnlyTry(operation.name) : undefined;
+      const end = { ...failedEnd(error, tries), writer: current, onHandled };
       if (attempt.cancellation === null) retractTry(journal, operation, tries - 1);
       if (tries > 1 && isCancellation(error) && journal.cancelledAt(operation) !== null)
         attempt.warn(warningOfEarlierTry(operation.name), { isAboutReplay: true });
@@ -237,6 +254,15 @@ function interrupted(journal: Journal, operation: Operation, error: unknown): En
 function askedPause({ retryAfter }: Step, error: unknown): number | false | undefined {
   const asked = retryAfter?.(error);
   return asked === undefined || asked === false ? asked : waitMs(asked, 'result of retryAfter');
+}
+
+function isAmong(error: unknown, classes: readonly ErrorClass[] = []): boolean {
+  return classes.some((each) => error instanceof each);
+}
+
+/** Whether no option shows that the author has thought of this failure. */
+function hasNoPlanFor({ retries, retryAfter, errors }: Step, error: unknown): boolean {
+  return (retries ?? retryAfter) === undefined && !isAmong(error, errors);
 }
 
 function isFinal({ failures }: Journal, error: unknown): boolean {

@@ -124,6 +124,7 @@ export class JournalAdapter implements LibraryJournal {
     }
     return {
       hasFetched: () => scopes.handler.waits?.mailbox.shown !== undefined,
+      now: (start) => this.#journal.now(start),
       abandon: (error) => void lifecycle.abandonFor(error),
       end: async () => {
         await lifecycle.returned(null);

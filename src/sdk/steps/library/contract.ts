@@ -150,6 +150,8 @@ export interface SuspensionHold {
 export interface ActorCall {
   /** Whether a wait has fetched messages that came after the assignment. Those do not wake the task once it has suspended. */
   hasFetched(): boolean;
+  /** The method's `now()`, for a call that was stored at `start`. Throws `INVALID` inside a step. */
+  now(start: number): number;
   /** Treats this error as a mistake of the method. */
   abandon(error: unknown): void;
   /**

@@ -39,6 +39,14 @@ export class HandlerWarnings {
       );
   }
 
+  /** Call when the handler goes on from the failure of a step that had one try, and no option about failures. */
+  handlingOnlyTry(step: string): void {
+    if (this.#settle(`one try of ${foldedName(step)}`))
+      this.#attempt.warn(
+        `step ${step} had one try, and its failure is now final, even if a second try would succeed; give it retries, or retries: 0 if one try is enough`,
+      );
+  }
+
   /** Call for a step with `cancellable: false` in a type without `cleanupMs`. */
   cleanupWithoutTime(): void {
     if (this.#settle('cleanupMs'))

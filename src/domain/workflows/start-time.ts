@@ -1,0 +1,27 @@
+/**
+ * The time at which a workflow's `now()` begins: that of its first assignment, or of its latest retry with `fresh`. A task that is assigned
+ * at once begins at its submission instead. Its id holds that time, so such a task stores and is sent nothing for it.
+ */
+import { formatFor } from '../base/format-table.ts';
+import type { FleetState, Task } from '../base/state.ts';
+
+const PROMPT_MS = 100;
+
+/** Undefined if the task began at the time in its id. */
+export function lateStartOf({ startAt, attempts: [first], submittedAt }: Task): number | undefined {
+  if (startAt !== undefined || first?.attempt !== 1) return startAt;
+  return first.assignedAt - submittedAt < PROMPT_MS ? undefined : first.assignedAt;
+}
+
+/** Call when a task suspends, and before it gets another attempt. After either, it may lose the record of its first. */
+export function keepStart(state: FleetState, task: Task): void {
+  const startAt = lateStartOf(task);
+  if (startAt !== undefined && state.format >= formatFor.recordedTimes) task.startAt = startAt;
+}
+
+/** Call for a retry with `fresh`, once the task has its new generation. */
+export function startAfresh(state: FleetState, task: Task): void {
+  if (state.format < formatFor.recordedTimes) return;
+  task.startAt = state.at;
+  task.freshGeneration = task.generation ?? 0;
+}

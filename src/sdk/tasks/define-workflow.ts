@@ -1,0 +1,54 @@
+/** `defineTask` with the defaults that suit a workflow. */
+import { given } from '../../domain/base/fields.ts';
+import { checkObject } from '../../wire/validation/unknown-name.ts';
+import { checkStepDefaults, mergedDefaults } from '../options/step-defaults.ts';
+import type { StepDefaults } from '../steps/steps.ts';
+import { defineTask, type ExactTaskType, type TaskType, type TaskTypeOptions } from './task-type.ts';
+import type { ValuesOption } from '../../values/typed-values.ts';
+
+/** The five pauses last between one and two minutes in all, which outlasts the restart of a database. */
+const stepDefaults: StepDefaults = { retries: 5, backoff: { firstMs: 4_000 } };
+
+/**
+ * Defines a type of workflows. It is `defineTask` with other defaults: `replay` is `'strict'`, `values` is `'exact'`, and `steps` is
+ * merged over `{ retries: 5, backoff: { firstMs: 4000 } }`. Needs ledger format 6. Throws `INVALID`.
+ *
+ * ```ts
+ * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }), errors: { CardDeclined } });
+ * const handler = order.handle(async ({ payload }, { step }) => step('charge', ({ key }) => charge(payload.cart, key)));
+ * ```
+ */
+export function defineWorkflow<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+  Values extends ValuesOption = 'exact',
+>(
+  type: string,
+  options: TaskTypeOptions<
+    PayloadInput,
+    Payload,
+    ResultInput,
+    Result,
+    MessageInput,
+    Message,
+    Answers,
+    Values
+  > = {},
+): [Values] extends ['json']
+  ? TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
+  : ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
+  checkObject(options, 'options');
+  const { steps = {} }: { readonly steps?: StepDefaults | undefined } = options;
+  checkStepDefaults(steps);
+  return defineTask(type, {
+    replay: 'strict',
+    values: 'exact',
+    ...given(options),
+    steps: mergedDefaults(stepDefaults, steps),
+  }) as never;
+}
