@@ -70,7 +70,9 @@ describe('the log warns of a catch block', () => {
   const logOf = async (error: () => Error, handle) =>
     (
       await outcomeOf(({ step, act }) =>
-        step('card', () => Promise.reject(error())).catch((thrown: unknown) => handle(thrown, act)),
+        step('card', () => Promise.reject(error()), { retries: 0 }).catch((thrown: unknown) =>
+          handle(thrown, act),
+        ),
       )
     ).log;
 
