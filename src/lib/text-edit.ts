@@ -11,10 +11,15 @@ export interface TextEdit {
 export const COPIES_MAX = 64;
 /** A shorter common stretch is not worth its triple, and may well be chance. */
 const PROBE_LENGTH = 32;
+/**
+ * Records of one shape share many short stretches, so only one of this length shows that a distant place is the right one. V8 searches a
+ * repetitive text slowly for more than 250 characters.
+ */
+const LONG_PROBE_LENGTH = 248;
 /** A common end cannot be chance, and need only be longer than its triple. */
 const SUFFIX_LENGTH_MIN = 12;
-/** Each miss scans the rest of the earlier text. */
-const MISSES_MAX = 24;
+/** Each miss scans the earlier text. */
+const MISSES_MAX = 64;
 
 /** Null unless the edit saves at least half. No stretch splits a surrogate pair. */
 export function editOf(before: string, after: string): TextEdit | null {
@@ -27,7 +32,7 @@ export function editOf(before: string, after: string): TextEdit | null {
     misses < MISSES_MAX
   ) {
     const probed = done + skip;
-    const found = before.indexOf(after.slice(probed, probed + PROBE_LENGTH), from);
+    const found = placeOf(before, after.slice(probed, probed + LONG_PROBE_LENGTH), from, skip);
     if (found === -1) {
       misses += 1;
       skip = Math.max(PROBE_LENGTH, 2 * skip);
@@ -35,7 +40,7 @@ export function editOf(before: string, after: string): TextEdit | null {
     }
     // In a repetitive text, the first match may be a shifted copy. Combined edits would grow with every such shift.
     const aligned = skip === 0 ? [] : [from + skip, probed + before.length - after.length];
-    const others = aligned.filter((each) => each > found && each < before.length);
+    const others = aligned.filter((each) => each >= 0 && each < before.length);
     const best = longestMatch(before, after, probed, [...others, found]);
     let [start, source] = [probed, best.source];
     while (start > done && source > 0 && after.charCodeAt(start - 1) === before.charCodeAt(source - 1)) {
@@ -58,23 +63,35 @@ export function editOf(before: string, after: string): TextEdit | null {
 }
 
 /** Null if the edit does not fit the earlier text, or the result would be longer than `lengthMax`. */
-export function edited(before: string, { text, copies }: TextEdit, lengthMax = Infinity): string | null {
-  const parts: string[] = [];
+export function edited(before: string, edit: TextEdit, lengthMax = Infinity): string | null {
+  const length = editedLength(edit, before.length);
+  if (length === null || length > lengthMax) return null;
+  const parts = stretchesOf(edit).map((each) =>
+    typeof each === 'string' ? each : before.slice(each[0], each[0] + each[1]),
+  );
+  // Joining copies the characters. Concatenating would keep every earlier text alive.
+  return parts.join('');
+}
+
+/** The length of the text that the edit gives, or null if it does not fit an earlier text of this length. */
+export function editedLength({ text, copies }: TextEdit, lengthBefore: number): number | null {
   let [taken, total] = [0, text.length];
   for (let i = 0; i < copies.length; i += 3) {
     const [own = Infinity, from = Infinity, length = Infinity] = copies.slice(i, i + 3);
     total += length;
-    if (taken + own > text.length || from + length > before.length) return null;
-    parts.push(text.slice(taken, taken + own), before.slice(from, from + length));
     taken += own;
+    if (taken > text.length || from + length > lengthBefore) return null;
   }
-  parts.push(text.slice(taken));
-  // Joining copies the characters. Concatenating would keep every earlier text alive.
-  return total > lengthMax ? null : parts.join('');
+  return total;
 }
 
 /** A stretch of an edited text: new text, or a position and a length in the earlier text. */
-type Stretch = string | readonly [from: number, length: number];
+export type Stretch = string | readonly [from: number, length: number];
+
+/** The stretches that make up a part of the text that the edit gives. */
+export function stretchesIn(edit: TextEdit, from: number, length: number): Stretch[] {
+  return sliceOf(stretchesOf(edit), from, length);
+}
 
 /** One edit with the effect of `first` and then `second`, which must fit the text that `first` gives. It needs neither text. */
 export function composed(first: TextEdit, second: TextEdit): TextEdit {
@@ -122,6 +139,15 @@ function sliceOf(stretches: readonly Stretch[], from: number, length: number): S
     position += size;
   }
   return slice;
+}
+
+/** Where `before` has the probe, preferably at `from` or later. Failing that, where it has the probe's start near `from`, or -1. */
+function placeOf(before: string, probe: string, from: number, skipped: number): number {
+  const later = before.indexOf(probe, from);
+  const found = later === -1 ? before.slice(0, from + probe.length).indexOf(probe) : later;
+  if (found !== -1) return found;
+  const near = before.slice(from, from + skipped + LONG_PROBE_LENGTH).indexOf(probe.slice(0, PROBE_LENGTH));
+  return near === -1 ? -1 : from + near;
 }
 
 /** Of these positions in `before`, the one from which it agrees longest with `after` from `probed` on. */

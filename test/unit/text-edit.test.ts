@@ -37,6 +37,31 @@ test.each([
   expect(editOf(textOf('even', 9), textOf('odd', 10))?.text.length).toBeLessThan(80);
 });
 
+test.each([
+  ['puts one first', (list, item) => list.unshift(item)],
+  ['puts one first and drops the last', (list, item) => list.unshift(item) && list.pop()],
+  ['adds one and drops the first', (list, item) => list.push(item) && list.shift()],
+  ['replaces five', (list, item) => [1, 2, 3, 4, 5].map((i) => (list[i * 311] = item))],
+  ['moves one to the front', (list) => list.unshift(...list.splice(1_234, 1))],
+])('a change that %s among records with few distinct values takes few characters', (_, change) => {
+  const random = new SeededRandom(1);
+  const texts = ['hello', 'ok', 'thanks', 'see you tomorrow at the usual place'];
+  const message = () => ({
+    author: `user-${random.below(3)}`,
+    type: 'message',
+    text: texts[random.below(4)],
+  });
+  const list = Array.from({ length: 2_000 }, message);
+  for (let count = 0; count < 20; count += 1) {
+    const before = JSON.stringify({ count, list, again: count });
+    change(list, message());
+    const after = JSON.stringify({ count: count + 1, list, again: count + 1 });
+    const edit = editOf(before, after)!;
+    expect(edited(before, edit)).toBe(after);
+    expect(edit.text.length).toBeLessThan(500);
+  }
+});
+
 test('successive edits combine into one that gives the last text from the first', () => {
   const random = new SeededRandom(1);
   const textOf = (length: number) => Array.from({ length }, () => random.below(36).toString(36));
