@@ -1,5 +1,5 @@
 /** Real processes of release 0.5.0 beside those of the working tree, with an actor that is in the middle of a call. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { FORMAT_LATEST, formatFor } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -52,5 +52,47 @@ test.skipIf(release === null)(
     await replaceAll(NEW, { version: OLD }, OLD_FORMAT);
     await replaceAll(OLD, { version: NEW }, FORMAT_LATEST);
     expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
+  },
+);
+
+test.skipIf(release === null)(
+  'an agent and a client of 0.5.0 get an edited large state, and a backlog in parts',
+  async () => {
+    const { old, oldClient, address, client, untilFormat } = await mixedFleet(
+      { servers: server().url, fleet: 'costs' },
+      release,
+    );
+    const roomOf = ({ defineActor }: typeof current) =>
+      defineActor('room', {
+        state: () => ({ lines: ['é'.repeat(200_000)] }),
+        methods: {
+          say: ({ state }, line) => state.lines.push(line),
+          reset: ({ state }) => void (state.lines = []),
+          filter: async ({ state, step }, line) => state.lines.push(await step('filter', () => line)),
+        },
+      });
+    const join = async (sdk: typeof current, id: string, more: Partial<current.JoinOptions>) => {
+      const agent = await sdk.joinFleet({ ...address, id, handleSignals: false, ...more });
+      onTestFinished(() => agent.leave());
+      return agent;
+    };
+    await join(current, 'leader', { settings: { formatDelayMs: 1 } });
+    await untilFormat(FORMAT_LATEST);
+    const newer = await join(current, 'new', { electable: false, tasks: [roomOf(current).handle()] });
+    const [room, oldRoom] = [client.actor(roomOf(current), 'hall'), oldClient.actor(roomOf(old), 'hall')];
+    for (const line of ['a', '😀']) await room.call('say', line);
+    expect((await oldRoom.state()).lines).toEqual(['é'.repeat(200_000), 'a', '😀']);
+    await newer.leave();
+
+    await join(old, 'old', { electable: false, tasks: [roomOf(old).handle()] });
+    await oldRoom.call('say', 'b');
+    expect((await room.state()).lines).toEqual(['é'.repeat(200_000), 'a', '😀', 'b']);
+    await room.call('reset');
+    await client.pause('type:room');
+    const methods = Array.from({ length: 20 }, (_, i) => (i % 7 < 4 ? 'filter' : 'say'));
+    const answers = Promise.all(methods.map((method) => room.call(method, method)));
+    await expect.poll(async () => (await client.task((await room.current()).id)).waiting.unread).toBe(20);
+    await client.resume('type:room');
+    expect(await answers).toEqual(methods.map((_, i) => i + 1));
   },
 );

@@ -101,22 +101,27 @@ describe('a backup', () => {
     expect(history.stdout).toContain(marks[0].by);
   });
 
-  test('holds an idle actor whose state has moved to the value stream', async () => {
-    const [url, target, dir] = [await newServer(), await newServer(), newFolder()];
-    const note = defineActor('note', {
-      state: () => ({ text: '' }),
-      methods: { append: ({ state }, text) => (state.text += text).length },
-    });
-    const options = { tasks: [note.handle()], settings: { coldAfterMs: 1, warmBytes: 1 } };
-    const [agent, streams] = [await startAgent(url, options), await managerOf(url)];
-    await agent.fleet.actor(note, 'one').call('append', 'x'.repeat(20_000));
-    await until(async () => (await streams.info(VALUES).catch(() => null))?.state.messages > 0);
-    await agent.leave();
-    expect(await backUp(url, dir)).toMatchObject(succeeded);
-    expect(await restore(target, dir)).toMatchObject(succeeded);
-    const { fleet } = await startAgent(target, options);
-    expect(await fleet.actor(note, 'one').call('append', 'y')).toBe(20_001);
-  });
+  test.each([20_000, 400_000])(
+    'holds an idle actor whose edited state of %d bytes is in the value stream',
+    async (bytes) => {
+      const [url, target, dir] = [await newServer(), await newServer(), newFolder()];
+      const note = defineActor('note', {
+        state: () => ({ text: '' }),
+        methods: { append: ({ state }, text) => (state.text += text).length },
+      });
+      const options = { tasks: [note.handle()], settings: { coldAfterMs: 1, warmBytes: 1 } };
+      const [agent, streams] = [await startAgent(url, options), await managerOf(url)];
+      await agent.fleet.actor(note, 'one').call('append', 'x'.repeat(bytes));
+      await agent.fleet.actor(note, 'one').call('append', 'é');
+      await until(async () => (await streams.info(VALUES).catch(() => null))?.state.messages > 0);
+      await agent.leave();
+      expect(await backUp(url, dir)).toMatchObject(succeeded);
+      expect(await restore(target, dir)).toMatchObject(succeeded);
+      const { fleet } = await startAgent(target, options);
+      expect(await fleet.actor(note, 'one').call('append', 'y')).toBe(bytes + 2);
+      expect((await fleet.actor(note, 'one').state()).text).toBe(`${'x'.repeat(bytes)}éy`);
+    },
+  );
 
   test('is made again if the fleet purges between two streams', async () => {
     const { url, dir, agent, streams, filled } = await filledFleet();

@@ -36,6 +36,7 @@ import { writing } from './writing.ts';
 import { taskOptions } from './task-options.ts';
 import { versions } from './versions.ts';
 import { waiting } from './waiting.ts';
+import { callCosts } from './call-costs.ts';
 import { cold } from './cold.ts';
 import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
@@ -79,6 +80,7 @@ export const mutants: readonly Mutant[] = [
   ...output,
   ...ai,
   ...caches,
+  ...callCosts,
   ...plainActors,
   ...requests,
 ];

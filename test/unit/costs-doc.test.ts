@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { noCounts } from '../simulation/support/cost-meter.ts';
 import {
+  append,
   costOf,
   event,
   request,
@@ -23,9 +24,20 @@ interface Row {
   readonly operation: Operation;
   /** The row shows how much more `operation` costs than this one. */
   readonly beyond?: Operation;
+  /** The operation's share of what is written to the value stream only now and then. Such a row is not measured in bulk. */
+  readonly rareBytes?: number;
 }
 
 const fiveSteps = workflowOf(5);
+
+// How often a large state is written again depends on the bytes that were appended, so long calls find that in less time.
+const [LINES_PER_CALL, CALLS] = [100, 56];
+const rewrites = await costOf(append(LINES_PER_CALL, CALLS), { kind: 'single', atOnce: 1 });
+const line = {
+  name: 'line, 1 MB',
+  operation: append(1),
+  rareBytes: Math.round(rewrites.valueBytesWritten / (LINES_PER_CALL * CALLS)),
+};
 
 const rows: readonly Row[] = [
   { name: 'task', operation: task(10) },
@@ -35,6 +47,7 @@ const rows: readonly Row[] = [
   { name: 'request', operation: request(200) },
   { name: 'event', operation: event(200) },
   { name: 'event, 10 KB', operation: event(10_000) },
+  line,
 ];
 
 const headings: Readonly<Record<keyof Cost, string>> = {
@@ -73,6 +86,15 @@ test('the costs of lone operations depend neither on the seed nor on the time of
   expect(await tableOf(kinds, { atOnce, seed: 2, crossingMs: 0.5 })).toBe(tableUnder(heading));
 });
 
+test.each(tables[0].kinds)(
+  'a line appended to a state of 1 MB writes at most 4 KB on average in a %s fleet',
+  async (kind) => {
+    expect(rewrites.valueBytesWritten).toBeGreaterThan(2_000_000);
+    const { ledgerBytes, valueBytesWritten } = await costOf(line.operation, { kind, atOnce: 1 });
+    expect(ledgerBytes + valueBytesWritten + line.rareBytes).toBeLessThanOrEqual(4_000);
+  },
+);
+
 test.each(tables[0].kinds)('a %s fleet that is given nothing to do costs nothing', async (kind) => {
   expect(await costOf(() => Promise.resolve(), { kind, atOnce: 1 })).toEqual({ ...noCounts, crossings: 0 });
 });
@@ -92,9 +114,11 @@ async function tableOf(kinds: readonly FleetKind[], conditions: Omit<Conditions,
   };
   const measured = new Map<FleetKind, Map<Operation, Cost>>(kinds.map((kind) => [kind, new Map()]));
   let table = lineOf('operation', 'fleet', (column) => headings[column]);
-  for (const { name, operation, beyond } of rows) {
+  for (const { name, operation, beyond, rareBytes = 0 } of rows) {
+    if (rareBytes > 0 && atOnce > 1) continue;
     for (const [kind, costs] of measured) {
       const cost = await costOf(operation, { ...conditions, kind });
+      cost.valueBytesWritten += rareBytes;
       costs.set(operation, cost);
       const base = beyond && costs.get(beyond);
       table += lineOf(name, kind, (column) => {

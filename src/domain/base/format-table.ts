@@ -127,6 +127,8 @@ export const formatTable = [
     release: '0.6.0',
     adds: {
       keptHandlers: "an agent's highest version, when it runs a task on an older handler",
+      callWindows: "the part of an actor's backlog that one attempt is sent",
+      largeEdits: 'edits of a state that is a large value, and edits in commits',
       restores: 'the record of a restore from a backup',
       exactValues: 'values that come back as they went in, and results of steps that are stored in part',
       refusedChildren: 'a child that fails alone, because its name or key is in use',

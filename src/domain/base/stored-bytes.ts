@@ -14,7 +14,7 @@ import {
   type StoredValue,
 } from './stored-value.ts';
 
-/** What the value takes once it is back from its segment, and so in an assignment. A large value counts only with its reference. */
+/** What the value takes once it is back from its segment, and so in an assignment. A large value counts only with its reference and its edit. */
 export function storedBytes(stored: StoredValue | NoValue): number {
   return isStub(stored) ? stored.bytes : valueBytes(stored satisfies JsonText | LargeValue | NoValue);
 }

@@ -40,7 +40,23 @@ interface LargeFields {
 }
 
 /** Names a value in the value stream by its content, and never changes. Where that lies is in `FleetState.values`, so compaction changes no task. */
-export type LargeValue = Brand<LargeFields, 'LargeValue'>;
+export type LargeValue = Brand<LargeFields & { readonly edit?: LargeEdit }, 'LargeValue'>;
+
+/**
+ * Only of the state of a machine or an actor, and never in an event: the stream has `base`, from which the value differs by this edit.
+ * Its positions count bytes of UTF-8, and its text has one character for each byte. Format 6.
+ */
+interface LargeEdit extends TextEdit {
+  readonly base: LargeValue;
+}
+
+/** What the agent says of the text that its edit of a large value gives. An event leaves out a preview that has not changed. */
+export interface EditOutcome {
+  readonly hash: string;
+  readonly preview?: string;
+}
+
+export type EditedValue = LargeValue & { readonly edit: LargeEdit };
 
 /** A record: a run of bytes in one message of the value stream. */
 export interface Reference {
@@ -76,6 +92,10 @@ export function largeValue({ hash, bytes, preview }: LargeFields): LargeValue {
   return { hash, bytes, preview } as LargeValue;
 }
 
+export function editedValue({ hash, bytes, preview }: LargeFields, edit: LargeEdit): EditedValue {
+  return { hash, bytes, preview, edit } as EditedValue;
+}
+
 export function uploadedValue(fields: UploadFields): UploadedValue {
   return fields as UploadedValue;
 }
@@ -91,6 +111,10 @@ export function isLargeValue(stored: AnyValue | NoValue): stored is LargeValue {
     return false;
   stored satisfies LargeValue;
   return true;
+}
+
+export function isEditedValue(stored: AnyValue | NoValue): stored is EditedValue {
+  return isLargeValue(stored) && stored.edit !== undefined;
 }
 
 export function isUploaded(stored: AnyValue | NoValue): stored is UploadedValue {
@@ -117,7 +141,7 @@ export function textIn(stored: AnyValue | NoValue): JsonText | undefined {
  * `countLarge` keeps the same account for the saved values and messages of a task.
  */
 export function largeValueNeededBy(stored: StoredValue | NoValue): LargeValue | undefined {
-  if (isLargeValue(stored)) return stored;
+  if (isLargeValue(stored)) return stored.edit?.base ?? stored;
   stored satisfies JsonText | Stub | NoValue;
   return undefined;
 }

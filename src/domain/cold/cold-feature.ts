@@ -8,9 +8,10 @@ import type { Feature, InvariantCheck } from '../base/feature.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { segmentNeededBy, stub, type Reference } from '../base/stored-value.ts';
+import { isEditedValue, largeValue, segmentNeededBy, stub, type Reference } from '../base/stored-value.ts';
 import { storedBytes } from '../base/stored-bytes.ts';
 import { refer } from '../values/apply-values.ts';
+import { settleHoldings } from '../values/holders.ts';
 import { logKinds, tailOf } from '../values/logs.ts';
 import { countParts, segmentsOf, type LogKind, type Segment } from '../values/segments.ts';
 import { setValue } from '../workflows/workflow-state.ts';
@@ -30,6 +31,7 @@ export const coldFeature: Feature<'cold'> = {
     'logs.shortened': (state, { ids, part }) => {
       for (const id of ids) change(state, id, (task) => shorten(state, task, part));
     },
+    'edit.merged': (state, { id }) => change(state, id, (task) => mergeEdit(state, task)),
   },
   checkState: (state, check) => {
     const live = new Map<number, number>();
@@ -56,7 +58,7 @@ export function tasksMovedBy(event: LedgerEvent): TaskId[] {
   if (event.type === 'values.givenUp')
     return event.needs.flatMap((need) => ('task' in need ? need.task : []));
   if (event.type === 'logs.shortened') return [...event.ids];
-  return event.type === 'segments.recalled' ? [event.id] : [];
+  return event.type === 'segments.recalled' || event.type === 'edit.merged' ? [event.id] : [];
 }
 
 export function isAt({ sequence, offset }: Reference, place: PartMove['from']): boolean {
@@ -126,6 +128,13 @@ function recall(state: FleetState, task: Task, { pieces }: EventOf<'segments.rec
   if (recalled < present(segmentsOf(task, 'core')[0], 'core of task ', task.spec.id).count) return;
   delete task.cold;
   removeSegments(state, task, ({ kind }) => kind === 'core');
+}
+
+function mergeEdit(state: FleetState, task: Task): void {
+  const saved = machineStateOf(task);
+  assert(task.durable !== undefined && isEditedValue(saved?.value), 'a state without an edit is merged');
+  setValue(task.durable, { ...saved, value: largeValue(saved.value) });
+  settleHoldings(state, task);
 }
 
 function movePart(state: FleetState, task: Task, { from, to }: PartMove): void {

@@ -44,6 +44,8 @@ export interface ColdEvents {
   'segments.moved': { readonly moves: readonly PartMove[] };
   /** Each log of these tasks gives up the older half of its tail, or of its segments. */
   'logs.shortened': { readonly ids: readonly TaskId[]; readonly part: 'tail' | 'segments' };
+  /** The task's edited large state has just been stored whole, and needs neither its edit nor its base any more. Format 6. */
+  'edit.merged': { readonly id: TaskId };
 }
 
 export const coldModel = defineModel<ColdEvents, object>()({
@@ -57,6 +59,12 @@ export const coldModel = defineModel<ColdEvents, object>()({
     'logs.shortened': internal(
       ({ ids }) => `the oldest history and output of ${counted(ids.length, 'task')} gave way to other work`,
     ),
+    'edit.merged': {
+      ...internal(
+        ({ id }: ColdEvents['edit.merged']) => `the state of task ${id} was written to the value stream`,
+      ),
+      format: formatFor.largeEdits,
+    },
   },
   state: {},
 });

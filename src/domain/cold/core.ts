@@ -9,6 +9,7 @@ import { currentAttempt, type Attempt, type Task } from '../base/state.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
 import { given } from '../base/fields.ts';
 import {
+  isEditedValue,
   isLargeValue,
   stub,
   type JsonText,
@@ -65,7 +66,10 @@ export function piecesOf(task: Task): Piece[] {
     ...movablePastOf(task)
       .map((child) => ({ child }))
       .reverse(),
-    ...Array.from(durable?.saved.values() ?? [], (value) => ({ value })),
+    // An edited large value is left out, or each waking would write its edit to the stream and to the ledger again.
+    ...[...(durable?.saved.values() ?? [])]
+      .filter(({ value }) => !isEditedValue(value))
+      .map((value) => ({ value })),
   ];
 }
 

@@ -42,6 +42,7 @@ import { emptyWorkflow } from '../workflows/workflow-state.ts';
 import { takeOver } from './apply-successor.ts';
 import { holdValue } from '../values/apply-values.ts';
 import { settleHoldings } from '../values/holders.ts';
+import { moveCallWindow } from '../workflows/call-window.ts';
 import { countSlotless } from '../workflows/slotless.ts';
 import { inheritTags } from '../tags/tags.ts';
 import { settleSkipped, settleUnanswered } from '../workflows/apply-requests.ts';
@@ -323,6 +324,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   member.held.add(task.spec.id);
   countSlotless(state, member, task, 1);
   if (task.durable !== undefined) {
+    moveCallWindow(state, task, task.durable);
     task.durable.shown = task.durable.numbered;
     task.durable.commit = 0;
   }

@@ -74,7 +74,7 @@ export interface ReportedMessage extends OutgoingMessage {
 /** Validated. No two values have the same name. */
 export interface TaskChanges {
   readonly values: readonly NamedValue<RequestValue>[];
-  /** Only with a suspension: the values that are logged as edits. */
+  /** Only with a suspension or a commit: the values that are logged as edits. */
   readonly edits?: ValueEdits;
   readonly read: readonly number[];
   readonly cancel: readonly string[];
@@ -261,12 +261,13 @@ export function refusalOfFinal(context: DecisionContext, task: Task, changes: Ta
 /** By how much the changes grow the saved values and unread results, as `bytesOf` measures each. */
 function savedGrowthOf(
   { durable = empty }: Task,
-  { values }: TaskChanges,
+  { values, edits }: TaskChanges,
   { read, cancelled }: Removals,
   bytesOf: (stored: AnyValue | NoValue) => number,
 ): number {
   let bytes = 0;
-  for (const { name, value } of values) bytes += bytesOf(value) - bytesOf(durable.saved.get(name)?.value);
+  for (const { name, value } of values)
+    bytes += bytesOf(edits?.get(name)?.after ?? value) - bytesOf(durable.saved.get(name)?.value);
   const dropped = cancelled.flatMap(({ message }) => durable.mailbox.get(message ?? 0) ?? []);
   for (const message of [...read, ...dropped]) {
     if (message.kind === 'child') bytes -= bytesOf(message.result) + valueBytes(message.error);

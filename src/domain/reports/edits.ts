@@ -1,17 +1,19 @@
-/** Saved values that are reported and logged as edits of the text that they replace. The state has the whole text, unless that is in a base. */
+/** Saved values that are reported and logged as edits of the text that they replace. The state has the whole text, unless that is in the value stream. */
 import type { TextEdit } from '../../lib/text-edit.ts';
 import { refused, type Refusal } from '../base/decision.ts';
 import { given } from '../base/fields.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { FleetState, Task } from '../base/state.ts';
-import type { JsonText, Stub } from '../base/stored-value.ts';
+import { isLargeValue, type EditOutcome, type LargeValue, type StoredValue } from '../base/stored-value.ts';
 import type { LoggedValue, NamedValue } from '../workflows/workflows-model.ts';
 
 export interface ValueEdit extends TextEdit {
   /** The value that it was applied to when the report was read. */
-  readonly before: JsonText | Stub;
+  readonly before: StoredValue;
   /** The size of the new text, if `before` is a stub. */
   readonly bytes?: number;
+  /** The new value, if `before` is large. */
+  readonly after?: LargeValue;
 }
 
 /** By the name of the value. */
@@ -38,6 +40,12 @@ export function loggedValues<Value>(
   return values.map((each) => {
     const edit = edits.get(each.name);
     if (edit === undefined) return each;
-    return Object.assign({}, each, { value: edit.text, copies: edit.copies }, given({ bytes: edit.bytes }));
+    const { text, copies, bytes, before, after } = edit;
+    const large = after && outcomeOf(before, after);
+    return Object.assign({}, each, { value: text, copies }, given({ bytes, large }));
   });
+}
+
+function outcomeOf(before: StoredValue, { hash, preview }: LargeValue): EditOutcome {
+  return isLargeValue(before) && before.preview === preview ? { hash } : { hash, preview };
 }

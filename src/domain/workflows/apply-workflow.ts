@@ -29,8 +29,16 @@ import { areSameStates } from './runs.ts';
 import { edited, type TextEdit } from '../../lib/text-edit.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { measureWorkflow, workflowGrowth } from '../base/bytes.ts';
-import { isStub, textIn, type NoValue, type StoredValue } from '../base/stored-value.ts';
+import {
+  isLargeValue,
+  isStub,
+  textIn,
+  type EditOutcome,
+  type NoValue,
+  type StoredValue,
+} from '../base/stored-value.ts';
 import { withEdit } from '../values/base-edits.ts';
+import { withLargeEdit } from '../values/large-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { settleHoldings } from '../values/holders.ts';
 import { isValuesRecord, recordKinds } from './step-kinds.ts';
@@ -139,8 +147,8 @@ function withEarlierErrors(
 
 function storedValueOf({ saved }: WorkflowState, logged: LoggedValue): NamedValue<StoredValue> {
   if (logged.copies === undefined) return logged;
-  const { copies, bytes, ...named } = logged;
-  const value = afterEdit(saved.get(named.name)?.value, { text: named.value, copies }, bytes);
+  const { copies, bytes, large, ...named } = logged;
+  const value = afterEdit(saved.get(named.name)?.value, { text: named.value, copies }, { bytes, large });
   assert(value !== null, 'an edit does not apply to the saved value');
   return Object.assign(named, { value });
 }
@@ -148,8 +156,9 @@ function storedValueOf({ saved }: WorkflowState, logged: LoggedValue): NamedValu
 function afterEdit(
   before: StoredValue | NoValue,
   edit: TextEdit,
-  bytes: number | undefined,
+  { bytes, large }: { readonly bytes: number | undefined; readonly large: EditOutcome | undefined },
 ): StoredValue | null {
+  if (isLargeValue(before)) return large === undefined ? null : withLargeEdit(before, edit, large);
   if (isStub(before)) return bytes === undefined ? null : withEdit(before, edit, bytes);
   const text = textIn(before);
   return text === undefined ? null : edited(text, edit);

@@ -85,6 +85,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   isActor: column.added(),
   divergence: column.added(),
   hasMarks: column.added(),
+  window: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

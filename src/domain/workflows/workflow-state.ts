@@ -11,14 +11,7 @@ import { valueBytes } from '../base/value-bytes.ts';
 import type { ProposalOutcome } from '../base/proposal.ts';
 import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
-import {
-  isLargeValue,
-  type JsonText,
-  type LargeValue,
-  type NoValue,
-  type StoredValue,
-  type Stub,
-} from '../base/stored-value.ts';
+import { largeValueNeededBy, type LargeValue, type NoValue, type StoredValue } from '../base/stored-value.ts';
 import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
 import type { Decline, JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
@@ -147,6 +140,13 @@ export interface DivergenceRecord extends Decline {
   readonly isFollowed?: true;
 }
 
+/** An actor's first unread calls at an assignment: see `call-window.ts`. */
+export interface CallWindow {
+  readonly calls: number;
+  /** The number of the last of them. */
+  readonly upTo: number;
+}
+
 /** The records in the collections are immutable. */
 export interface WorkflowState extends Totals {
   readonly saved: Map<string, DurableValue>;
@@ -193,6 +193,8 @@ export interface WorkflowState extends Totals {
   divergence?: DivergenceRecord;
   /** It has had a record or a message with marks in its text, and so needs an agent that reads those. Format 6. */
   hasMarks?: true;
+  /** Of an actor that works off a backlog: the calls that its latest attempt may be sent. Format 6. */
+  window?: CallWindow;
 }
 
 const none: readonly never[] = [];
@@ -380,13 +382,11 @@ function countValue(totals: Totals, { name, value, journal }: DurableValue, sign
 
 /** `taskBytesOf` counts each saved use with the size of the whole large value, and only an agent that fetches large values gets a task with a use. */
 function countLarge(totals: Totals, stored: StoredValue | NoValue, sign: Sign, savedSign: Sign | 0): void {
-  if (!isLargeValue(stored)) {
-    stored satisfies JsonText | Stub | NoValue;
-    return;
-  }
+  const value = largeValueNeededBy(stored);
+  if (value === undefined) return;
   const large = (totals.large ??= new Map<string, LargeUse>());
-  const { uses = 0, savedUses = 0 } = large.get(stored.hash) ?? {};
-  large.set(stored.hash, { value: stored, uses: uses + sign, savedUses: savedUses + savedSign });
+  const { uses = 0, savedUses = 0 } = large.get(value.hash) ?? {};
+  large.set(value.hash, { value, uses: uses + sign, savedUses: savedUses + savedSign });
 }
 
 export function journalBytes(journal: JournalEntry | undefined): number {
@@ -439,6 +439,9 @@ export function wakesFor({ messages = 'any' }: WakeCondition, type: string | nul
 
 /** The first message that wakes the task among those that its latest attempt was not shown. */
 export function wakingMessage(durable: WorkflowState): StoredMessage | undefined {
+  // Between two calls, any call that an actor with a window has left may be one that was held back.
+  if (durable.window !== undefined && durable.call === undefined)
+    for (const message of durable.mailbox.values()) if (wakes(durable, message)) return message;
   for (let number = durable.shown + 1; number <= durable.numbered; number += 1) {
     const message = durable.mailbox.get(number);
     if (message !== undefined && wakes(durable, message)) return message;

@@ -7,7 +7,7 @@ import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
-import type { LedgerValue } from '../base/stored-value.ts';
+import type { EditOutcome, LedgerValue } from '../base/stored-value.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
@@ -34,10 +34,15 @@ export interface NamedValue<Value> {
 /**
  * A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4.
  * If that text is in a base, `bytes` is the size of the new one. Format 5.
+ * If it is a large value, the edit counts bytes, and `large` describes the new one. Format 6.
  */
 export type LoggedValue<Value = LedgerValue> =
   | (NamedValue<Value> & { readonly copies?: undefined })
-  | (NamedValue<string> & { readonly copies: readonly number[]; readonly bytes?: number });
+  | (NamedValue<string> & {
+      readonly copies: readonly number[];
+      readonly bytes?: number;
+      readonly large?: EditOutcome;
+    });
 
 /** A saved value's place in the history of its workflow, which replay and repair follow. */
 export interface JournalEntry {

@@ -84,6 +84,11 @@ export class AssignedWork {
       onHolding: options.onHolding,
     });
     this.#cache = new SavedCache(settings.cacheBytesMax, options.clock);
+    // Where `payloadBytesMax` is the maximum, it has never applied to saved values.
+    const savedBytesMax = Math.min(
+      SAVED_VALUE_BYTES_MAX,
+      settings.valueBytesMax > settings.payloadBytesMax ? settings.payloadBytesMax : Infinity,
+    );
     this.attempts = new Attempts({
       ...options,
       held: this.#held,
@@ -92,6 +97,7 @@ export class AssignedWork {
       subject: subjects.agent('report', id),
       // A third of an entry, which leaves room for a large result and for the leader's own fields.
       changesBytesMax: settings.entryBytesMax / 3,
+      savedBytesMax,
       drainedMs: () => options.clock.now() - this.#drainedAt,
       ledgerNow: () => standing().ledgerAt,
       output: this.#output,
@@ -110,11 +116,7 @@ export class AssignedWork {
       shortage,
       subject: subjects.agent('report', id),
       inlineBytesMax: settings.payloadBytesMax,
-      // Where `payloadBytesMax` is the maximum, it has never applied to saved values.
-      savedBytesMax: Math.min(
-        SAVED_VALUE_BYTES_MAX,
-        settings.valueBytesMax > settings.payloadBytesMax ? settings.payloadBytesMax : Infinity,
-      ),
+      savedBytesMax,
       reachableFormat: () => this.#reachableFormat,
       attempts: this.attempts,
       held: this.#held,

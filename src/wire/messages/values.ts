@@ -11,7 +11,7 @@ export const VALUE_HEADER = 'Conclave-Value';
 
 /** Chosen at random by the uploader. */
 export const UploadId = Type.String({ pattern: '^[A-Za-z0-9_-]{8,63}$' });
-const Hash = Type.String({ maxLength: 64, description: 'SHA-256 of the JSON text, in base64url' });
+export const Hash = Type.String({ maxLength: 64, description: 'SHA-256 of the JSON text, in base64url' });
 /** Stands for a value that is null in its place, and is read in parts. */
 export const LargeSchema = Type.Object({ bytes: Count, hash: Type.String() });
 const Base64 = Type.String({ description: 'bytes of the JSON text in UTF-8, as base64' });

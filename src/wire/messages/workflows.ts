@@ -22,7 +22,8 @@ import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
 import { SubmittedTaskSchema, TaskSchema } from './submit.ts';
-import { LargeSchema, UploadId } from './values.ts';
+import { PREVIEW_LENGTH } from '../../domain/values/references.ts';
+import { Hash, LargeSchema, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
 import { answerStatuses } from '../../domain/answers/answers-model.ts';
 
@@ -153,9 +154,14 @@ export const ChangesSchema = Closed({
         /** When a step without `journal` ended. Default: when it is stored. Only in format 6. */
         at: Type.Optional(Elapsed),
         journal: Type.Optional(Closed({ ...journalFields, errors })),
-        /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only with a suspension, in `columns`. Format 4. */
+        /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only in `columns`: with a suspension from format 4, and in a commit from format 6. */
         edit: Type.Optional(
-          Closed({ length: Count, copies: Type.Array(Count, { maxItems: 3 * COPIES_MAX }) }),
+          Closed({
+            length: Count,
+            copies: Type.Array(Count, { maxItems: 3 * COPIES_MAX }),
+            /** The saved text is a large state with the hash `before`, and the edit counts bytes. The others describe the new text. Format 6. */
+            large: Type.Optional(Closed({ before: Hash, hash: Hash, preview: Text(PREVIEW_LENGTH) })),
+          }),
         ),
       }),
     ),

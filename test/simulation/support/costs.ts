@@ -1,7 +1,13 @@
 /** Measures what one operation costs in a simulated fleet. docs/internals/costs.md explains the method. */
 import assert from 'node:assert/strict';
 import { assign, createMachine } from 'xstate';
-import { defineTask, type Fleet, type GivenSettings, type JoinOptions } from '../../../src/index.ts';
+import {
+  defineActor,
+  defineTask,
+  type Fleet,
+  type GivenSettings,
+  type JoinOptions,
+} from '../../../src/index.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { meter, noCounts, type Counts } from './cost-meter.ts';
@@ -33,7 +39,17 @@ const counter = defineMachine(
   }),
 );
 
+const LINE_BYTES = 100;
+const ROOM_LINES = 10_000;
+const linesOf = (first: number, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => textOf(LINE_BYTES - '"",'.length, first + i));
+const room = defineActor('room', {
+  state: () => ({ lines: linesOf(0, ROOM_LINES) }),
+  methods: { say: ({ state }, lines: string[]) => state.lines.push(...lines) },
+});
+
 const tasks = [
+  room.handle(),
   plain.handle(() => 'done'),
   workflow.handle(async ({ payload: steps }, { step }) => {
     let sum = 0;
@@ -74,6 +90,17 @@ export function event(contextBytes: number): Operation {
     const instance = fleet.named(counter, nameOf(index));
     await instance.send({ type: 'add' }, start);
     await instance.waitFor(round % 2 === 1 ? 'odd' : 'even');
+  };
+}
+
+/** Appends lines of 100 bytes to a state of 1 MB, in this many calls one after the other. */
+export function append(lines: number, calls = 1): Operation {
+  return async (fleet, { index, round }) => {
+    const actor = fleet.actor(room, nameOf(index));
+    if (round === 1) assert.equal(await actor.call('say', []), ROOM_LINES);
+    else
+      for (let count = ROOM_LINES; count < ROOM_LINES + calls * lines; count += lines)
+        assert.equal(await actor.call('say', linesOf(count, lines)), count + lines);
   };
 }
 

@@ -1,21 +1,40 @@
-/** Sends only what has changed of a suspension's long values. If the leader refuses that for any reason, it gets them whole. */
+/** Sends only what has changed of a report's long values. If the leader refuses that for any reason, it gets them whole. */
+import { formatFor } from '../../../domain/base/format-table.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
 import { editOf } from '../../../lib/text-edit.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
+import { hashOfText } from '../../values/transfer.ts';
+import { isAbove } from './report-uploads.ts';
 import type { AgentReport } from './reports.ts';
 import type { SavedRecords } from '../workflows/saved-values.ts';
 
 type Value = NonNullable<Changes['values']>[number];
 
+interface EditLimits {
+  /** The fleet's ledger format. */
+  readonly format: number;
+  /** A larger saved value is uploaded. */
+  readonly savedBytesMax: number;
+}
+
 /** For a shorter value, comparing costs more than it saves. */
 const EDITED_LENGTH_MIN = 2_048;
 const wholeChanges = new WeakMap<Changes, Changes>();
 
-/** `records`: the saved values that the leader has. */
-export function withEdits(report: AgentReport, records: SavedRecords): AgentReport {
-  if (report.kind !== 'suspended' || report.changes?.values === undefined) return report;
+/** `records`: the saved values that the leader has. A commit has an edit only of the state of a machine or an actor. */
+export function withEdits(report: AgentReport, records: SavedRecords, limits: EditLimits): AgentReport {
+  if (!mayHaveEdits(report) || report.changes?.values === undefined) return report;
+  const isCommit = report.kind === 'saved';
+  if (limits.format < (isCommit ? formatFor.largeEdits : formatFor.valueEdits)) return report;
   const whole = report.changes.values;
-  const values = whole.map((each) => asEdit(each, records.byName.get(each.name)?.stored));
+  const values = whole.map((each) =>
+    isCommit && each.kind !== recordKinds.machine
+      ? each
+      : (asEdit(each, records.byName.get(each.name)?.stored, limits) ?? each),
+  );
   if (values.every((each, i) => each === whole[i])) return report;
   const changes = { ...report.changes, values };
   wholeChanges.set(changes, report.changes);
@@ -24,19 +43,41 @@ export function withEdits(report: AgentReport, records: SavedRecords): AgentRepo
 
 /** The report as it was before `withEdits`, or null if it has no edits. */
 export function withoutEdits(report: AgentReport): AgentReport | null {
-  if (report.kind !== 'suspended' || report.changes === undefined) return null;
+  if (!mayHaveEdits(report) || report.changes === undefined) return null;
   const changes = wholeChanges.get(report.changes);
   return changes === undefined ? null : { ...report, changes };
 }
 
-function asEdit(item: Value, before: unknown): Value {
-  const edit = isEditable(before) && isEditable(item.value) ? editOf(before, item.value) : null;
-  if (edit === null) return item;
-  return { edit: { length: (before as string).length, copies: edit.copies }, ...item, value: edit.text };
+function mayHaveEdits(report: AgentReport): report is AgentReport & { readonly kind: 'suspended' | 'saved' } {
+  return report.kind === 'suspended' || report.kind === 'saved';
 }
 
-/** Whether the value is long, and still one that the leader holds as text. */
-function isEditable(stored: unknown): stored is string {
-  if (typeof stored !== 'string' || stored.length < EDITED_LENGTH_MIN) return false;
-  return 3 * stored.length <= SAVED_VALUE_BYTES_MAX || Buffer.byteLength(stored) <= SAVED_VALUE_BYTES_MAX;
+function asEdit(item: Value, before: unknown, { format, savedBytesMax }: EditLimits): Value | null {
+  const after = item.value;
+  if (!isLong(before) || !isLong(after)) return null;
+  const mayBeLarge = item.kind === recordKinds.machine && format >= formatFor.largeEdits;
+  const [wasUploaded, isUploaded] = [before, after].map((text) => isAbove(text, savedBytesMax));
+  if (mayBeLarge && wasUploaded === true)
+    return isUploaded === true ? asLargeEdit(item, before, after) : null;
+  if ([before, after].some((text) => isAbove(text, SAVED_VALUE_BYTES_MAX))) return null;
+  const edit = editOf(before, after);
+  return edit && { edit: { length: before.length, copies: edit.copies }, ...item, value: edit.text };
+}
+
+/** The leader has the bytes of a large value and not its characters, so the texts are compared with one character for each byte. */
+function asLargeEdit(item: Value, before: string, after: string): Value | null {
+  const [from, to] = [Buffer.from(before), Buffer.from(after)];
+  const edit = editOf(from.toString('latin1'), to.toString('latin1'));
+  // Beyond this size the leader would refuse it, and the whole text is uploaded in parts.
+  if (edit === null || edit.text.length > SAVED_VALUE_BYTES_MAX) return null;
+  const large = {
+    before: hashOfText(from),
+    hash: hashOfText(to),
+    preview: firstCharacters(to.toString('utf8', 0, 8 * PREVIEW_LENGTH), PREVIEW_LENGTH),
+  };
+  return { edit: { length: from.length, copies: edit.copies, large }, ...item, value: edit.text };
+}
+
+function isLong(stored: unknown): stored is string {
+  return typeof stored === 'string' && stored.length >= EDITED_LENGTH_MIN;
 }

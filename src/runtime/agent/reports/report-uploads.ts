@@ -179,7 +179,7 @@ function isOfRunningActor(report: AgentReport): boolean {
   );
 }
 
-function isAbove(text: unknown, bytesMax: number): text is Text {
+export function isAbove(text: unknown, bytesMax: number): text is Text {
   if (typeof text !== 'string' && !(text instanceof Uint8Array)) return false;
   return 3 * text.length > bytesMax && Buffer.byteLength(text) > bytesMax;
 }

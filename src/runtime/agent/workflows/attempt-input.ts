@@ -16,10 +16,12 @@ import type { AgentReport } from '../reports/reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import { AttemptValue, SavedRecord, SavedRecords, type SavedCache } from './saved-values.ts';
 import type { SavedValue } from './workflow-attempt.ts';
-import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
+import { FORMAT_UNKNOWN } from '../../../domain/base/format-table.ts';
 
 export interface InputHost extends PageFetcherOptions {
   readonly cache: SavedCache;
+  /** A larger saved value is uploaded. */
+  readonly savedBytesMax: number;
 }
 
 export class AttemptInput {
@@ -67,6 +69,13 @@ export class AttemptInput {
     this.#records = null;
   }
 
+  /** The report with edits in place of its long values, if it is certain what the ledger has. */
+  edited(report: AgentReport): AgentReport {
+    if (this.#records === null) return report;
+    const { format = FORMAT_UNKNOWN } = this.#running.formats;
+    return withEdits(report, this.#records, { format, savedBytesMax: this.#host.savedBytesMax });
+  }
+
   /** Keeps the saved values as the ledger will have them after the attempt's last report. Returns that report as it is to be sent. */
   leave(report: AgentReport): AgentReport {
     const { id, attempt, assignment, formats } = this.#running;
@@ -74,9 +83,8 @@ export class AttemptInput {
     const { format = FORMAT_UNKNOWN } = formats;
     const isSuspended = report.kind === 'suspended';
     const goesOn = isSuspended || (report.kind === 'failed' && !report.isFinal);
-    const before = this.#records;
-    if (!goesOn || before === null || attemptToken === undefined || format === FORMAT_UNKNOWN) return report;
-    const sent = format >= formatFor.valueEdits ? withEdits(report, before) : report;
+    if (!goesOn || attemptToken === undefined || format === FORMAT_UNKNOWN) return report;
+    const sent = this.edited(report);
     if (isSuspended) this.stored(report.changes ?? {});
     const records = this.#records;
     if (records === null) return sent;

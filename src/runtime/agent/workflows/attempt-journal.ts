@@ -138,10 +138,12 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
       bytesMax: host.changesBytesMax,
       saved: this.saved,
       bounds: workflowBoundsIn(this.reachableFormat),
-      send: (commit, queued, output) => {
+      send: (commit, queued, output, isRepeat) => {
         const changes = this.failingPlace?.marked(queued, this.isSavedRead) ?? queued;
         storeOutput(host, running);
-        host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) });
+        const report = { kind: 'saved', id, attempt, commit, changes, ...(output && { output }) } as const;
+        // A copy of the refused commit may have been stored after all, and an edit must not be applied twice.
+        host.report(isRepeat ? report : this.#input.edited(report));
       },
       retry: (again) => host.clock.setTimeout(again, REFUSAL_RETRY_MS),
       onStored: (changes) => this.#input.stored(changes),

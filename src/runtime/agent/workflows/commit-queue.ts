@@ -26,7 +26,13 @@ interface Commit {
 }
 
 export interface CommitQueueOptions {
-  readonly send: (commit: number, changes: Changes, output: ReportedOutput | undefined) => void;
+  /** `isRepeat`: the same changes have been refused under an earlier number. */
+  readonly send: (
+    commit: number,
+    changes: Changes,
+    output: ReportedOutput | undefined,
+    isRepeat: boolean,
+  ) => void;
   /** Runs `again` after a pause. */
   readonly retry: (again: () => void) => void;
   readonly shortage: Shortage;
@@ -171,6 +177,7 @@ export class CommitQueue {
       this.#number,
       second === undefined ? first.changes : merged(this.#inFlight),
       this.#inFlight.at(-1)?.output,
+      this.#refusals > 0,
     );
   }
 

@@ -10,8 +10,14 @@ import {
   type DurableValue,
   type StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
+import { lastCallSent } from '../../../domain/workflows/call-window.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
-import { needsRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
+import {
+  largeValueNeededBy,
+  needsRead,
+  type NoValue,
+  type StoredValue,
+} from '../../../domain/base/stored-value.ts';
 import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
@@ -89,11 +95,14 @@ export function newsOf(
 type Item = DurableValue | StoredMessage | string;
 
 /** The saved values, the messages that the attempt is shown, and the keys of the children whose end it is not shown. */
-function* itemsOf({ saved, mailbox, children, shown }: WorkflowState, skipsSaved: boolean): Iterable<Item> {
+function* itemsOf(durable: WorkflowState, skipsSaved: boolean): Iterable<Item> {
+  const { saved, mailbox, children, shown, sent } = durable;
+  const lastCall = lastCallSent(durable);
   if (!skipsSaved) yield* saved.values();
   for (const message of mailbox.values()) {
     if (message.number > shown) break;
-    yield message;
+    if (message.kind !== 'sent' || message.number <= lastCall) yield message;
+    else if (sent === mailbox.size) break;
   }
   for (const { key, message } of children.values()) if ((message ?? Infinity) > shown) yield key;
 }
@@ -101,7 +110,11 @@ function* itemsOf({ saved, mailbox, children, shown }: WorkflowState, skipsSaved
 function sizeOf(item: Item): number {
   if (typeof item === 'string') return valueBytes(item);
   if (!('number' in item))
-    return valueBytes(item.name) + storedBytes(item.value) + journalBytes(item.journal);
+    return (
+      valueBytes(item.name) +
+      storedBytes(largeValueNeededBy(item.value) ?? item.value) +
+      journalBytes(item.journal)
+    );
   if (item.kind === 'sent')
     return (
       valueBytes(item.type) +

@@ -1,5 +1,6 @@
 /** Handles what agents send on their report subject: reports on attempts, and requests for the rest of an attempt's input. */
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import { ranVersion } from '../../../domain/versions/task-versions.ts';
 import { versionIn } from '../../../domain/versions/versions.ts';
 import type { TaskChanges } from '../../../domain/reports/changes.ts';
@@ -193,10 +194,18 @@ function withChanges(
     const { message, agent } = from;
     const upload = (id: string): UploadedValue => uploadOf(leader, agent, id);
     const format = formatOf(message.data, message.headers);
-    const bases = leader.values.bases.of(each.id);
-    const edited = readEdits(sent, task, { format, entryBytesMax: entryBytesMaxOf(settings, bus), bases });
-    if (edited !== null && each.kind !== 'suspended')
-      throw invalidField('changes.values', 'may have edits only in a report of the kind suspended');
+    const edited = readEdits(sent, task, {
+      format,
+      entryBytesMax: entryBytesMaxOf(settings, bus),
+      bases: leader.values.bases.of(each.id),
+      admitsLarge: (before, after) => leader.values.admitsEdit(before, after),
+    });
+    const isCommit = each.kind === 'saved' && leader.state.format >= formatFor.largeEdits;
+    if (edited !== null && each.kind !== 'suspended' && !isCommit)
+      throw invalidField(
+        'changes.values',
+        'may have edits only in a report of the kind suspended or, from format 6, saved',
+      );
     const changes = leader.values.results.addTo(
       readChanges(edited?.changes ?? sent, each.id, { message, settings, upload }),
     );

@@ -206,13 +206,13 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
   const children = [...changes.children, ...starts];
   let bytes = bytesInEntry.event + valueBytes(read) + valueBytes(note) + valueBytes(states);
-  for (const { name, value, journal, copies } of loggedValues(values, changes.edits))
+  for (const each of loggedValues(values, changes.edits))
     bytes +=
       bytesInEntry.item +
-      valueBytes(name) +
-      2 * journalBytes(journal) +
-      valueBytes(copies) +
-      bytesOfValue(value);
+      valueBytes(each.name) +
+      2 * journalBytes(each.journal) +
+      (each.copies === undefined ? 0 : valueBytes(each.copies) + valueBytes(each.large)) +
+      bytesOfValue(each.value);
   for (const { value } of changes.answers ?? []) bytes += bytesInEntry.item + bytesOfValue(value);
   if (changes.accepted !== undefined) bytes += bytesInEntry.field + valueBytes(changes.accepted);
   if (changes.tags !== undefined) bytes += bytesInEntry.event + valueBytes(changes.tags);

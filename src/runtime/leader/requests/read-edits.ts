@@ -1,11 +1,19 @@
-/** Restores the whole text of the values that a report has as edits, so that they pass the same checks as any other. */
+/** Restores the whole text of the values that a report has as edits, so that they pass the same checks as any other. A large value stays an edit. */
 import { errorOf, invalidField } from '../../../domain/base/errors.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../../domain/base/workflow-bounds.ts';
-import { isStub, textIn, type Stub } from '../../../domain/base/stored-value.ts';
+import {
+  isLargeValue,
+  isStub,
+  textIn,
+  type LargeValue,
+  type Stub,
+} from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
-import { resolved, type BaseTexts } from '../../../domain/cold/bases.ts';
+import { machineStateOf, resolved, type BaseTexts } from '../../../domain/cold/bases.ts';
 import { isWorthKeeping, withEdit } from '../../../domain/values/base-edits.ts';
+import { isWorthKeepingLarge, withLargeEdit } from '../../../domain/values/large-edits.ts';
+import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { unusableEdit, type ValueEdit, type ValueEdits } from '../../../domain/reports/edits.ts';
 import { edited, type TextEdit } from '../../../lib/text-edit.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
@@ -23,7 +31,11 @@ interface EditOptions {
   readonly entryBytesMax: number;
   /** Those that the leader has read for the task's attempt. A new leader has none, and asks for the whole value. */
   readonly bases: BaseTexts;
+  /** Whether the leader takes an edit that turns the first of these large values into the second. */
+  readonly admitsLarge: (before: LargeValue, after: LargeValue) => boolean;
 }
+
+type SentEdit = NonNullable<NonNullable<Changes['values']>[number]['edit']>;
 
 /**
  * Null if there are no edits. Throws `INVALID`, or `CONFLICT` if one does not apply. A whole text must fit into `entryBytesMax`, because a
@@ -32,7 +44,7 @@ interface EditOptions {
 export function readEdits(
   sent: Changes,
   task: Task | undefined,
-  { format, entryBytesMax, bases }: EditOptions,
+  { format, entryBytesMax, bases, admitsLarge }: EditOptions,
 ): EditedChanges | null {
   if (sent.values?.some(({ edit }) => edit !== undefined) !== true) return null;
   const edits = new Map<string, ValueEdit>();
@@ -42,6 +54,14 @@ export function readEdits(
     if (edit === undefined) return item;
     if (format !== 'columns' || typeof text !== 'string' || item.valueUpload !== undefined)
       throw invalidField(`changes.values.${i}.edit`, 'needs the encoding columns, and text as its value');
+    if (edit.large !== undefined) {
+      const state = task && item.kind === recordKinds.machine ? machineStateOf(task) : undefined;
+      const large =
+        state?.name === name && isLargeValue(state.value) ? editOfLarge(state.value, text, edit) : null;
+      if (large === null || !admitsLarge(large.before, large.after)) throw errorOf(unusableEdit.problem);
+      edits.set(name, large);
+      return { ...item, value: 'null' };
+    }
     const stored = task?.durable?.saved.get(name)?.value;
     const before = stored === undefined ? undefined : textIn(resolved(stored, bases));
     if (before === undefined || before.length !== edit.length) throw errorOf(unusableEdit.problem);
@@ -61,6 +81,20 @@ export function readEdits(
     return { ...item, value };
   });
   return { changes: { ...sent, values }, edits };
+}
+
+/** Null if the whole text is to be uploaded. The hashes show that the agent has edited this very text, which the leader need not read. */
+function editOfLarge(
+  before: LargeValue,
+  text: string,
+  { length, copies, large }: SentEdit,
+): (ValueEdit & Readonly<Record<'before' | 'after', LargeValue>>) | null {
+  // The state is this text already, as when a report is repeated after a lost answer.
+  if (large?.hash === before.hash) return { text: '', copies: [0, 0, before.bytes], before, after: before };
+  if (large?.before !== before.hash || length !== before.bytes) return null;
+  if (/[\u0100-\uffff]/.test(text) || hasLoneSurrogate(large.preview)) return null;
+  const after = withLargeEdit(before, { text, copies }, large);
+  return after !== null && isWorthKeepingLarge(after) ? { text, copies, before, after } : null;
 }
 
 /** Null if the whole text is to be logged. The combined edit is stored as text too, so it must not split a surrogate pair. */

@@ -9,7 +9,9 @@ import {
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
-import { largeValueNeededBy, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { isLargeValue, type LargeValue, type UploadedValue } from '../../../domain/base/stored-value.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { hasRoomToRecall } from '../../../domain/capacity/waking-limits.ts';
 import { requirementOf } from '../../../domain/placement/pending-task.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
@@ -36,7 +38,18 @@ import { Collector } from './collector.ts';
 import { DropNotice } from './drop-notice.ts';
 import { EarlyDrops } from './early-drops.ts';
 import { StreamKeeper, unusable, type ValuesLeader } from './stream-keeper.ts';
-import { heldAlready, isCurrent, mayRead, placeIn, recordsOf, valueText, type ValuePlace } from './places.ts';
+import {
+  heldAlready,
+  isCurrent,
+  mayRead,
+  placeOf,
+  placeOfValue,
+  refusalOfRead,
+  valueText,
+} from './places.ts';
+import { readPart, type ValuePlace } from './value-parts.ts';
+import { EditMerger } from './edit-merger.ts';
+import { stateOf } from '../../reads/instances/instance-records.ts';
 import { Uploads, type Uploader } from './uploads.ts';
 import { LossRequests } from './loss-requests.ts';
 import { Mover } from './mover.ts';
@@ -46,8 +59,9 @@ import { ColdResults } from './cold-results.ts';
 
 /** Records that are being read at once. */
 const READS_MAX = 64;
-/** Large states of instances that stay readable after the next one has replaced them. */
+/** Large states of instances that stay readable after the next one has replaced them, and the bytes of their edits. */
 const STATES_KEPT = 1_000;
+const STATES_BYTES_MAX = 16_777_216;
 /** A client's transfers go to the subject of the request that names the value or shows it, and so need the same permission. */
 const uploadOperations: ReadonlySet<string> = new Set(['submit', 'send', 'schedule']);
 const busy = problem('LIMIT_REACHED', 'too many large values are being read; retry later');
@@ -67,9 +81,11 @@ export class LeaderValues {
   readonly #drops: EarlyDrops;
   readonly #trimmer = new LogTrimmer();
   /** By task and hash, oldest first. */
-  readonly #states = new Map<string, readonly Reference[]>();
-  /** Both are null until the term has begun, and the mover also if it is turned off. */
+  readonly #states = new Map<string, ValuePlace>();
+  #statesBytes = 0;
+  /** These are null until the term has begun, and the mover also if it is turned off. */
   #mover: Mover | null = null;
+  #merger: EditMerger | null = null;
   recaller: Recaller | null = null;
   /** What placement and dispatch ask about tasks that need the stream. */
   readonly recalls = {
@@ -95,7 +111,12 @@ export class LeaderValues {
       notice: this.notice,
       drops: this.#drops,
       trimmer: this.#trimmer,
-      lowestUnrecorded: () => Math.min(this.uploads.lowestSequence, this.#mover?.lowestSequence ?? Infinity),
+      lowestUnrecorded: () =>
+        Math.min(
+          this.uploads.lowestSequence,
+          this.#merger?.lowestSequence ?? Infinity,
+          this.#mover?.lowestSequence ?? Infinity,
+        ),
     });
   }
 
@@ -118,11 +139,23 @@ export class LeaderValues {
     return load !== null && bytes <= roomOf('result', load).live + this.#drops.droppableBytes(load.bytesMax);
   }
 
+  /** Whether to take an edit of a large state. Otherwise its agent uploads the whole text, which also replaces a base that is lost. */
+  admitsEdit(before: LargeValue, after: LargeValue): boolean {
+    const { state } = this.#leader;
+    return (
+      state.format >= formatFor.largeEdits &&
+      this.#merger?.hasRoom === true &&
+      placeOfValue(state, before).records.length > 0 &&
+      after.bytes <= this.uploads.valueBytesMax
+    );
+  }
+
   start(): void {
     const leader = this.#leader;
     if (leader.options.settings.coldAfterMs > 0) this.#mover = new Mover(leader, this.keeper);
     this.recaller = new Recaller(leader, this.keeper, this.bases);
     if (leader.state.valueStream !== null) this.#collector.start();
+    this.#merger = new EditMerger(leader, this.keeper);
     this.committed();
   }
 
@@ -154,6 +187,7 @@ export class LeaderValues {
     if (type === 'task.saved' && this.#leader.state.values.size > 0) this.#keepState(event);
     this.#mover?.observe(event);
     this.#trimmer.observe(event, this.#leader.state);
+    this.#merger?.observe(event);
     this.#drops.observe(event);
     this.bases.observe(event);
     this.recaller?.observe(event);
@@ -163,11 +197,13 @@ export class LeaderValues {
     this.keeper.reset();
     this.uploads.clear();
     this.#states.clear();
+    this.#statesBytes = 0;
   }
 
   close(): void {
     this.#mover?.close();
     this.recaller?.close();
+    this.#merger?.close();
     this.#collector.close();
     this.keeper.close();
   }
@@ -240,21 +276,31 @@ export class LeaderValues {
 
   /** A reader of a busy instance would otherwise never get to the end of a state. */
   #keepState({ id, values }: EventOf<'task.saved'>): void {
-    const value = largeValueNeededBy(values?.find(({ name }) => name === MACHINE)?.value);
-    if (value === undefined) return;
-    this.#states.set(`${id} ${value.hash}`, this.#leader.state.values.get(value.hash)?.records ?? []);
-    if (this.#states.size > STATES_KEPT) this.#states.delete(firstEntry(this.#states)?.[0] ?? '');
+    const { state } = this.#leader;
+    const value = values?.some(({ name }) => name === MACHINE) === true ? stateOf(state.tasks.get(id)) : null;
+    if (!isLargeValue(value)) return;
+    const key = `${id} ${value.hash}`;
+    this.#forgetState(key);
+    this.#states.set(key, placeOfValue(state, value));
+    this.#statesBytes += valueBytes(value.edit);
+    while (this.#states.size > STATES_KEPT || this.#statesBytes > STATES_BYTES_MAX)
+      this.#forgetState(firstEntry(this.#states)?.[0] ?? '');
+  }
+
+  #forgetState(key: string): void {
+    this.#statesBytes -= valueBytes(this.#states.get(key)?.edit);
+    this.#states.delete(key);
   }
 
   #locate(read: ReadValueMessage): Verdict<ValuePlace> {
     const { state } = this.#leader;
-    let found = recordsOf(state, read);
+    let found = placeOf(state, read);
     if (found.kind === 'refused' && read.field === 'workflow' && state.tasks.has(read.task as TaskId)) {
       const kept = this.#states.get(`${read.task} ${read.hash ?? ''}`);
-      if (kept?.every(({ sequence }) => sequence >= (this.keeper.facts?.first ?? Infinity)) === true)
+      if (kept?.records.every(({ sequence }) => sequence >= (this.keeper.facts?.first ?? Infinity)) === true)
         found = accepted(kept);
     }
-    return found.kind === 'refused' ? found : placeIn(found.value, read);
+    return found.kind === 'refused' ? found : (refusalOfRead(found.value, read) ?? found);
   }
 
   #upload(agent: AgentId | null, body: UploadMessage, message: Incoming): void {
@@ -282,26 +328,20 @@ export class LeaderValues {
     }
   }
 
-  #send(
-    agent: AgentId | null,
-    { record, from }: ValuePlace,
-    read: ReadValueMessage,
-    message: Incoming,
-  ): void {
+  #send(agent: AgentId | null, place: ValuePlace, read: ReadValueMessage, message: Incoming): void {
     const { requestQueue } = this.#leader;
     this.#reads += 1;
-    this.keeper.run(this.keeper.read(record), (data) => {
+    const bytesMax = partBytesWithin(requestQueue.limitFor(message).answerBytesMax);
+    this.keeper.run(readPart(this.keeper, place, read.offset, bytesMax), (part) => {
       this.#reads -= 1;
-      if (data instanceof Uint8Array) {
-        const to = from + partBytesWithin(requestQueue.limitFor(message).answerBytesMax);
-        const bytes = Buffer.from(data.buffer, data.byteOffset, data.length);
-        requestQueue.read(message, (): ValuePart => ({ data: bytes.toString('base64', from, to) }), false);
-      } else if (typeof data !== 'string') requestQueue.refuse(message, unusable(data));
+      if (part instanceof Uint8Array)
+        requestQueue.read(message, (): ValuePart => ({ data: part.toString('base64') }), false);
+      else if (!('flaw' in part)) requestQueue.refuse(message, unusable(part));
       else if (agent !== null && read.attempt !== undefined && this.takeBackIfUnreadable(read.attempt))
         requestQueue.refuseLater(message, notAssigned);
       else {
         // The sender asks again, and so gets a record that compaction has moved meanwhile.
-        const why = `message ${record.sequence} of the value stream ${data}`;
+        const why = `message ${part.sequence} of the value stream ${part.flaw}`;
         requestQueue.refuse(message, unreadableValue(`${valueText(read)} cannot be read now: ${why}`));
       }
     });

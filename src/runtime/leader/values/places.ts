@@ -1,9 +1,17 @@
 /** Finds the large value that a request names, and says who may have it. A reference is no capability. */
-import { accepted, refused, type Verdict } from '../../../domain/base/decision.ts';
+import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
 import { ConclaveError, invalid } from '../../../domain/base/errors.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState } from '../../../domain/base/state.ts';
-import { uploadedValue, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
+import {
+  uploadedValue,
+  type LargeValue,
+  type Reference,
+  type UploadedValue,
+} from '../../../domain/base/stored-value.ts';
+import { editedStateOf } from '../../../domain/cold/merged-edits.ts';
+import { lengthOf } from '../../../domain/values/apply-values.ts';
+import { editedLength } from '../../../lib/text-edit.ts';
 import { roomWaitOf } from '../../../domain/capacity/room-wait.ts';
 import { noSchedule } from '../../../domain/schedules/decide-schedules.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
@@ -17,12 +25,7 @@ import { VALUE_HEADER, type ReadValueMessage, type UploadMessage } from '../../.
 import { largeIn } from '../../../wire/encoding/json-text.ts';
 import { answerOf } from '../../../domain/answers/answer-tables.ts';
 import { answerGone } from '../../../domain/answers/decide-answers.ts';
-
-/** A byte of a value: its record, and its offset there. */
-export interface ValuePlace {
-  readonly record: Reference;
-  readonly from: number;
-}
+import type { ValuePlace } from './value-parts.ts';
 
 /** For messages: `the payload of task t-1`. */
 export function valueText({ task, field }: ReadValueMessage): string {
@@ -31,8 +34,18 @@ export function valueText({ task, field }: ReadValueMessage): string {
   return field === 'workflow' ? `a saved value or message of task ${task}` : `the ${field} of task ${task}`;
 }
 
-/** The records of the value, which are none if it was lost. */
-export function recordsOf(state: FleetState, read: ReadValueMessage): Verdict<readonly Reference[]> {
+export function placeOfValue({ values }: FleetState, { hash, edit }: LargeValue): ValuePlace {
+  return { records: values.get(edit?.base.hash ?? hash)?.records ?? [], edit };
+}
+
+export function placeOf(state: FleetState, read: ReadValueMessage): Verdict<ValuePlace> {
+  const edited = read.field === 'workflow' ? editedStateOf(state.tasks.get(read.task as TaskId)) : undefined;
+  if (edited !== undefined && edited.hash === read.hash) return accepted(placeOfValue(state, edited));
+  const found = recordsOf(state, read);
+  return found.kind === 'refused' ? found : accepted({ records: found.value });
+}
+
+function recordsOf(state: FleetState, read: ReadValueMessage): Verdict<readonly Reference[]> {
   const { task: id, field } = read;
   if (field === 'answer') return recordsOfAnswer(state, id);
   let { hash } = read;
@@ -64,18 +77,13 @@ function recordsOfAnswer(state: FleetState, ticket: string): Verdict<readonly Re
     : accepted(value.records);
 }
 
-export function placeIn(records: readonly Reference[], read: ReadValueMessage): Verdict<ValuePlace> {
+/** Why the read cannot be served from this place, or null. */
+export function refusalOfRead({ records, edit }: ValuePlace, read: ReadValueMessage): Refusal | null {
   if (records.length === 0)
     return refused('LEDGER_BROKEN', `${valueText(read)} was lost with the value stream`);
-  let from = read.offset;
-  for (const record of records) {
-    if (from < record.length) return accepted({ record, from });
-    from -= record.length;
-  }
-  return {
-    kind: 'refused',
-    problem: invalid([{ field: 'offset', message: `must be below ${read.offset - from}` }]),
-  };
+  const bytes = (edit && editedLength(edit, Infinity)) ?? lengthOf(records);
+  if (read.offset < bytes) return null;
+  return { kind: 'refused', problem: invalid([{ field: 'offset', message: `must be below ${bytes}` }]) };
 }
 
 /** The value that an attempt is about to upload, if its task has it: a message that was read, or the result of a child. */

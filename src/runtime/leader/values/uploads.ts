@@ -81,6 +81,11 @@ export class Uploads {
     return lowest;
   }
 
+  /** The largest value that could be uploaded, as far as the leader knows the stream. */
+  get valueBytesMax(): number {
+    return Math.min(this.#listableBytesMax, streamShares.value * (this.#keeper.facts?.bytesMax ?? Infinity));
+  }
+
   /** The finished upload that a submit or report names, or null. */
   take(from: Uploader, id: string): UploadedValue | null {
     const upload = this.#find(keyOf(from, id));
@@ -127,6 +132,13 @@ export class Uploads {
     return this.#leader.options.clock.now();
   }
 
+  /** The limit that the settings give. A value's references must fit into one entry. */
+  get #listableBytesMax(): number {
+    const { valueBytesMax, payloadBytesMax, entryBytesMax } = this.#leader.options.settings;
+    const listable = Math.floor(entryBytesMax / 2 / bytesInEntry.reference) * this.#keeper.recordBytes;
+    return Math.min(Math.max(valueBytesMax, payloadBytesMax), listable);
+  }
+
   get #partBytes(): number {
     const { settings, bus } = this.#leader.options;
     const fitting = partBytesWithin(Math.min(settings.entryBytesMax, bus.payloadBytesMax));
@@ -148,16 +160,14 @@ export class Uploads {
   }
 
   #refusalOfSize({ role }: Uploader, { bytes, overflow }: UploadMessage): Problem | null {
-    const { valueBytesMax, payloadBytesMax, entryBytesMax } = this.#leader.options.settings;
+    const { valueBytesMax, payloadBytesMax } = this.#leader.options.settings;
     const isOverflow =
       overflow !== undefined && bytes >= OVERFLOW_BYTES_MIN && valueBytesMax > payloadBytesMax;
     if (role === 'client' && bytes <= payloadBytesMax && !isOverflow)
       return invalid([
         { field: 'bytes', message: `must be above ${payloadBytesMax}: send a smaller value itself` },
       ]);
-    // Its references must fit into one entry.
-    const listable = Math.floor(entryBytesMax / 2 / bytesInEntry.reference) * this.#keeper.recordBytes;
-    const bytesMax = Math.min(Math.max(valueBytesMax, payloadBytesMax), listable);
+    const bytesMax = this.#listableBytesMax;
     if (bytes <= bytesMax) return null;
     return problem(
       'TOO_LARGE',

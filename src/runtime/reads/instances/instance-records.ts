@@ -112,7 +112,7 @@ export function snapshotAfter(
   const task = tasks.get(event.id);
   const values = event.type === 'task.saved' ? event.values : undefined;
   const logged = values?.find(({ name }) => name === MACHINE);
-  // An edit comes only with a suspension, so it is the task's last save in its entry.
+  // An agent waits for the answer to a save before it sends the next, so an edit is the task's last save in its entry.
   const stored = logged?.copies === undefined ? logged?.value : stateOf(task);
   const state = stored ?? saved?.state ?? stateOf(task);
   const base = state === saved?.state || task === undefined ? saved?.base : baseOf(task, state);
