@@ -8,7 +8,7 @@ export const stepDefaults: readonly Mutant[] = [
     file: 'src/sdk/steps/kinds/step.ts',
     find: 'isAmong(error, expected) ? own : step',
     replace: 'step',
-    tests: of('workflows/step-defaults', 'an expected error'),
+    tests: of('workflows/step-defaults', 'the methods of an actor take steps and errors'),
   },
   {
     rule: 'workflows, defaults of steps',
@@ -16,7 +16,10 @@ export const stepDefaults: readonly Mutant[] = [
     file: 'src/sdk/steps/kinds/step.ts',
     find: ' && !isAfterCancellation',
     replace: '',
-    tests: of('workflows/step-defaults', 'begins after a cancellation'),
+    tests: of(
+      'workflows/step-defaults',
+      'a step that begins after a cancellation has one try, and one from before keeps its retries',
+    ),
   },
   {
     rule: 'workflows, stored errors',
@@ -24,7 +27,7 @@ export const stepDefaults: readonly Mutant[] = [
     file: 'src/values/errors/error-class.ts',
     find: ' && !(wouldHaveKey && looksMinified(name))',
     replace: '',
-    tests: of('workflows/minified-errors', 'a replay in the next build'),
+    tests: of('workflows/minified-errors', 'a replay in the next build takes Unused for []'),
   },
   {
     rule: 'workflows, stable values',
@@ -32,7 +35,10 @@ export const stepDefaults: readonly Mutant[] = [
     file: 'src/sdk/steps/journal/recorder.ts',
     find: 'Object.assign(record, { at: startedAt + tookMs })',
     replace: 'record',
-    tests: of('workflows/stable-values', 'is the same in every attempt'),
+    tests: of(
+      'workflows/stable-values',
+      'is the same in every attempt of a task that starts after 3600000 ms',
+    ),
   },
   {
     rule: 'workflows, stable values',
@@ -40,6 +46,9 @@ export const stepDefaults: readonly Mutant[] = [
     file: 'src/domain/workflows/start-time.ts',
     find: ') task.startAt = startAt;',
     replace: ') return;',
-    tests: of('workflows/stable-values', 'is the same in every attempt'),
+    tests: of(
+      'workflows/stable-values',
+      'is the same in every attempt of a task that starts after 3600000 ms',
+    ),
   },
 ];
