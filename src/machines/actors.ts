@@ -15,7 +15,6 @@ import type { ProposalInput } from '../sdk/fleet/proposal.ts';
 import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from '../sdk/tasks/task-type.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
-import { ADDRESS_KEY } from '../wire/messages/send.ts';
 import { isAddress as hasAddress } from '../values/addresses.ts';
 
 /** The same symbol in every copy of this package. */

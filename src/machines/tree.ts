@@ -317,7 +317,7 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       return;
     }
     if (isExact(orStart)) {
-      const marks = packedMarks((target as TaskAddress).orStart?.payload, 'orStart');
+      const marks = packedMarks(target.orStart?.payload, 'orStart');
       Object.assign(orStart as object, { payload: sendable({ json: orStart?.payload, marks }) });
     }
     const sent = this.references.sent(event, 'event');

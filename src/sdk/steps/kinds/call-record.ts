@@ -73,7 +73,7 @@ export class CallRecord {
       ...given({ marks: part(number)?.marks }),
     });
     for (let number = 1; number <= this.#parts; number += 1)
-      for (const each of part(number)?.value as readonly Listed[])
+      for (const each of (part(number) as SavedValue).value as readonly Listed[])
         this.outcomes.push(
           'isInNextPart' in each ? { id: each.id, status: each.status, ...resultIn(++number) } : each,
         );
