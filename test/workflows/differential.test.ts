@@ -2,8 +2,8 @@
  * The definition of a workflow's meaning: random programs give on Conclave an outcome and effects that they can give as plain async
  * code, or are refused before a wrong effect. `make differential SEEDS=2000` runs further seeds and counts the refusals, and `SEED=n`
  * runs one. `FEATURES=inner,cancel` limits the programs to some of the features in support/features.ts, and `FIRST_SEED=n`
- * lets several processes share the further seeds. Each seed runs in the lenient mode and under `replay: 'strict'`, where every third one
- * lists the names of its deployments in `changed`. `REPLAY=lenient`, `strict` or `listed` chooses one of these.
+ * lets several processes share the further seeds. Each seed runs in the lenient mode, with `defineWorkflow`, and under `replay: 'strict'`,
+ * where every third one lists the names of its deployments in `changed`. `REPLAY=lenient`, `workflow`, `strict` or `listed` chooses one.
  */
 import { afterAll, expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
@@ -50,7 +50,7 @@ afterAll(() => {
 });
 
 const modesOf = (seed: number): Mode[] =>
-  REPLAY ? [REPLAY as Mode] : ['lenient', seed % 3 === 0 ? 'listed' : 'strict'];
+  REPLAY ? [REPLAY as Mode] : ['lenient', 'workflow', seed % 3 === 0 ? 'listed' : 'strict'];
 const cases = seeds.flatMap((seed) => modesOf(seed).map((mode) => [seed, mode] as const));
 
 test.each(cases)('seed %i gives what plain async code can give (%s)', async (seed, mode) => {

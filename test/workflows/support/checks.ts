@@ -4,24 +4,34 @@ import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import type { CheckedInput } from '../../../src/sdk/check/read-input.ts';
 import { TaskReplay } from '../../../src/sdk/check/replay-task.ts';
 import { DEFAULT_FLEET } from '../../../src/sdk/options/defaults.ts';
+import { markedText } from '../../../src/wire/encoding/marked-text.ts';
 import { Run } from './run.ts';
 
 /** Call before the handler runs, since it may change the values. */
 export function inputOf(task, context): CheckedInput {
   const { at, generation, shown, late, cancellation, format, version, ...attempt } = workflowOf(context);
-  const text = (value) => JSON.stringify(value);
+  const text = (value, marks?) => markedText(JSON.stringify(value), marks);
   const durable = {
     ...{ at, now: at, generation, shown, late, cancellation },
-    saved: [...attempt.saved].map(([name, { value, kind, journal }]) => ({
+    saved: [...attempt.saved].map(([name, { value, marks, kind, journal }]) => ({
       name,
-      value: text(value),
+      value: text(value, marks),
       kind,
       journal,
     })),
-    messages: attempt.messages.map((each) => ({ ...each, data: text(each.data), result: text(each.result) })),
+    messages: attempt.messages.map((each) => ({
+      ...each,
+      data: text(each.data),
+      result: text(each.result, each.exactMarks),
+    })),
     open: [...attempt.open],
   };
-  return { assignment: { ...task, payload: text(task.payload), version }, durable, format, bytes: 0 };
+  return {
+    assignment: { ...task, payload: text(task.payload), version, isExact: attempt.isSubmittedExact },
+    durable,
+    format,
+    bytes: 0,
+  };
 }
 
 /** The replays take place after the run, and on copies of its `Run`s, so that they do not disturb it. */

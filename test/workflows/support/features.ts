@@ -49,15 +49,15 @@ export function variesByAttempt(used: readonly Feature[]): boolean {
   return themes.some((each) => each !== 'cancel' && used.includes(each));
 }
 
-/** `listed` is `strict` with the names of each deployment in `changed`. */
-export type Mode = 'lenient' | 'strict' | 'listed';
+/** `listed` is `strict` with the names of each deployment in `changed`. `workflow` has the defaults of `defineWorkflow`. */
+export type Mode = 'lenient' | 'strict' | 'listed' | 'workflow';
 
 /**
  * Whether Conclave may refuse the program. A lenient replay does if a plain timer or a deployment could change the winner of a race. A
  * strict one never refuses unchanged code.
  */
 export function mayBeRefused(used: readonly Feature[], mode: Mode): boolean {
-  if (mode === 'strict') return changesCode(used);
+  if (mode === 'strict' || mode === 'workflow') return changesCode(used);
   const changesRace = used.includes('add-in-race') || used.includes('remove-in-race');
   return changesRace || (mode === 'lenient' && used.includes('timeouts'));
 }

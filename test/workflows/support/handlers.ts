@@ -1,6 +1,7 @@
 /** The task types that run generated programs, and note what they see and do. */
 import {
   defineTask,
+  defineWorkflow,
   DoNotRetry,
   type RunningTask,
   type TaskHandler,
@@ -9,6 +10,7 @@ import {
 } from '../../../src/index.ts';
 import type { Simulation } from '../../../src/simulation/index.ts';
 import { PADDING } from '../../support/caches.ts';
+import { exactValueOf, leftToType, StableValueWatch, stateIn } from './as-workflow.ts';
 import { inputOf } from './checks.ts';
 import { Interpreter, type Beginning, type Host } from './interpret.ts';
 import { changedNamesIn, LAST_SLEEP, type Call, type Leaf, type Node, type Step } from './programs.ts';
@@ -47,13 +49,17 @@ export function flowTypeOf({ program, mode }: Run, index: number): string {
 }
 
 export function handlersOf(setting: Setting, agent: string, version: number): TaskHandler[] {
-  const replay = setting.runs[0]!.mode === 'lenient' ? undefined : 'strict';
+  const { mode: common } = setting.runs[0]!;
+  const define = (type: string, options: object) =>
+    common === 'workflow'
+      ? defineWorkflow(type, { ...options, errors: { Declined } })
+      : defineTask(type, { ...options, replay: common === 'lenient' ? undefined : 'strict' });
   const flow = (type: string, options: { cleanupMs?: number; changed?: string[] }) =>
-    defineTask(type, { ...options, replay, version }).handle((task, context) =>
+    define(type, { ...options, version }).handle((task, context) =>
       new Attempt(setting, agent, (task.payload as Payload).run, task.attempt, context).flow(task),
     );
   const child = (type: string, options: { cleanupMs?: number }) =>
-    defineTask(type, { ...options, replay }).handle(({ payload, attempt }, context) =>
+    define(type, options).handle(({ payload, attempt }, context) =>
       new Attempt(setting, agent, (payload as Payload).run, attempt, context).child(payload as Child),
     );
   return [
@@ -82,6 +88,8 @@ class Attempt {
   readonly #isAlive: () => boolean;
   /** The latest try of each step, by `name#use`. */
   readonly #tries = new Map<string, Effect>();
+  /** Only in the mode `workflow`. */
+  readonly #watch: StableValueWatch | undefined;
   #hasStepSeenCancellation = false;
 
   constructor(setting: Setting, agent: string, index: number, number: number, context: WorkflowContext) {
@@ -90,6 +98,7 @@ class Attempt {
     this.#run = setting.runs[index]!;
     this.#number = number;
     this.#context = context;
+    if (this.#run.mode === 'workflow') this.#watch = new StableValueWatch(this.#run, context);
     const host = setting.simulation.hostOf(agent);
     const { life } = host;
     this.#isAlive = () => host.isAlive && host.life === life;
@@ -123,7 +132,7 @@ class Attempt {
     return continuation;
   }
 
-  async child(child: Child): Promise<string> {
+  async child(child: Child): Promise<unknown> {
     const { step, sleep } = this.#context;
     const { name, levels, state } = child;
     const holder = `${name} at level ${levels}`;
@@ -154,7 +163,7 @@ class Attempt {
       if (levels > 0) await step('release', release, { cancellable: false });
     }
     if (child.fails) throw new DoNotRetry('on purpose');
-    return state;
+    return this.#watch === undefined ? state : exactValueOf(state);
   }
 
   #host(prefix: string): Pick<Host, 'begin' | 'save' | 'onEnd'> {
@@ -165,7 +174,9 @@ class Attempt {
         const id = `${prefix}${name}#${use}`;
         this.#log(`gets ${id}${text}`);
         const effect = this.#tries.get(id);
-        if (effect !== undefined && text.startsWith('=')) effect.isStored = true;
+        if (effect === undefined || !text.startsWith('=')) return;
+        effect.isStored = true;
+        this.#watch?.stored(id);
       },
     };
   }
@@ -180,6 +191,7 @@ class Attempt {
       return { run: this.#index, effect };
     };
     this.#log(`begins ${prefix}${name}`);
+    if (prefix === '') this.#watch?.begins(`${name}#${beginning.use}`);
     this.#run.hasReachedLastSleep ||= name === LAST_SLEEP;
     switch (leaf.kind) {
       case 'timer':
@@ -201,20 +213,34 @@ class Attempt {
           request(),
         );
       case 'step':
-        return context.step(name, (info) => this.#try(leaf, beginning, prefix, info), {
-          retries: leaf.retries,
-          backoff: { firstMs: this.#setting.hasFaults ? 2_000 : 1 },
-          cancellable: !leaf.isCleanup,
-          errors: leaf.errorClass === 'listed' ? [Declined] : undefined,
-        });
+        return this.#step(leaf, beginning, prefix);
     }
+  }
+
+  #step(step: Step, beginning: Beginning, prefix: string): Promise<unknown> {
+    const { hasFaults } = this.#setting;
+    const attempt = (info: TryInfo) => this.#try(step, beginning, prefix, info);
+    const options = {
+      retries: step.retries,
+      backoff: { firstMs: hasFaults ? 2_000 : 1 },
+      cancellable: !step.isCleanup,
+      errors: step.errorClass === 'listed' ? [Declined] : undefined,
+    };
+    if (this.#watch === undefined) return this.#context.step(step.name, attempt, options);
+    const own = leftToType(step, options, { isInner: prefix !== '', hasFaults });
+    return this.#context
+      .step(step.name, (info) => attempt(info).then(exactValueOf), own)
+      .then((value) => stateIn(this.#run, value));
   }
 
   async #call(payload: Child, signal?: AbortSignal): Promise<unknown> {
     const { name, levels } = payload;
     const type = levels > 0 ? 'child-with-cleanup' : 'child';
     try {
-      return await this.#context.call(name, { type, payload, maxRetries: 50 }, { signal });
+      if (this.#watch === undefined)
+        return await this.#context.call(name, { type, payload, maxRetries: 50 }, { signal });
+      const child = defineWorkflow(type).task(payload, { maxRetries: 50 });
+      return stateIn(this.#run, await this.#context.call(name, child, { signal }));
     } catch (error) {
       const holder = `${name} at level ${levels}`;
       if (nameOf(error) === 'Cancelled' && signal?.aborted !== true && this.#run.holders.has(holder))

@@ -1,6 +1,7 @@
 /** Runs random workflows on a simulated fleet, with or without crashes, elections and deployments. */
 import type { Fleet } from '../../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
+import { withDefaultRetries } from './as-workflow.ts';
 import { checkReplays } from './checks.ts';
 import { chooseFeatures, type Feature, type Mode } from './features.ts';
 import { ProgramGenerator } from './generate.ts';
@@ -35,7 +36,7 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
   const { world } = simulation;
   const [random, forFeatures] = [world.random('programs'), world.random('features')];
   const unitMs = hasFaults ? UNIT_MS.faulty : UNIT_MS.calm;
-  const programs = Array.from({ length: PROGRAMS }, () =>
+  const generated = Array.from({ length: PROGRAMS }, () =>
     new ProgramGenerator({
       random,
       unitMs,
@@ -43,6 +44,7 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
       features: chooseFeatures(forFeatures, features),
     }).program(),
   );
+  const programs = mode === 'workflow' ? withDefaultRetries(generated) : generated;
   const runs = programs.flatMap(withSuccessor).map((program) => new Run(program, mode, () => world.now));
   const setting = { simulation, runs, hasFaults, isPadded };
   const ended = watchLedger(setting, PROGRAMS);

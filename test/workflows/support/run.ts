@@ -48,6 +48,9 @@ export class Run {
   readonly requests = new Map<string, Facts>();
   /** The idempotency key of each step. */
   readonly keys = new Map<string, string>();
+  /** What `now()` and `uuid()` gave when each operation began, by `name#use`. */
+  readonly times = new Map<string, number>();
+  readonly uuids = new Map<string, string>();
   /** The descendants that have acquired their resource and not released it. */
   readonly holders = new Set<string>();
   /** By the number of the attempt. */
