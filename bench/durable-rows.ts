@@ -25,6 +25,7 @@ import type { Finding } from './measures/finding.ts';
 import { manyActorsOf } from './measures/many-actors.ts';
 import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
+import { workflowDefaultsOf } from './measures/workflow-defaults.ts';
 import { eventsOf, replicatedOf, workflowsOf } from './measures/workflows.ts';
 import type { Row } from './rows.ts';
 import type { ContestantName } from './selection.ts';
@@ -143,6 +144,8 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     await run.withSides({ releases, restate: {} }, (sides) => workflowsOf({ ...sides, dbos }, request));
     await dbos?.close();
   },
+  'workflow-defaults': (run, request) =>
+    run.withSides({ agents: 1 }, ({ ours }) => workflowDefaultsOf(ours, request)),
   actors: async (run, request) => {
     await run.withSides({ restate: {} }, (sides) => actorCallsOf(sides, request));
     await run.withSides({ agents: 1 }, ({ ours }) => lateCallOf(ours, request));

@@ -19,6 +19,7 @@ export const rows = [
   'placement',
   'idle',
   'workflows',
+  'workflow-defaults',
   'actors',
   'statecharts',
   'large-statecharts',

@@ -19,6 +19,25 @@ export function counterActorOf() {
   });
 }
 
+/** Only for the working tree. Two types with the same steps, each of which returns a small row. */
+export function plainStepTypesOf() {
+  const { defineTask, defineWorkflow } = moduleOf('conclave', undefined);
+  const [workflow, task] = [defineWorkflow('rows-workflow'), defineTask('rows-task')];
+  const row = (id: number) => ({ id, status: 'paid', lines: [{ sku: 'tea', count: 1 }] });
+  const run = async (
+    step: (name: string, id: number) => Promise<ReturnType<typeof row>>,
+  ): Promise<number> => {
+    let count = 0;
+    for (let i = 0; i < STEPS; i += 1) count += (await step(`step${i}`, i)).lines.length;
+    return count;
+  };
+  const handlers = [
+    workflow.handle((_, { step }) => run((name, id) => step(name, () => row(id)))),
+    task.handle((_, { step }) => run((name, id) => step(name, () => row(id)))),
+  ];
+  return { workflow, task, handlers };
+}
+
 /** A definition works only with the build that made it. `library`: the main module of an earlier release. */
 export function durableTypesOf(library?: string) {
   const { defineTask } = moduleOf('conclave', library);
@@ -83,7 +102,7 @@ export function durableTypesOf(library?: string) {
     counters.small.handle(),
     counters.large.handle(),
     reminder.handle(),
-    ...(library === undefined ? [counterActorOf().handle()] : []),
+    ...(library === undefined ? [counterActorOf().handle(), ...plainStepTypesOf().handlers] : []),
   ];
   return { steps, sleeper, conversation, counters, reminder, handlers };
 }
