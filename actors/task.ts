@@ -47,7 +47,12 @@ export const taskMachine = setup({
         scheduled: { id: 'scheduled', on: { 'task.due': 'pending', 'task.failed': '#failed' } },
         suspended: {
           id: 'suspended',
-          on: { 'task.woken': 'pending', 'task.retried': 'pending', 'task.failed': '#failed' },
+          on: {
+            'task.woken': 'pending',
+            'task.retried': 'pending',
+            'task.failed': '#failed',
+            'task.completed': '#completed',
+          },
         },
         pending: {
           id: 'pending',
@@ -81,7 +86,7 @@ export const taskMachine = setup({
       description: 'Its handler was told to stop and has not answered yet.',
       on: { 'task.cancelled': 'cancelled' },
     },
-    completed: { type: 'final' },
+    completed: { id: 'completed', type: 'final' },
     failed: { id: 'failed', on: { 'task.retried': '#pending' } },
     cancelled: { type: 'final' },
   },

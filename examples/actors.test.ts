@@ -41,6 +41,18 @@ const cart = defineActor('cart', {
   },
 });
 
+const subscription = defineActor('subscription', {
+  state: () => ({ months: 0 }),
+  methods: {
+    start: ({ reminders }) => reminders.set('bill', { everyMs: 30 * DAY }),
+    async bill({ state, step }) {
+      await step('charge', ({ key }) => bank.pay(9, key), { retries: 5 });
+      state.months += 1;
+    },
+    stop: ({ reminders }) => reminders.cancel('bill'),
+  },
+});
+
 const lock = defineWorkflow('lock').handle(async ({ payload }, { accept, receive, continueAsNew }) => {
   const token = Number(payload) + 1;
   const { reply } = await accept('acquire', { type: 'acquire' });
@@ -74,6 +86,18 @@ test('a cart expires a day after its last change, and a cancelled reminder never
   expect(await basket.state()).toEqual({ items: ['tea', 'milk'] });
   await pass(0.5 * DAY);
   expect([await basket.state(), await alice.state()]).toEqual([{ items: [] }, { balance: 50 }]);
+});
+
+test('a subscription is billed every 30 days until it is stopped', async () => {
+  const { joinFleet, pass } = simulateFleet({ seed: 1 });
+  const { fleet } = await joinFleet({ id: 'shop', tasks: [subscription.handle()] });
+  const alice = fleet.actor(subscription, 'alice');
+  for (const method of ['start', 'stop'] as const) {
+    await alice.call(method);
+    await pass(65 * DAY);
+    expect(await alice.state()).toEqual({ months: 2 });
+  }
+  payments.clear();
 });
 
 test('a lock has one holder, until its release or its timeout', async () => {

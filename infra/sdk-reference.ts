@@ -151,7 +151,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Argument of a step', '', 'StepInfo', 'TryInfo'],
   [
     'Options of every wait',
-    '`start` and `send` in a workflow take `cancellable`, and `send` also `delayMs` and `reminder`.',
+    '`start` and `send` in a workflow take `cancellable`, and `send` also `delayMs`, `everyMs` and `reminder`.',
     'WaitOptions',
     'CancellableOptions',
   ],

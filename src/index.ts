@@ -183,6 +183,7 @@ export type {
   ActorMethods,
   ActorReminderOptions,
   ActorReminders,
+  RepeatingReminderOptions,
   ActorType,
   CallMessage,
   MethodContext,

@@ -57,10 +57,11 @@ export function explainOlderPoll(error: unknown): unknown {
     : error;
 }
 
-/** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. */
+/** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. One before 0.6.0 rejects `everyMs`. */
 export function explainOlderRequest(error: unknown): unknown {
   if (error instanceof ConclaveError && error.fields.some(isUnknownValues))
     return needsUpgrade("a type with values: 'exact'", error);
+  if (rejects(error, 'everyMs')) return needsUpgrade('a reminder that repeats', error);
   if (rejects(error, 'delayMs') || rejects(error, 'cancelReminder')) return needsUpgrade('a reminder', error);
   return rejects(error, 'ticket') ? needsUpgrade('a request with an answer', error) : error;
 }

@@ -57,7 +57,7 @@ type Outgoing = SendMessage & { readonly key: string; readonly ticket?: string }
 export function sendTools({ send }: Grants): Tool[] {
   const check = async ({ ask }: ToolContext, outgoing: Outgoing): Promise<void> => {
     // A reminder can replace or crowd out one of any message type, so it needs the grant for the whole task type.
-    const isReminder = (outgoing.delayMs ?? outgoing.reminder) !== undefined;
+    const isReminder = (outgoing.delayMs ?? outgoing.everyMs ?? outgoing.reminder) !== undefined;
     await checkRecipient(ask, send, outgoing, isReminder ? undefined : outgoing.message);
     await checkReplyAddresses(ask, send, outgoing.message);
   };

@@ -17,6 +17,7 @@ import { exactMessage, isExact, receivedOrJson, sentExactly } from '../values/ty
 
 export interface ActorCode extends ChangedCodeOptions {
   readonly version: number;
+  readonly idleMs: number | undefined;
   readonly state: (name: string) => unknown;
   readonly methods: ReadonlyMap<string, (context: MethodContext, argument: unknown) => unknown>;
   readonly schemas: ReadonlyMap<string, StandardSchema>;

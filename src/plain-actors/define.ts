@@ -14,6 +14,7 @@ import { withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
 import { markingKey, type Marking } from '../values/marking.ts';
 import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
+import { intervalCheck } from '../sdk/tasks/reminders.ts';
 import { defineTask } from '../sdk/tasks/task-type.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorLoader } from './check.ts';
@@ -69,6 +70,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     schemas: true,
     version: positiveNumber,
     migrate: callback,
+    idleMs: intervalCheck,
     defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
     errors: classesCheck,
     values: valuesCheck,
@@ -100,6 +102,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     methods: new Map(bound),
     schemas: new Map(Object.entries(schemas)),
     migrate,
+    idleMs: definition.idleMs,
     errors: classesIn(errors, 'type'),
     steps: steps && { ...steps },
     values: definition.values === 'exact' ? 'exact' : undefined,

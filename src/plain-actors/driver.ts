@@ -39,7 +39,8 @@ import {
   type StoredActorState,
 } from './code.ts';
 import { methodContextOf } from './method-context.ts';
-import { remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
+import { idleWakeOf, warnOfExpiry } from './lifetime.ts';
+import { hasRepeating, remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
 import { StepGuard } from './step-guard.ts';
 import { warningOfMinified } from '../values/errors/error-class.ts';
 
@@ -65,6 +66,7 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
     throw new NeedsVersion(stored.version);
   const warning = warningOfMinified(code.errors);
   if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
+  warnOfExpiry(code, attempt);
   const state = await upToDate(code, task.name ?? task.id, stored);
   const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt.changesBytesMax);
   return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
@@ -126,7 +128,7 @@ class ActorAttempt {
   }
 
   #finish(hasMore: boolean): Promise<null> {
-    const { attempt, batch } = this.#parts;
+    const { code, attempt, batch } = this.#parts;
     const changes: Changes = this.#journal === null ? batch.take() : { endsCall: true, ...batch.take() };
     if (this.#hasEnded) {
       attempt.completeWith(changes);
@@ -134,17 +136,24 @@ class ActorAttempt {
     }
     // Calls that this attempt was shown, or that a wait has fetched, do not wake the task.
     const hasFetched = this.#journal?.hasFetched() === true;
-    return attempt.suspend({ note: NOTE, ...changes }, hasMore || hasFetched ? { at: attempt.at } : {});
+    return attempt.suspend(
+      { note: NOTE, ...changes },
+      hasMore || hasFetched ? { at: attempt.at } : idleWakeOf(code, attempt),
+    );
   }
 
   /** Adds the call to the batch, with its result or its rejection. Throws if the attempt must fail instead. */
   async #take(call: Call): Promise<void> {
-    const { code, task, context, batch } = this.#parts;
+    const { code, task, context, attempt, batch } = this.#parts;
     const before = batch.state;
     const state = stateIn(code, before);
     const outcome = await this.#outcomeOf(call, state);
     if ('error' in outcome) {
       this.#reject(call, before, outcome.error);
+      return;
+    }
+    if (attempt.reachableFormat < formatFor.repeatingReminders && hasRepeating(this.#reminders)) {
+      await this.#refuseRepeating(call, before);
       return;
     }
     try {
@@ -160,6 +169,20 @@ class ActorAttempt {
         throw finalIfLasting(error);
       this.#reject(call, before, error);
     }
+  }
+
+  /** A call that has had effects, or that no caller could repeat, is kept for a retry of the actor. */
+  async #refuseRepeating(call: Call, before: StoredActorState): Promise<void> {
+    const error = new ConclaveError(
+      'CONFLICT',
+      `a reminder that repeats needs ledger format ${formatFor.repeatingReminders}: upgrade every electable agent, and raise any formatMax`,
+    );
+    if (this.#journal === null && call.isRequest === true) {
+      this.#reject(call, before, error);
+      return;
+    }
+    if (this.#journal === null) await this.#storeBatch();
+    await this.#parts.attempt.fail(error, { message: call.number });
   }
 
   /** A call that a limit may refuse is stored by itself, so that the refusal concerns no other. */
@@ -191,8 +214,14 @@ class ActorAttempt {
       (this.#begun !== call && error instanceof ConclaveError) ||
       code.errors.some((listed) => error instanceof listed);
     this.#hasEnded = false;
+    const renewal =
+      this.#begun === call && call.reminder !== undefined ? this.#reminders.get(call.reminder) : null;
+    const advice =
+      renewal?.delayMs !== undefined && renewal.everyMs === undefined
+        ? `; reminder ${call.reminder} is not renewed, so set it with everyMs`
+        : '';
     if (call.isRequest !== true)
-      attempt.warn(`call ${call.number} of ${call.type} was rejected: ${errorMessage(error)}`);
+      attempt.warn(`call ${call.number} of ${call.type} was rejected: ${errorMessage(error)}${advice}`);
     batch.add({
       error: 'the call was rejected',
       ...takenCall(call, state, rejection(call.number, error, isPublic)),

@@ -1,5 +1,6 @@
 /** What one call does to its actor's own reminders. It goes into the write that has the call's state, so the two never disagree. */
 import { invalidField } from '../domain/base/errors.ts';
+import { present } from '../lib/assert.ts';
 import { reminderFieldsOf, reminderName } from '../sdk/tasks/reminders.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
@@ -9,6 +10,7 @@ import type { ActorReminderOptions, ActorReminders } from './types.ts';
 
 export interface OwnReminder {
   readonly delayMs: number;
+  readonly everyMs?: number;
   readonly message: unknown;
   readonly eventMarks?: string;
   readonly values?: 'exact';
@@ -29,14 +31,24 @@ export function remindersFor(
   };
   return {
     set: (name, options) => {
-      checkNames<ActorReminderOptions>(options, { delayMs: true, method: true, argument: true });
-      const delay = reminderFieldsOf(options);
-      if (delay === null) throw invalidField('delayMs', 'is required');
+      checkNames<ActorReminderOptions>(options, {
+        delayMs: true,
+        everyMs: true,
+        method: true,
+        argument: true,
+      });
+      if ((options.delayMs ?? options.everyMs) === undefined)
+        throw invalidField('delayMs', 'or everyMs is required');
+      const delay = present(reminderFieldsOf({ ...options, reminder: name }), 'reminder ', name);
       const message = callMessage(code, options.method ?? name, options.argument);
       record(reminderName(name), { ...delay, ...callFields(code, message) });
     },
     cancel: (name) => record(reminderName(name), null),
   };
+}
+
+export function hasRepeating(changes: ReminderChanges): boolean {
+  return changes.size > 0 && [...changes.values()].some((each) => each?.everyMs !== undefined);
 }
 
 /** As the report of the actor with this id has them, or undefined if there are none. */

@@ -43,8 +43,8 @@ export interface MethodContext<State = object> extends Pick<
 }
 
 export interface ActorReminders {
-  /** Has the actor called after a delay, in place of any reminder of this name. Throws `INVALID`. */
-  set(name: string, options: ActorReminderOptions): void;
+  /** Has the actor called after a delay or at an interval, in place of any reminder of this name. Throws `INVALID`. */
+  set(name: string, options: ActorReminderOptions | RepeatingReminderOptions): void;
   /** Removes the reminder of this name, even if it is due and waits behind this call. */
   cancel(name: string): void;
 }
@@ -52,10 +52,20 @@ export interface ActorReminders {
 export interface ActorReminderOptions {
   /** Counted from when the method's changes are stored. */
   readonly delayMs: number;
+  /** Repeats the reminder at this interval, whatever its method throws, and is the default of `delayMs`. Times are skipped while its last call waits or runs. Needs ledger format 6. Default: once. */
+  readonly everyMs?: number | undefined;
   /** The method to call. Default: the name of the reminder. */
   readonly method?: string | undefined;
   /** The method's argument. Default none. */
   readonly argument?: unknown;
+}
+
+/** A reminder that repeats needs no `delayMs`. */
+export interface RepeatingReminderOptions extends Omit<ActorReminderOptions, 'delayMs'> {
+  /** Like that of any reminder. Default: `everyMs`. */
+  readonly delayMs?: number | undefined;
+  /** Like that of `ActorReminderOptions`. */
+  readonly everyMs: number;
 }
 
 /** The first argument of a method in a type with `values: 'exact'`. */
@@ -113,6 +123,8 @@ export interface ActorDefinition<State, Methods, Values extends ValuesOption = V
   readonly migrate?:
     | ((old: never, fromVersion: number) => NoInfer<State> | Promise<NoInfer<State>>)
     | undefined;
+  /** Ends an actor, and discards its state, when it has had no call and no reminder for this long. An actor takes a changed value at its next call. Needs ledger format 6. Default: never. */
+  readonly idleMs?: number | undefined;
   /** Options for the task of each actor. Default `{ maxRetries: 5 }`. */
   readonly defaults?: NamedSendOptions['startOptions'];
   /**

@@ -171,7 +171,7 @@ export class Fleet {
 
   /**
    * Sends a task a message, and resolves when it is stored. The task keeps it until it reads it. Concurrent calls may be stored in
-   * any order. Throws `NOT_FOUND`, `ALREADY_ENDED`, `CONFLICT` if the task has failed and keeps its name, `TOO_LARGE` above 32 MiB,
+   * any order. Throws `NOT_FOUND`, `ALREADY_ENDED`, `CONFLICT` if a named task other than an actor has failed, `TOO_LARGE` above 32 MiB,
    * and `LIMIT_REACHED` if the task has 1,000 unread messages or 1 MiB of them.
    */
   send(id: string, message: unknown, options: SendOptions = {}): Promise<Receipt> {

@@ -34,7 +34,7 @@ export interface FakeActor<State = unknown, Methods = unknown> extends Pick<
 > {
   /** Returns the delay of each reminder that its methods have set, by name. */
   reminders(): Record<string, number>;
-  /** Makes the call of this reminder now, and removes it. Throws `NOT_FOUND`. */
+  /** Makes the call of this reminder now, and removes it unless it repeats. Throws `NOT_FOUND`. */
   fire(reminder: string): Promise<unknown>;
 }
 
@@ -99,7 +99,8 @@ export function fakeActor<State, Methods>(
     fire: async (key) => {
       const reminder = pending.get(key);
       if (reminder === undefined) throw new ConclaveError('NOT_FOUND', `the actor has no reminder ${key}`);
-      pending.delete(key);
+      if (reminder.everyMs === undefined) pending.delete(key);
+      else pending.set(key, { ...reminder, delayMs: reminder.everyMs });
       return await enqueue(reminder);
     },
     state: () => Promise.resolve(stateIn(code, stored) as State),

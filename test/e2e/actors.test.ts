@@ -62,7 +62,7 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     const { actor } = await accountWith50('alice');
     await actor.call('withdraw', { amount: 5 });
     await expect(actor.call('withdraw', { amount: 80 })).rejects.toThrow('insufficient');
-    await actor.send('deposit', 1, { delayMs: DAY_MS, reminder: 'interest' });
+    await actor.send('deposit', 1, { everyMs: DAY_MS, reminder: 'interest' });
     const page = await open();
     const type = regionOf(page, 'Workflows, actors and machines').getByRole('row', {
       name: /account\s*actor/,
@@ -79,7 +79,7 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
       'deposit 50',
       'created',
     ]);
-    await callsIn(page, 'Reminders').toEqual(['deposit 1 named interest']);
+    await callsIn(page, 'Reminders').toEqual(['deposit 1 named interest, every 1 d']);
     expect(await regionOf(page, 'Current call').count()).toBe(0);
 
     await actor.send('withdraw', { amount: 20, holdMs: DAY_MS });

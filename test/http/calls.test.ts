@@ -457,3 +457,21 @@ test('HTTP, the command and MCP set, replace and cancel reminders, and narrow gr
   await expect.poll(state).toMatchObject({ balance: 1 });
   expect((await http(`${id}/cancel-reminder`, { reminder: 'd' })).body.is_cancelled).toBe(false);
 });
+
+test('HTTP, the command and MCP set reminders that repeat', async () => {
+  const { http, command, assistant, call } = await start();
+  const id = String((await call('echo')).body.task_id);
+  const [message, every_ms] = [{ type: 'deposit', argument: 1 }, 86_400_000];
+  const send = ['send', id, '--message', JSON.stringify(message), '--every', '1d'];
+  await http(`${id}/messages`, { message, every_ms, reminder: 'a' });
+  await command(...send, '--reminder', 'b');
+  await (
+    await assistant('send=account')
+  ).call('send_message', { id, key: 'k', message, every_ms, reminder: 'c' });
+  expect((await http(`${id}/messages`, { message, every_ms })).body.detail).toContain(
+    'every_ms requires reminder',
+  );
+  expect((await command(...send)).stderr).toContain('needs --reminder');
+  const { body } = await http(`${id}/workflow?details=true&consistent=true`);
+  expect(body.reminders.first).toMatchObject(['a', 'b', 'c'].map((name) => ({ name, every_ms })));
+});

@@ -41,6 +41,7 @@ import { cold } from './cold.ts';
 import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
 import { requests } from './requests.ts';
+import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -82,5 +83,6 @@ export const mutants: readonly Mutant[] = [
   ...caches,
   ...callCosts,
   ...plainActors,
+  ...actorLifetimes,
   ...requests,
 ];

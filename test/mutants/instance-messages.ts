@@ -20,7 +20,7 @@ export const instanceMessages: readonly Mutant[] = [
   {
     rule,
     breaks: 'messages by id and by name wait in different backlogs',
-    file: routes,
+    file: 'src/domain/tasks/backlogs.ts',
     find: 'const name = spec?.options?.name;',
     replace: 'const name = undefined;',
     tests: of('machines/messages', 'a full mailbox delays messages, in order across addresses and elections'),

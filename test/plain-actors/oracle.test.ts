@@ -43,9 +43,29 @@ const account = defineActor('account', {
   },
 });
 
+/** Tells `account` of each visit, so that a visit which an idle end had lost would be missing there. */
+const visitor = defineActor('visitor', {
+  state: () => ({ visits: 0, ticks: 0 }),
+  defaults: { maxRetries: 100 },
+  idleMs: SECOND,
+  methods: {
+    async visit({ state, send }) {
+      await send('tell', { type: account, name: 'visits' }, { type: 'plain', argument: 1 });
+      return (state.visits += 1);
+    },
+    watch: ({ reminders }) => reminders.set('tick', { everyMs: 2 * SECOND }),
+    async tick({ state, reminders, send }) {
+      if ((state.ticks += 1) < 5) return;
+      reminders.cancel('tick');
+      await send('tell', { type: account, name: 'visits' }, { type: 'plain', argument: 100 });
+    },
+  },
+});
+
 async function troubled(seed: number, settings: object, lane) {
   const { joinFleet, connectFleet, trouble, sleep, settled, report } = simulateFleet({ seed, crashes: 0.02 });
-  for (const id of ['a', 'b', 'c']) await joinFleet({ id, slots: 2, settings, tasks: [account.handle()] });
+  const tasks = [account.handle(), visitor.handle()];
+  for (const id of ['a', 'b', 'c']) await joinFleet({ id, slots: 2, settings, tasks });
   const fleet = await connectFleet({ timeoutMs: 110 * SECOND });
   const lanes = Promise.all(times(4).map((i) => lane(fleet, i, sleep)));
   await trouble({ forMs: 20 * SECOND });
@@ -107,6 +127,20 @@ describe.each([
       position: 33,
       balance: 10 + 16 * 101,
     });
+  });
+
+  test.each(seeds)('lose no call and no repeating reminder to an idle end (seed %i)', async (seed) => {
+    const fleet = await troubled(seed, settings, async (client, lane, sleep) => {
+      const own = client.actor(visitor, `v${lane}`);
+      for (const i of times(8)) {
+        await (i % 2 === 0 ? own.call('visit') : own.send('visit'));
+        await sleep(SECOND - 20 + 5 * ((seed + lane + i) % 8));
+      }
+      await own.send('watch');
+      await sleep(160 * SECOND);
+    });
+    expect((await fleet.actor(account, 'visits').state()).balance).toBe(10 + 4 * 108);
+    expect((await fleet.tasks({ type: 'visitor', status: 'suspended' })).total).toBe(0);
   });
 
   test.each(seeds)('keep the money of a bank whose transfers cross (seed %i)', async (seed) => {

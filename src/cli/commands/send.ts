@@ -20,6 +20,7 @@ export interface MessageOptions extends AddressOptions {
 interface Options extends MessageOptions {
   readonly wait?: true;
   readonly delay?: number;
+  readonly every?: number;
   readonly reminder?: string;
 }
 
@@ -38,8 +39,13 @@ export function addSend(program: Command): void {
       milliseconds('delay', { min: 0, max: WAIT_MS_MAX }),
     )
     .option(
+      '--every <duration>',
+      'with --reminder: repeat it at this interval, which is also the default of --delay',
+      milliseconds('every', { min: 1, max: WAIT_MS_MAX }),
+    )
+    .option(
       '--reminder <name>',
-      'with --delay: a name by which it is replaced or cancelled',
+      'with --delay or --every: a name by which it is replaced or cancelled',
       text('reminder', label),
     )
     .addHelpText('after', help)
@@ -86,11 +92,13 @@ export function sendOptionsOf(
 }
 
 async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
-  const { message, key: idempotencyKey, delay: delayMs, reminder } = options;
-  if (reminder !== undefined && delayMs === undefined) throw invalidField('reminder', 'needs --delay');
+  const { message, key: idempotencyKey, every: everyMs, delay: delayMs = everyMs, reminder } = options;
+  if (everyMs !== undefined && reminder === undefined) throw invalidField('every', 'needs --reminder');
+  if (reminder !== undefined && delayMs === undefined)
+    throw invalidField('reminder', 'needs --delay or --every');
   if (options.wait === true && delayMs !== undefined)
-    throw invalidField('wait', 'cannot be combined with --delay');
-  const sending = { ...sendOptionsOf(id, options), delayMs, reminder };
+    throw invalidField('wait', 'cannot be combined with --delay or --every');
+  const sending = { ...sendOptionsOf(id, options), delayMs, everyMs, reminder };
   const to = await addressOf(command, id, options);
   if (options.wait === true) {
     await withInstances(command, async (client, isJson) => {
@@ -101,7 +109,7 @@ async function send(id: string | undefined, options: Options, command: Command):
   }
   await withFleet(command, async ({ fleet, print }) => {
     const receipt = await ('id' in to
-      ? fleet.send(to.id, message.value, { idempotencyKey, delayMs, reminder })
+      ? fleet.send(to.id, message.value, { idempotencyKey, delayMs, everyMs, reminder })
       : fleet.named(to.type, to.name).send(message.value, sending).catch(withFlagName));
     const started = receipt.isStarted ? ', which it started' : '';
     const what = delayMs === undefined ? `message ${receipt.number}` : 'the reminder';

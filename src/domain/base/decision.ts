@@ -41,6 +41,8 @@ export interface DecisionContext {
   readonly isAwaited?: (id: TaskId) => boolean;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
   readonly roomQueue?: RoomKeeper;
+  /** Default: no cycle of waits for room in mailboxes is seen. */
+  readonly mailboxWaits?: MailboxWaitKeeper;
   /** Evaluates cron expressions. Required by decisions about schedules. */
   readonly calendar?: Calendar;
   /** The latest reading of the NATS server's clock in this term. Default: none yet. */
@@ -55,6 +57,23 @@ export interface DecisionContext {
 
 /** What a task needs and a full fleet does not have. */
 export type Shortfall = 'bytes' | 'tasks';
+
+/** A report that found no room in a mailbox. Its functions answer for the present state. */
+export interface MailboxWait {
+  readonly attempt: number;
+  /** The key of its first recipient's backlog. */
+  readonly line: string;
+  hasRoom(): boolean;
+  /** The actors that must end their current call before it has room. */
+  blockers(): readonly Task[];
+}
+
+/** By sender. See `src/domain/messages/mailbox-waits.ts`. */
+export interface MailboxWaitKeeper {
+  get(id: TaskId): MailboxWait | undefined;
+  set(id: TaskId, wait: MailboxWait): void;
+  delete(id: TaskId): void;
+}
 
 export interface RoomKeeper {
   /** Whether tasks wait for bytes, and have not been called yet. */

@@ -227,6 +227,8 @@ interface EventFields extends FeatureEventFields {
     readonly result: LedgerValue;
     /** The task continues under this id, which the next event submits. Format 4. */
     readonly successor?: TaskId;
+    /** The task is an actor that has been idle for its `idleMs`. `attempt` ended with its last suspension. Format 6. */
+    readonly isIdle?: true;
   };
   /** This attempt failed or ran too long; another follows at `retryAt`. */
   'task.attemptFailed': OfAttempt & {

@@ -134,6 +134,8 @@ export const formatTable = [
       refusedChildren: 'a child that fails alone, because its name or key is in use',
       divergence: 'a task that cannot follow its code, and waits for other code',
       recordedTimes: 'when a workflow began or began afresh, and when its first steps ended',
+      repeatingReminders: 'reminders that repeat',
+      idleActors: 'an actor that ends when it has been idle',
     },
   },
 ] as const satisfies readonly FormatRow[];

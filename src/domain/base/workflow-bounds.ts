@@ -45,7 +45,7 @@ export function tooManyValuesText({ values, parts }: WorkflowBounds): string {
 /** Unread messages that were sent to one task. The ends of its children and votes do not count. */
 export const UNREAD_MAX = 1_000;
 export const UNREAD_BYTES_MAX = 1_048_576;
-/** Messages from instances that are delayed for one recipient. Beyond this, their senders wait. */
+/** Messages from tasks that are delayed for one recipient. Beyond this, their senders wait. */
 export const BACKLOG_MAX = 10_000;
 export const BACKLOG_BYTES_MAX = 4_194_304;
 /** The reminders of one task that are not in its mailbox yet. */

@@ -2,6 +2,7 @@
  * The invariants that hold between decisions: I4, I5 and the internal consistency of each record. The checks are thorough and
  * slow; the simulation and the tests run them after every entry.
  */
+import { kindOf } from '../base/task-kind.ts';
 import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { endedQueues, queueOf } from '../base/ended-tasks.ts';
@@ -107,7 +108,8 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   const { agent, expiresMs } = spec.options ?? {};
   if (agent !== undefined)
     check((current?.agent ?? agent) === agent, `${what}: is for ${agent}, but ran elsewhere`);
-  if (expiresMs !== undefined && current !== undefined && task.durable?.cleanup === undefined)
+  const mayExpire = task.durable?.cleanup === undefined && kindOf(task) !== 'actor';
+  if (expiresMs !== undefined && current !== undefined && mayExpire)
     check(
       current.assignedAt < (task.retriedAt ?? task.submittedAt) + expiresMs,
       `${what}: was assigned after it expired`,

@@ -46,7 +46,8 @@ import { moveCallWindow } from '../workflows/call-window.ts';
 import { countSlotless } from '../workflows/slotless.ts';
 import { inheritTags } from '../tags/tags.ts';
 import { settleSkipped, settleUnanswered } from '../workflows/apply-requests.ts';
-import { forgetReminders } from '../messages/messages-feature.ts';
+import { restartIdleTime } from '../tasks/idle-actors.ts';
+import { forgetReminders, resumeReminders } from '../messages/messages-feature.ts';
 import { keepStart, startAfresh } from '../workflows/start-time.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
@@ -94,6 +95,8 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
     if (hasRelations(task)) relateEnded(state, task, event.type === 'task.failed' ? event.thrown : undefined);
   }
   if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
+  if (event.type === 'task.retried') resumeReminders(state, event.id);
+  if (event.type === 'task.suspended' && event.wake.idleMs !== undefined) restartIdleTime(state, event.id);
   if (event.type === 'task.retried' && !wasEnded) settleSkipped(state, event);
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
@@ -184,7 +187,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       break;
     case 'task.completed':
       isCurrent(task, event.attempt);
-      endAttempt(state, task, { end: 'completed', error: null, lingers: false });
+      if (event.isIdle !== true) endAttempt(state, task, { end: 'completed', error: null, lingers: false });
       if (event.successor !== undefined) (task.durable ??= emptyWorkflow()).successor = event.successor;
       task.result = event.result;
       holdValue(state, event.result, event.id);

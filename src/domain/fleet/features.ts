@@ -2,7 +2,7 @@
 import { divergenceFeature, noteFollowed } from '../divergence/apply-divergence.ts';
 import { limitsFeature } from '../limits/limits-feature.ts';
 import type { Entry, EventOf, LedgerEvent } from '../base/events.ts';
-import type { FleetState } from '../base/state.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
 import { pausesFeature } from '../pauses/pauses-feature.ts';
 import { statechartsFeature } from '../statecharts/statecharts-feature.ts';
@@ -12,7 +12,7 @@ import type { FeatureEventFields, FeatureName } from './models.ts';
 import { schedulesFeature } from '../schedules/schedules-feature.ts';
 import { incidentsFeature } from '../incidents/incidents-feature.ts';
 import { lifetimeFeature } from '../workflows/lifetime-feature.ts';
-import { messagesFeature } from '../messages/messages-feature.ts';
+import { messagesFeature, resumeReminders } from '../messages/messages-feature.ts';
 import { noteSaved } from '../versions/apply-versions.ts';
 import { applyTask } from './apply-task.ts';
 import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
@@ -25,6 +25,7 @@ import { tagsFeature } from '../tags/tags-feature.ts';
 import { answersFeature } from '../answers/answers-feature.ts';
 import { requestOutcome, settleAnswered } from '../workflows/apply-requests.ts';
 import { failedActorsFeature } from '../retention/failed-actors.ts';
+import { checkIdleTime, idleEndProblem } from '../tasks/idle-actors.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
@@ -36,23 +37,29 @@ const workflowsFeature: Feature<'durable'> = {
       noteSaved(state, event);
       noteFollowed(state, event);
       requestOutcome(state, event);
+      if (event.read !== undefined) resumeReminders(state, event.id);
     },
     'task.messaged': applyMessaged,
     'task.suspended': (state, event, charts) => applyTask(state, event, charts.task),
     'task.woken': (state, event, charts) => applyTask(state, event, charts.task),
   },
   checkState: (state, check) => {
-    for (const task of state.tasks.values()) checkWorkflow(state, task, check);
+    for (const task of state.tasks.values()) checkTask(state, task, check);
     checkReferences(state, check);
   },
   checkChanges: (state, check, { tasks }) => {
     for (const id of tasks) {
       const task = state.tasks.get(id);
-      if (task !== undefined) checkWorkflow(state, task, check);
+      if (task !== undefined) checkTask(state, task, check);
     }
   },
-  checkHistory: { 'task.saved': saveProblem, 'task.woken': wakeProblem },
+  checkHistory: { 'task.saved': saveProblem, 'task.woken': wakeProblem, 'task.completed': idleEndProblem },
 };
+
+function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
+  checkWorkflow(state, task, check);
+  checkIdleTime(state, task, check);
+}
 
 const features = Object.values({
   votes: votesFeature,

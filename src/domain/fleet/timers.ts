@@ -117,6 +117,12 @@ export class Timers {
       case 'segments.recalled':
         this.#watchTask(this.#state.tasks.get(event.id));
         break;
+      case 'reminder.set':
+      case 'reminder.cancelled':
+        // An actor is idle only while it has no reminder.
+        this.#watchTask(this.#state.tasks.get(event.id));
+        this.#watchChanged(event);
+        break;
       case 'task.cleanupStarted':
         this.#watchStopsBelow(event.id);
         this.#watchChanged(event);
@@ -183,7 +189,7 @@ export class Timers {
       const due = this.#state.tasks.get(timer.id);
       return due === undefined ? null : orExpiry(this.#state, due, null);
     }
-    if (timer.kind === 'task.expiry') return this.#postponedCleanup(timer.id, now);
+    if (timer.kind === 'task.expiry') return this.#afterExpiry(timer.id, now);
     // The slots may all hang later: check again until the task is assigned or has ended.
     const task = timer.kind === 'task.hungRetry' ? this.#state.tasks.get(timer.id) : undefined;
     return task === undefined
@@ -191,10 +197,13 @@ export class Timers {
       : orExpiry(this.#state, task, { ...timer, at: now + HUNG_RETRY_WAIT_MS });
   }
 
-  /** The deadline of a cleanup moves while its descendants stop, without an event of the task itself. */
-  #postponedCleanup(id: TaskId, now: number): Timer | null {
+  /**
+   * An expiry can move without an event of its task. The deadline of a cleanup does while its descendants stop, and a snapshot of release
+   * 0.5.0 has the `expiresMs` of a compressed actor as its timer.
+   */
+  #afterExpiry(id: TaskId, now: number): Timer | null {
     const task = this.#state.tasks.get(id);
-    if (task === undefined || (cleanupDeadlineOf(task, now) ?? now) <= now) return null;
+    if (task === undefined || (orExpiry(this.#state, task, null, now)?.at ?? Infinity) <= now) return null;
     return orExpiry(this.#state, task, timerOf(task, this.#state), now);
   }
 

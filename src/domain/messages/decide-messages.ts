@@ -1,6 +1,7 @@
 /**
  * Decides messages from instances of statecharts. A machine cannot catch a refusal, so the state of the recipient never causes a
  * lasting one: the message is stored, delayed or dropped. Messages from one sender to one recipient are stored in order.
+ * One-way messages from and to actors take the same way, once `reports/sends.ts` has found their recipient.
  */
 import { BACKLOG_BYTES_MAX, BACKLOG_MAX } from '../base/workflow-bounds.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -10,6 +11,7 @@ import {
   isAwaited,
   mailboxLimitOf,
   neededVersionOf,
+  nextNumberOf,
   storableMarks,
   type AddressedMessage,
 } from '../tasks/decide-send.ts';
@@ -29,7 +31,8 @@ import {
   type DelayedMessage,
   type DropCause,
 } from './messages-model.ts';
-import { backlogKeyOf, routeOf, type Route } from './routes.ts';
+import { backlogAt, backlogKeyOf } from '../tasks/backlogs.ts';
+import { nextIn, routeOf, type Route } from './routes.ts';
 import { storeMessage, valuesOfMessage } from '../values/decide-values.ts';
 
 /** The messages of one report. */
@@ -47,14 +50,17 @@ export function reasonToWait(context: DecisionContext, sending: Sending): Refusa
   const hasBacklogs =
     context.state.format >= formatFor.messageBacklogs ||
     reachableFormat(context) >= formatFor.messageBacklogs;
-  const reason = hasBacklogs ? fullBacklogOf(context.state, sending) : obstacleInFormat3(context, sending);
+  if (hasBacklogs && !sending.hasLimits) return null;
+  const reason = hasBacklogs
+    ? fullBacklogOf(context.state, sending.sends)
+    : obstacleInFormat3(context, sending);
   return reason === null ? null : refused('LIMIT_REACHED', reason);
 }
 
-function fullBacklogOf(state: FleetState, { sends, hasLimits }: Sending): string | null {
-  if (!hasLimits || state.backlogs.size === 0) return null;
+/** Why one of these messages cannot be delayed, or null. */
+export function fullBacklogOf(state: FleetState, sends: readonly AddressedMessage[]): string | null {
   for (const { to } of sends) {
-    const { messages = [], bytes = 0 } = state.backlogs.get(backlogKeyOf(state, to)) ?? {};
+    const { messages = [], bytes = 0 } = backlogAt(state, to) ?? {};
     if (messages.length >= BACKLOG_MAX || bytes >= BACKLOG_BYTES_MAX)
       return `${messages.length} messages of ${bytes} bytes are delayed for ${addressText(to)}, and the limit is ${BACKLOG_MAX} messages or ${BACKLOG_BYTES_MAX} bytes`;
   }
@@ -86,13 +92,12 @@ function firstTryOf({ attempts }: Task): number | undefined {
   return attempts[attempts.findLastIndex(({ end }) => end === 'suspended') + 1]?.assignedAt;
 }
 
-/** Call only if there is no `reasonToWait`. */
-export function sendFromInstance(context: DecisionContext, sender: Task, outgoing: AddressedMessage): void {
+/** Stores, delays or drops the message. Call only if its sender has no reason to wait. */
+export function routeMessage(context: DecisionContext, sender: Task, outgoing: AddressedMessage): void {
   const { state, at } = context;
   const message = Object.assign(messageOf(state, sender, outgoing, at), storableMarks(context, outgoing));
   const route = routeOf(state, message, at);
-  const backlog =
-    state.backlogs.size === 0 ? undefined : state.backlogs.get(backlogKeyOf(state, outgoing.to));
+  const backlog = backlogAt(state, outgoing.to);
   // The message that the recipient waits for passes those of other senders, which wait for it in turn.
   const mayPass =
     backlog !== undefined &&
@@ -111,23 +116,25 @@ export function sendFromInstance(context: DecisionContext, sender: Task, outgoin
   else store(context, started(context, message, route));
 }
 
-/** Stores or drops the first message of a backlog, unless it must wait on. */
-export function releaseFirst(context: DecisionContext, key: string): void {
-  const first = context.state.backlogs.get(key)?.messages[0];
-  if (first === undefined) return;
-  const route = routeOf(context.state, first, context.at);
+/** Stores or drops the next message of a backlog, unless it must wait on. */
+export function releaseNext(context: DecisionContext, key: string): void {
+  const next = nextIn(context.state, key);
+  if (next === undefined || (next.dueAt ?? 0) > context.at) return;
+  const route = routeOf(context.state, next, context.at);
   if (route.kind === 'holder' || route.kind === 'room') return;
   // The size is estimated from a sample, in which a character may count a third of its bytes.
-  context.mayBreak?.(route.kind === 'drop' ? 0 : 3 * delayedBytes(first));
+  context.mayBreak?.(route.kind === 'drop' ? 0 : 3 * delayedBytes(next));
   const release = { type: 'message.released', backlog: key } as const;
   if (route.kind === 'drop') {
     context.emit(release);
-    drop(context, first, route.cause);
+    drop(context, next, route.cause);
     return;
   }
-  const delivery = started(context, first, route);
-  const hasLarge = largeValuesNeededBy(valuesOfMessage(first)).length > 0;
-  context.emit(hasLarge ? { ...release, recipient: delivery.recipient } : release);
+  const delivery = started(context, next, route);
+  const hasLarge = largeValuesNeededBy(valuesOfMessage(next)).length > 0;
+  const { recipient } = delivery;
+  const unread = next.everyMs === undefined ? undefined : nextNumberOf(context.state, recipient);
+  context.emit({ ...release, ...(hasLarge && { recipient }), ...given({ unread }) });
   store(context, delivery);
 }
 

@@ -8,12 +8,15 @@ import type { Entry, EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { largeValuesNeededBy } from '../base/stored-value.ts';
-import { releaseFirst } from './decide-messages.ts';
+import { releaseNext } from './decide-messages.ts';
 import { addressText, delayedBytes, type Backlog, type DelayedMessage } from './messages-model.ts';
-import { backlogKeyOf, routeOf, takesMessages } from './routes.ts';
+import { backlogAt, backlogKeyOf } from '../tasks/backlogs.ts';
+import { isUnread, nextIn, routeOf, takesMessages } from './routes.ts';
 import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { backlogHolder } from '../values/holders.ts';
+import { given } from '../base/fields.ts';
+import { restartIdleTime } from '../tasks/idle-actors.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
 
 /** The drop of a failed task does not tell its name, so its backlog is looked at this often. */
@@ -35,11 +38,11 @@ const release: TimerSource = {
     if (route.kind !== 'room') return state.at;
     return isEnded(route.task) ? state.at + FAILED_RECHECK_MS : null;
   },
-  fire: releaseFirst,
+  fire: releaseNext,
   retryMs: FAILED_RECHECK_MS,
 };
 
-/** A due reminder that finds the mailbox full has no timer, until an event of its task makes room. */
+/** A due reminder that finds the mailbox full, or its own last message unread, has no timer until an event of its task changes that. */
 const remind: TimerSource = {
   name: 'reminder',
   ids: ({ backlogs }) => backlogs.keys(),
@@ -50,27 +53,34 @@ const remind: TimerSource = {
   },
   changedByTask: (state, id) => (state.backlogs.size === 0 ? null : remindersKeyOf(state, id)),
   dueAt: (state, key) => {
-    const first = state.backlogs.get(key)?.messages[0];
-    if (first?.dueAt === undefined) return null;
-    return first.dueAt <= state.at && routeOf(state, first, state.at).kind === 'room' ? null : first.dueAt;
+    const next = nextIn(state, key);
+    if (next?.dueAt === undefined) return null;
+    return next.dueAt <= state.at && routeOf(state, next, state.at).kind === 'room' ? null : next.dueAt;
   },
-  fire: releaseFirst,
+  fire: releaseNext,
 };
 
 export const messagesFeature: Feature<'messages'> = {
   apply: {
     'task.messageDelayed': (state, { type: _, cause: _cause, ...content }) =>
       add(state, backlogKeyOf(state, content.to), { ...content, at: state.at }),
-    'message.released': (state, { backlog: key, recipient }) =>
-      remove(state, key, state.backlogs.get(key)?.messages[0], recipient),
+    'message.released': (state, { backlog: key, recipient, unread }) => {
+      const message = present(nextIn(state, key), 'message in backlog ', key);
+      if (unread !== undefined) add(state, key, { ...message, dueAt: nextTimeOf(message, state.at), unread });
+      remove(state, key, message, recipient);
+    },
     'reminder.set': (state, { type: _, backlog: key, from: _from, by: _by, ...content }) => {
       const replaced = reminderIn(state, key, content.reminder);
+      const unread = content.everyMs === undefined ? undefined : replaced?.unread;
       // The new one comes first, since both may have the same large value.
-      add(state, key, { ...content, to: { id: content.id }, at: state.at });
+      add(state, key, { ...content, to: { id: content.id }, at: state.at, ...given({ unread }) });
       if (replaced !== undefined) remove(state, key, replaced);
+      restartIdleTime(state, content.id);
     },
-    'reminder.cancelled': (state, { backlog: key, reminder }) =>
-      remove(state, key, reminderIn(state, key, reminder)),
+    'reminder.cancelled': (state, { backlog: key, id, reminder }) => {
+      remove(state, key, reminderIn(state, key, reminder));
+      restartIdleTime(state, id);
+    },
     'task.messageDropped': () => undefined,
   },
   timers: [release, remind],
@@ -84,7 +94,7 @@ export const messagesFeature: Feature<'messages'> = {
   checkHistory: {
     'task.messaged': overtaking,
     'message.released': (state, event, { events }) => {
-      const first = state.backlogs.get(event.backlog)?.messages[0];
+      const first = nextIn(state, event.backlog);
       if ((first?.dueAt ?? 0) > state.at) return `one of ${event.backlog} is delivered early`;
       const next = events[events.indexOf(event) + 1];
       const sender =
@@ -104,6 +114,25 @@ export function forgetReminders(state: FleetState, { spec, durable }: Task): voi
   if (state.backlogs.size === 0 || durable?.successor !== undefined) return;
   const key = remindersKeyOf(state, spec.id);
   for (const message of state.backlogs.get(key)?.messages.slice() ?? []) remove(state, key, message);
+}
+
+/** Call when the task may have read or dropped messages. The times that passed while the message of a reminder was unread are skipped. */
+export function resumeReminders(state: FleetState, id: TaskId): void {
+  if (state.backlogs.size === 0) return;
+  const key = remindersKeyOf(state, id);
+  const read = state.backlogs
+    .get(key)
+    ?.messages.filter((each) => each.unread !== undefined && !isUnread(state, each));
+  for (const reminder of read ?? []) {
+    const { unread: _, ...resumed } = reminder;
+    add(state, key, { ...resumed, dueAt: nextTimeOf(reminder, state.at) });
+    remove(state, key, reminder);
+  }
+}
+
+/** The first time of a repeating reminder after `now`. It counts from the times before it, so late calls do not make it drift. */
+function nextTimeOf({ dueAt = 0, everyMs = 1 }: DelayedMessage, now: number): number {
+  return dueAt > now ? dueAt : dueAt + everyMs * (Math.floor((now - dueAt) / everyMs) + 1);
 }
 
 /** After a rollback, a reminder must not ask for the version that has set it. */
@@ -176,11 +205,15 @@ function checkBacklog(state: FleetState, { key, messages, bytes }: Backlog, chec
   if (messages[0]?.dueAt === undefined) return;
   const task = taskAt(state, messages[0]);
   check(task !== undefined && (!isEnded(task) || task.status === 'failed'), `${what}: has outlived its task`);
+  check(
+    messages.every((each) => each.unread === undefined || isUnread(state, each)),
+    `${what}: a reminder waits for a message that has been read`,
+  );
 }
 
 function overtaking(state: FleetState, event: EventOf<'task.messaged'>, { events }: Entry): string | null {
   const { id, from } = event;
-  const backlog = state.backlogs.size === 0 ? undefined : state.backlogs.get(backlogKeyOf(state, { id }));
+  const backlog = backlogAt(state, { id });
   if (backlog === undefined || events[events.indexOf(event) - 1]?.type === 'message.released') return null;
   const isAhead = backlog.messages.some((message) => message.id === from);
   return isAhead ? `a message to task ${id} overtakes a delayed one of the same sender` : null;

@@ -1,4 +1,4 @@
-/** The events and state of messages that are not in a mailbox yet: those between instances that did not fit, and reminders. */
+/** The events and state of messages that are not in a mailbox yet: those from tasks that did not fit, and reminders. */
 import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
@@ -34,12 +34,16 @@ interface Content<Value = LedgerValue> extends Envelope {
   /** Only of a reminder: the ledger time before which it is not delivered, and its name if it has one. Format 5. */
   readonly dueAt?: number;
   readonly reminder?: string;
+  /** Only of a named reminder: it repeats at this interval. Format 6. */
+  readonly everyMs?: number;
 }
 
 /** A decision also routes a message in this shape, before its values are stored. */
 export interface DelayedMessage<Value = LedgerValue> extends Content<Value> {
   /** Ledger time at which it was sent. */
   readonly at: number;
+  /** Only of a reminder that repeats: the number of its message, while that is unread. Format 6. */
+  readonly unread?: number;
 }
 
 export interface DroppedMessage extends Envelope {
@@ -49,11 +53,13 @@ export interface DroppedMessage extends Envelope {
 export interface MessagesEvents {
   /** The message joins the backlog of its recipient. */
   'task.messageDelayed': Content & { readonly cause: DelayCause };
-  /** The first message leaves its backlog. The next event stores or drops it. */
+  /** The message that `nextIn` finds leaves its backlog. The next event stores or drops it. */
   'message.released': {
     readonly backlog: string;
     /** The task that takes over its large values, if it has any and is stored. */
     readonly recipient?: TaskId;
+    /** Only of a reminder that repeats, and therefore stays: the number that its message gets. Format 6. */
+    readonly unread?: number;
   };
   /** The message joins the reminders of task `id`, in the place of one with the same name. `from` or `by` has set it. */
   'reminder.set': Omit<Content, 'to' | 'start' | 'once'> & {

@@ -1,12 +1,10 @@
-/** Where a message from an instance can go now: into a mailbox, into its recipient's backlog, or nowhere. */
+/** Where a message that may be delayed can go now: into a mailbox, into its recipient's backlog, or nowhere. */
 import { HOLDER_WAIT_MS } from '../base/workflow-bounds.ts';
 import { hasRoomFor, taskAt } from '../tasks/decide-send.ts';
-import { lacksItsName, nameKeyOf } from '../workflows/names.ts';
-import { firstIdOf, latestOf } from '../workflows/chains.ts';
+import { lacksItsName } from '../workflows/names.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { wasNotApproved } from '../tasks/retry-advice.ts';
-import type { Address } from '../base/request-fields.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
 import type { DelayedMessage, DropCause } from './messages-model.ts';
 
@@ -36,16 +34,17 @@ export function routeOf(state: FleetState, message: DelayedMessage<DecidedValue>
   return now < until ? { kind: 'holder', until } : { kind: 'drop', cause: 'unheld' };
 }
 
+/** The message that leaves this backlog next. A reminder that repeats lets the others pass while its latest message is unread. */
+export function nextIn(state: FleetState, key: string): DelayedMessage | undefined {
+  return state.backlogs.get(key)?.messages.find((message) => !isUnread(state, message));
+}
+
+export function isUnread(state: FleetState, { to, unread }: DelayedMessage): boolean {
+  return unread !== undefined && taskAt(state, { to })?.durable?.mailbox.has(unread) === true;
+}
+
 /** Whether the task is open, or has failed and can be retried. */
 export function takesMessages(state: FleetState, task: Task): boolean {
   if (!isEnded(task)) return true;
   return task.status === 'failed' && !lacksItsName(state, task) && !wasNotApproved(task);
-}
-
-/** The same for every address of one recipient, so that messages by id and by name stay in order. */
-export function backlogKeyOf(state: FleetState, to: Address): string {
-  if (!('id' in to)) return nameKeyOf(to.type, to.name);
-  const spec = latestOf(state, to.id)?.spec;
-  const name = spec?.options?.name;
-  return spec === undefined || name === undefined ? firstIdOf(state, to.id) : nameKeyOf(spec.type, name);
 }

@@ -16,6 +16,7 @@ import { currentAttempt, usedSlots, type FleetState, type Member, type Task } fr
 import { requirementOf, type Requirement } from './pending-task.ts';
 import { featuresRemedy, featuresText, type AgentFeature } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
+import { idleEndOf } from '../tasks/idle-actors.ts';
 import { RETRY_LATER, roomWaitOf, waitsForStream } from '../capacity/room-wait.ts';
 import { holdingText, type Holding } from '../capacity/holding.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
@@ -54,7 +55,9 @@ export function explanationText(facts: Facts): string {
     return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
   }
   const expiry = expiryOf(facts.state, facts.task);
-  return statusText(facts) + (expiry === null ? '' : `; it expires in ${span(expiry - facts.now)}`);
+  if (expiry === null) return statusText(facts);
+  const left = span(expiry - facts.now);
+  return `${statusText(facts)}; ${idleEndOf(facts.task) === null ? `it expires in ${left}` : `without a call, it ends in ${left} (idleMs), and its state goes`}`;
 }
 
 function divergedText(facts: Facts): string {

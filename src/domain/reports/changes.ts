@@ -21,12 +21,11 @@ import {
 import { requireFormatOfOptions } from '../tasks/decide-tasks.ts';
 import { shortfallOf, shortfallText } from '../capacity/capacity.ts';
 import {
-  deliveriesOf,
-  mailboxLimitOf,
   versionFieldsOf,
   type AddressedMessage,
   type OutgoingMessage,
   isReminder,
+  requireFormatOfReminders,
 } from '../tasks/decide-send.ts';
 import {
   contentBytes,
@@ -48,10 +47,9 @@ import { keyedIn, planOf } from '../tasks/submit-task.ts';
 import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
 import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
 import type { GivenAnswer } from '../answers/answers-model.ts';
-import { isInCall } from '../workflows/call-cycles.ts';
 import { refusalOfDuplicates } from './duplicate-children.ts';
-import { callBytesOf, refusalOfCall, refusalOfCycles } from './actor-calls.ts';
-import { refusalOfReminders } from '../tasks/reminders.ts';
+import { callBytesOf, refusalOfCall } from './actor-calls.ts';
+import { refusalOfMessages } from './sends.ts';
 import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks.ts';
 import { isValuesRecord } from '../workflows/step-kinds.ts';
 import { hasMarksInText } from '../tasks/decide-send.ts';
@@ -203,9 +201,9 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
     return requireFormat(context, formatFor.exactValues, 'a value with marks');
   if (children.some(({ settled }) => settled === true))
     return requireFormat(context, formatFor.refusedChildren, 'a child that is settled');
+  if (sends.some(isReminder)) return requireFormatOfReminders(context, sends);
   if ((changes.awaits ?? changes.cancelTask) !== undefined)
     return requireFormat(context, formatFor.otherTasks, 'awaiting or cancelling another task');
-  if (sends.some(isReminder)) return requireFormat(context, formatFor.reminders, 'a reminder');
   if (changes.isActor === true) return requireFormat(context, formatFor.failedActors, 'an actor');
   if ((changes.call ?? changes.endsCall) !== undefined)
     return requireFormat(context, formatFor.actorCalls, 'a step in the method of an actor');
@@ -430,17 +428,7 @@ function refusalOfSends(
     const submitted = changes.children.map((child) => child.task);
     return reasonToWait(context, { sender: task, sends, submitted, hasLimits });
   }
-  const found = deliveriesOf(context.state, sends);
-  if (found.kind === 'refused') return found;
-  const tooMany = refusalOfReminders(context.state, found.value);
-  if (tooMany !== null) return tooMany;
-  const limit = hasLimits ? mailboxLimitOf(found.value) : null;
-  if (limit === null) return refusalOfCycles(context.state, task, sends);
-  // Actors that wait for room in each other's mailboxes, or in their own, would never make any.
-  const mayBeMutual = isInCall(task) && found.value.some((each) => isInCall(each.task));
-  return (
-    refusalOfCycles(context.state, task, sends) ?? refused(mayBeMutual ? 'CONFLICT' : 'LIMIT_REACHED', limit)
-  );
+  return refusalOfMessages(context, task, sends, hasLimits);
 }
 
 /** Changes that make the fleet keep no more than before are never refused. */

@@ -27,7 +27,7 @@ import { loggedValues } from './edits.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
 import { store, taskAt } from '../tasks/decide-send.ts';
-import { sendFromInstance } from '../messages/decide-messages.ts';
+import { routeMessage } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
 import { requireFormat } from '../formats/format.ts';
 import { storeValue } from '../values/decide-values.ts';
@@ -37,6 +37,7 @@ import { decideTags } from '../tags/tags-feature.ts';
 import { awaitedAnswers } from '../answers/decide-answers.ts';
 import { requestsTo } from '../answers/answer-tables.ts';
 import { cancelReminder } from '../tasks/reminders.ts';
+import { mayBeDelayed } from './sends.ts';
 import { withStaleReminders } from './stale-reminders.ts';
 import { cancelOther, loggedAwait } from './other-tasks.ts';
 
@@ -48,6 +49,7 @@ export function emitChanges(
   commit?: number,
 ): void {
   const { id } = task.spec;
+  context.mailboxWaits?.delete(id);
   if (changes.tags !== undefined) {
     decideTags(context, task, changes.tags);
     // Tags can be added twice without harm, so their commit needs no record.
@@ -121,7 +123,7 @@ export function emitChanges(
     cancelReminder(context, taskAt(context.state, { to }), reminder);
   const routes = isRouted(changes);
   for (const outgoing of messagesOf(task, changes)) {
-    if (routes) sendFromInstance(context, task, outgoing);
+    if (routes || mayBeDelayed(context.state, task, outgoing)) routeMessage(context, task, outgoing);
     else store(context, outgoing, { from: id });
   }
   if (changes.cancelTask !== undefined) cancelOther(context, task, changes.cancelTask);

@@ -19,6 +19,7 @@ import { finalChangesOf, noChanges, refusalOfChanges, refusalOfFinal, type TaskC
 import { emitChanges } from './decide-changes.ts';
 import type { WakeCondition } from '../workflows/workflows-model.ts';
 import { endCancelled, endCompleted } from '../tasks/end-task.ts';
+import { storableWake } from '../tasks/idle-actors.ts';
 import { endCleanup } from '../tasks/cleanup.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 import { successorSpec } from '../versions/task-versions.ts';
@@ -189,7 +190,7 @@ function noteLateBranch(
 }
 
 function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspended'>): Refusal | null {
-  const { id, attempt, wake } = report;
+  const { id, attempt } = report;
   const { note, ...changes } = report.changes ?? noChanges;
   const refusal = refusalOfChanges(context, task, changes);
   if (refusal !== null) return refusal;
@@ -200,7 +201,7 @@ function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspend
     type: 'task.suspended',
     id,
     attempt,
-    wake,
+    wake: storableWake(context, task, report.wake),
     ...(note !== undefined && { note }),
     ...(isUntold && { missedCleanup: true }),
   });

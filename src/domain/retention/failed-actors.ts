@@ -26,8 +26,8 @@ export function failedActorsProblem(fleet: string, { failedActors, tasks }: Flee
     count,
     text:
       count === 1
-        ? `an actor of type \`${type}\` has failed, and takes no calls`
-        : `${count} actors have failed, and take no calls; the first is of type \`${type}\``,
+        ? `an actor of type \`${type}\` has failed, and runs no calls`
+        : `${count} actors have failed, and run no calls; the first is of type \`${type}\``,
     remedy: `${commandText(fleet, `retry ${id}`)} continues it with its state; cancelling or deleting it discards that state`,
   };
 }

@@ -44,6 +44,9 @@ import { refusalOfUploads, storeMessage, valuesOfMessage, storeValue } from '../
 import type { Start } from '../workflows/workflows-model.ts';
 import { refusalOfTickets } from '../answers/decide-answers.ts';
 import type { RequestFields } from '../answers/answers-model.ts';
+import { isFailedActor } from '../base/ended-tasks.ts';
+import { kindOf } from '../base/task-kind.ts';
+import { backlogAt } from './backlogs.ts';
 import { cancelReminder, hasReminder, refusalOfReminders, remindersKeyOf } from './reminders.ts';
 
 /** A validated message. */
@@ -60,6 +63,8 @@ export interface OutgoingMessage extends VersionFields {
   /** Makes it a reminder, which may have a name. `start` applies at once. */
   readonly delayMs?: number;
   readonly reminder?: string;
+  /** Makes a named reminder repeat. */
+  readonly everyMs?: number;
 }
 
 export interface AddressedMessage extends OutgoingMessage {
@@ -102,7 +107,7 @@ export function decideSend(
     (messages.some(hasMarksInText)
       ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
       : null) ??
-    (messages.some(isReminder) ? requireFormat(context, formatFor.reminders, 'a reminder') : null) ??
+    requireFormatOfReminders(context, messages) ??
     refusalOfTickets(
       context,
       messages.flatMap((each) => each.request?.ticket ?? []),
@@ -149,6 +154,15 @@ export function isReminder({ delayMs }: OutgoingMessage): boolean {
   return delayMs !== undefined;
 }
 
+export function requireFormatOfReminders(
+  context: DecisionContext,
+  messages: readonly OutgoingMessage[],
+): Refusal | null {
+  if (messages.some(({ everyMs }) => everyMs !== undefined))
+    return requireFormat(context, formatFor.repeatingReminders, 'a reminder that repeats');
+  return messages.some(isReminder) ? requireFormat(context, formatFor.reminders, 'a reminder') : null;
+}
+
 /** The versions that the messages ask for, for themselves and for the tasks that they may start. */
 export function versionFieldsOf(messages: readonly OutgoingMessage[]): (VersionFields | undefined)[] {
   return messages.flatMap((outgoing) => [outgoing, outgoing.start?.options]);
@@ -161,6 +175,8 @@ interface Delivery {
   readonly type: string | null;
   count: number;
   bytes: number;
+  /** Only of an actor: how many calls are delayed for it. No later call may overtake them. */
+  readonly delayed?: number | undefined;
   /** They are not part of `count` and `bytes`, since they do not enter the mailbox yet. */
   reminders?: OutgoingMessage[];
 }
@@ -178,6 +194,10 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
       type: outgoing.type,
       count: 0,
       bytes: 0,
+      delayed:
+        task !== null && kindOf(task) === 'actor'
+          ? backlogAt(state, outgoing.to)?.messages.length
+          : undefined,
     }));
     if (isReminder(outgoing)) {
       (delivery.reminders ??= []).push(outgoing);
@@ -192,12 +212,13 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
   return accepted([...deliveries.values()]);
 }
 
-/** The open task at this address, or null if the message starts it. */
+/** The task that takes the message, or null if the message starts it. A failed actor takes what nobody waits for. */
 function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Task | null> {
   const { to, start, once } = outgoing;
   const task = taskAt(state, outgoing);
   if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
   if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
+  if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
   const keepsName =
     task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
   if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
@@ -240,7 +261,7 @@ const SOON_MS = 30_000;
 
 /** Whether the delivery could fit into the mailbox soon, without another request that wakes or starts the task. */
 function mayDrainSoon({ state, at }: DecisionContext, { task, count, bytes }: Delivery): boolean {
-  if (task === null || count > UNREAD_MAX || bytes > UNREAD_BYTES_MAX) return false;
+  if (task === null || isEnded(task) || count > UNREAD_MAX || bytes > UNREAD_BYTES_MAX) return false;
   if (task.status !== 'suspended' && task.status !== 'scheduled') return true;
   const isWoken = state.waking.has(task.spec.id) || hasChildTasks(task) || lacksItsName(state, task);
   return isWoken || (task.dueAt ?? Infinity) <= at + SOON_MS;
@@ -263,11 +284,12 @@ function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]):
 
 /** Why a mailbox cannot take its delivery, or null. */
 export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
-  for (const { task, type, count, bytes } of deliveries) {
-    if (count === 0 || hasRoomFor({ task, type, count, bytes })) continue;
+  for (const { task, type, count, bytes, delayed } of deliveries) {
+    if (count === 0 || (delayed === undefined && hasRoomFor({ task, type, count, bytes }))) continue;
     const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
     const who = task === null ? 'the new task' : `task ${task.spec.id}`;
-    return `${who} has ${sent} unread messages of ${sentBytes} bytes, and the limit is ${UNREAD_MAX} messages or ${UNREAD_BYTES_MAX} bytes; send again when it has read some`;
+    const more = delayed === undefined ? '' : ` and ${delayed} delayed ones`;
+    return `${who} has ${sent} unread messages of ${sentBytes} bytes${more}, and the limit is ${UNREAD_MAX} messages or ${UNREAD_BYTES_MAX} bytes; send again when it has read some`;
   }
   return null;
 }
@@ -316,7 +338,7 @@ export function store(
       dueAt: context.at + outgoing.delayMs,
       messageType: type,
       data: storeValue(context, data),
-      ...given({ reminder: outgoing.reminder, marks: outgoing.marks }),
+      ...given({ reminder: outgoing.reminder, everyMs: outgoing.everyMs, marks: outgoing.marks }),
       ...(version > FIRST_VERSION && { minVersion: version }),
       ...sender,
     });
@@ -348,6 +370,10 @@ export function storableMarks(
   return requireFormat(context, formatFor.valueMarks, 'an event with marks') === null ? { marks } : null;
 }
 
+export function nextNumberOf({ tasks }: FleetState, id: TaskId): number {
+  return (tasks.get(id)?.durable?.numbered ?? 0) + 1;
+}
+
 /** Returns the message's number. */
 export function emitMessage(
   context: DecisionContext,
@@ -357,7 +383,7 @@ export function emitMessage(
     readonly start?: Start<DecidedValue>;
   },
 ): number {
-  const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
+  const number = nextNumberOf(context.state, id);
   context.emit({ type: 'task.messaged', id, number, ...storeMessage(context, fields) });
   return number;
 }

@@ -1,7 +1,7 @@
 /**
  * A task with `expiresMs` fails with `EXPIRED` when it waits at or after its expiry time, and its descendants are cancelled. A running
  * attempt is never cut short. A task with `cleanupMs` begins its cleanup instead, also while it runs. The `lateMs` of a schedule
- * gives the task of a tick an expiry time until it starts.
+ * gives the task of a tick an expiry time until it starts. An actor that has a state expires only by its `idleMs`, and then completes.
  */
 import { isDiverged } from '../workflows/workflow-state.ts';
 import { fullDuration } from '../../lib/duration.ts';
@@ -14,6 +14,8 @@ import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { beginCleanup, endCleanupIfDue } from './cleanup.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { abortDeadlineOf } from '../workflows/stops.ts';
+import { kindOf } from '../base/task-kind.ts';
+import { endIdle, idleEndOf } from './idle-actors.ts';
 import { endCancelled } from './end-task.ts';
 
 /** The code of the task's error. It is not an `ErrorCode`, which clients of 0.2.0 would not know. */
@@ -27,6 +29,7 @@ export function expiryOf(state: FleetState, task: Task): number | null {
 
 /** Like `expiryOf`, without the bound of a schedule. */
 export function ownExpiryOf(task: Task): number | null {
+  if (kindOf(task) === 'actor') return idleEndOf(task);
   const { spec, submittedAt, retriedAt, durable } = task;
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
@@ -50,6 +53,10 @@ export function expireIfDue(context: DecisionContext, task: Task | undefined): b
     return true;
   }
   if ((expiryOf(context.state, task) ?? Infinity) > context.at) return false;
+  if (idleEndOf(task) !== null) {
+    endIdle(context, task);
+    return true;
+  }
   const { id, proposal, options, tick } = task.spec;
   const what =
     (ownExpiryOf(task) ?? Infinity) <= context.at

@@ -29,7 +29,7 @@ export interface TaskOptionValues {
   readonly runAt?: { getTime(): number } | number | string | undefined;
   /**
    * The task fails with `EXPIRED` if no agent has it this long after its submission. A running attempt continues, but none follows
-   * it. Default: never.
+   * it. An actor that has a state does not expire. Default: never.
    */
   readonly expiresMs?: number | undefined;
   /**

@@ -246,7 +246,9 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
 export function endSuspension(state: FleetState, task: Task): void {
   state.waking.delete(task.spec.id);
   task.dueAt = null;
-  if (task.durable !== undefined) task.durable.wake = task.durable.note = null;
+  if (task.durable === undefined) return;
+  task.durable.wake = task.durable.note = null;
+  if (task.durable.idleUntil !== undefined) delete task.durable.idleUntil;
 }
 
 /** Leaves the task's open children and votes for the leader to cancel. */

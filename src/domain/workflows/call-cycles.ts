@@ -2,7 +2,8 @@
  * Finds the request that would leave plain actors waiting for each other for ever. An actor that is in a call takes no other, so whoever
  * has made a request to it waits for all that this call waits for. A workflow or machine can answer while it waits, so a request to one
  * continues no cycle, unless it is for the outcome.
- * Only a new request can close a cycle, because a call waits for nothing when it begins, and nor does a new child.
+ * Only a new request, or a wait for room in a mailbox, can close a cycle, because a call waits for nothing when it begins, and nor does a
+ * new child.
  */
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
@@ -18,13 +19,22 @@ export function isInCall(task: Task | null | undefined): boolean {
 /** How the refusal of such a request begins. A caller that may not read is told only this much. */
 export const CYCLE_TEXT = 'the request would close a cycle of actors that wait for each other';
 
-/** The cycle that `caller` would close by waiting for all that `callee` waits for, as `account a → account b → account a`, or null. */
-export function cycleThrough(state: FleetState, caller: Task, callee: Task): string | null {
+/**
+ * The cycle that `caller` would close by waiting for all that `callee` waits for, as `account a → account b → account a`, or null.
+ * `alsoAwaitedBy` adds the waits that the state does not have.
+ */
+export function cycleThrough(
+  state: FleetState,
+  caller: Task,
+  callee: Task,
+  alsoAwaitedBy: (task: Task) => readonly Task[] = () => [],
+): string | null {
   // Each task that the callee waits for, with the one through which it does. The iteration visits the additions.
   const waiters = new Map<Task, Task | undefined>([[callee, undefined]]);
   for (const task of waiters.keys()) {
     if (task === caller) return cycleText(caller, waiters);
-    for (const awaited of awaitedBy(state, task)) if (!waiters.has(awaited)) waiters.set(awaited, task);
+    for (const awaited of [...awaitedBy(state, task), ...alsoAwaitedBy(task)])
+      if (!waiters.has(awaited)) waiters.set(awaited, task);
   }
   return null;
 }

@@ -86,6 +86,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   divergence: column.added(),
   hasMarks: column.added(),
   window: column.added(),
+  idleUntil: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

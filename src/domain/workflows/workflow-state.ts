@@ -195,6 +195,8 @@ export interface WorkflowState extends Totals {
   hasMarks?: true;
   /** Of an actor that works off a backlog: the calls that its latest attempt may be sent. Format 6. */
   window?: CallWindow;
+  /** Only while the `idleMs` of its `wake` counts: the ledger time at which that runs out. Format 6. */
+  idleUntil?: number;
 }
 
 const none: readonly never[] = [];

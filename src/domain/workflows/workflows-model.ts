@@ -18,6 +18,8 @@ export interface WakeCondition {
   readonly messages?: 'any' | readonly string[];
   /** The ends of children and votes. Default `any`; `all` waits until none is open. */
   readonly children?: 'any' | 'all' | 'none';
+  /** Only of an actor between its calls: it ends when it has been idle for this long. Format 6. */
+  readonly idleMs?: number;
 }
 
 export interface NamedValue<Value> {

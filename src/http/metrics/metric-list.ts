@@ -150,13 +150,13 @@ export const metricList = {
   conclave_task_messages_total: counter('fleet', 'Messages sent to tasks since this server started'),
   conclave_task_messages_dropped_total: counterBy(
     'fleet',
-    'Messages from instances that were dropped since this server started, by cause: ended, unheld',
+    'Messages from tasks that were dropped since this server started, by cause: ended, unheld',
     'cause',
     dropCauses,
   ),
   conclave_task_messages_delayed: gauge(
     'fleet',
-    'Messages from instances that wait for room in a mailbox, or for a task to hold a name',
+    'Messages from tasks that wait for room in a mailbox, or for a task to hold a name',
   ),
   conclave_tasks_dropped_early_total: counter('fleet', 'Ended tasks dropped for room in the value stream'),
   conclave_tasks_reassigned_total: counter('fleet', 'Lost attempts whose task was queued again'),

@@ -64,7 +64,7 @@ export function countEvent(
     }
     case 'task.completed': {
       const assignedAt = attemptOf(readReplica.state.tasks.get(event.id), event.attempt)?.assignedAt;
-      if (assignedAt !== undefined)
+      if (assignedAt !== undefined && event.isIdle !== true)
         fleet.observe('conclave_task_run_seconds', {}, (entry.at - assignedAt) / 1_000);
       break;
     }

@@ -79,7 +79,7 @@ async function store(
   exchange: Exchange,
   outgoing: MessageRequest & { readonly ticket?: string },
 ): Promise<Receipt> {
-  if (outgoing.reminder !== undefined && outgoing.delayMs === undefined)
+  if (outgoing.reminder !== undefined && (outgoing.delayMs ?? outgoing.everyMs) === undefined)
     throw invalidField('reminder', 'requires delay_ms');
   const body = { ...outgoing, ...keysOf(exchange.request, freshKey, writes) };
   try {

@@ -38,8 +38,10 @@ const {
   message: _message,
   delay_ms,
   reminder,
+  every_ms,
   ...namedFields
-} = shapes.namedMessage.schema.properties as Fields & Record<'delay_ms' | 'reminder', JsonSchema>;
+} = shapes.namedMessage.schema.properties as Fields &
+  Record<'delay_ms' | 'reminder' | 'every_ms', JsonSchema>;
 const messageContent = {
   content: { message: { description: 'any JSON; a statechart takes an object with a `type` as its event' } },
   example: {
@@ -82,7 +84,7 @@ function awaiting(description: string, gives: JsonSchema): RoutePair['schema'] {
 export function addSend(app: FastifyInstance, backend: Backend): void {
   addPair(app, backend, {
     ...messageContent,
-    content: { ...messageContent.content, delay_ms, reminder },
+    content: { ...messageContent.content, delay_ms, reminder, every_ms },
     segment: 'messages',
     operationId: 'sendMessage',
     summary: 'Send a message to a task',

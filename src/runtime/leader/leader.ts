@@ -7,6 +7,7 @@
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
+import { MailboxWaits } from '../../domain/messages/mailbox-waits.ts';
 import { decideTimer } from '../../domain/fleet/decide-time.ts';
 import type { DecisionContext } from '../../domain/base/decision.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
@@ -60,6 +61,7 @@ export class Leader {
   readonly queries: Queries;
   readonly #members: MemberWatch;
   readonly #alarm: Alarm;
+  readonly #mailboxWaits: MailboxWaits;
   readonly listIndex = new ListIndex(this);
   readonly #ledgerWatch: LedgerWatch;
   readonly #serverClock = new ServerClockWatch(this);
@@ -82,6 +84,7 @@ export class Leader {
     });
     this.requestQueue = new RequestQueue(this);
     this.room = new LeaderRoom(this);
+    this.#mailboxWaits = new MailboxWaits(this.state);
     this.directives = new Directives({
       ...options,
       state,
@@ -190,6 +193,7 @@ export class Leader {
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
       isAwaited: this.waits.isAwaited,
       roomQueue: this.room.queue,
+      mailboxWaits: this.#mailboxWaits,
       idleBacklog: () => this.values.idleBacklog,
       refusalOfNew: () => {
         const { fullness } = this.#ledgerWatch;
@@ -297,6 +301,7 @@ export class Leader {
     this.queries.touch(event);
     this.retention.observe(event);
     this.room.queue.observe(event);
+    this.#mailboxWaits.observe(event);
     this.workHealth.observe(event);
     this.waits.applied(event);
     this.values.observe(event);
@@ -345,6 +350,7 @@ export class Leader {
       if (hasFollowUps(this.state)) decideFollowUps(context, () => this.committer.room);
       if (this.retention.isFull) return;
       this.room.call();
+      this.#mailboxWaits.call(context, () => this.committer.room);
       decidePlacement(this.context(), this.placement, () => this.committer.room);
       this.#ownStarts.record();
       this.committer.pokeAt(this.room.queue.nextAt(this.placement.roomAt));

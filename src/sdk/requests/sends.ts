@@ -21,6 +21,7 @@ export type Outbound = Sendable<Omit<SendMessage, 'key'>> & {
   readonly ticket?: string;
   readonly delayMs?: number;
   readonly reminder?: string;
+  readonly everyMs?: number;
 };
 
 type EarlyWaits = Partial<Pick<Followed, 'earlyWait'> & StoredRequest>;

@@ -133,8 +133,10 @@ export interface ResultOptions {
 export interface ReminderOptions {
   /** Makes the message a reminder: the task gets it after this long, unless it has ended. Needs ledger format 5. Default: no delay. */
   readonly delayMs?: number | undefined;
-  /** With `delayMs`: a name, by which a later reminder to the same task replaces this one, or `cancelReminder` removes it. Default none. */
+  /** With `delayMs` or `everyMs`: a name, by which a later reminder to the same task replaces this one, or `cancelReminder` removes it. Default none. */
   readonly reminder?: string | undefined;
+  /** With `reminder`: repeats it at this interval, which is also the default of `delayMs`. Times are skipped while its last message is unread. Needs ledger format 6. Default: once. */
+  readonly everyMs?: number | undefined;
 }
 
 export interface SendOptions extends ReminderOptions {

@@ -189,6 +189,7 @@ export type ChildView = Shown<typeof ChildViewSchema>;
 const ReminderViewSchema = Closed({
   name: Nullable(Type.String(), 'name of the reminder'),
   dueAt: Time('when the task gets its message'),
+  everyMs: Type.Optional(Time('its interval, if it repeats')),
   type: Nullable(Type.String(), 'the field `type` of the message'),
   value: Type.Unknown(described('the message; null if there is a preview')),
   preview: Type.Optional(PreviewSchema),

@@ -64,7 +64,7 @@ export const versionFields = {
   machineVersion: startFields.machineVersion,
 };
 
-/** They make a message a reminder. Format 5. */
+/** They make a message a reminder. Format 5, and 6 for `everyMs`. */
 export const reminderFields = {
   delayMs: Type.Optional(
     Type.Number({
@@ -78,6 +78,14 @@ export const reminderFields = {
       minLength: 1,
       maxLength: NAME_LENGTH_MAX,
       description: 'a name for the delayed message, by which a later one replaces it, or it is cancelled',
+    }),
+  ),
+  everyMs: Type.Optional(
+    Type.Number({
+      minimum: 1,
+      maximum: WAIT_MS_MAX,
+      description:
+        'the named reminder repeats at this interval, which is also its default delay; a time is skipped while its last message is unread',
     }),
   ),
 };
@@ -278,6 +286,13 @@ export const WakeSchema = Closed({
       description: 'the ends of children and votes; default any, and all waits until none is open',
     }),
   ),
+  idleMs: Type.Optional(
+    Type.Number({
+      minimum: 1,
+      maximum: WAIT_MS_MAX,
+      description: 'an actor ends after this long without a call or a reminder',
+    }),
+  ),
 });
 export type Wake = Shown<typeof WakeSchema>;
 
@@ -394,6 +409,8 @@ export const InstanceInputSchema = Type.Object({
   isInCall: Type.Optional(Type.Boolean()),
   /** Present if an attempt was lost or ran too long since the task last suspended: how many of those count against the task. */
   crashes: Type.Optional(Count),
+  /** The task has `expiresMs`, of which a plain actor warns. */
+  hasExpiry: Type.Optional(Type.Boolean()),
 });
 export type InstanceInput = Shown<typeof InstanceInputSchema>;
 

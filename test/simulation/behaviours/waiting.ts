@@ -42,6 +42,15 @@ export const waiting: Behaviours = {
     await stage.becomes(await suspended(stage, { expiresMs: 1_000 }), 'failed');
   }),
 
+  'an idle actor ends': play({}, async (stage) => {
+    const idle: AttemptHandler = (_, context) =>
+      workflowOf(context).suspend({ isActor: true }, { idleMs: 1_000 });
+    stage.join({ a: { handlers: { idle } } });
+    await stage.led('a');
+    const { id } = await stage.ask(stage.client.submit({ type: 'idle' }));
+    await stage.becomes(id, 'completed');
+  }),
+
   'a task that replaces a started task waits for it to end': play({}, async (stage) => {
     const id = await suspended(stage, { name: 'one' });
     const next = await stage.ask(stage.client.submit({ type: 'listen', name: 'one', replaces: true }));

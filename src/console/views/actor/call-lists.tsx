@@ -122,11 +122,23 @@ export function Reminders({ run: { workflow } }: { readonly run: RunTree }) {
         icon: <Icon of="scheduled" tone="dim" />,
         method: each.type,
         argument: argumentText(each),
-        remark: each.name !== null && each.name !== each.type && <span class="dim">named {each.name}</span>,
+        remark: reminderRemark(each),
         when: each.due_at > now ? `in ${duration(each.due_at - now, true)}` : 'due',
       }))}
     />
   );
+}
+
+function reminderRemark({
+  name,
+  type,
+  every_ms: everyMs,
+}: NonNullable<RunTree['workflow']['reminders']>['first'][number]) {
+  const parts = [
+    ...(name === null || name === type ? [] : [`named ${name}`]),
+    ...(everyMs === undefined ? [] : [`every ${duration(everyMs)}`]),
+  ];
+  return parts.length > 0 && <span class="dim">{parts.join(', ')}</span>;
 }
 
 export function CallHistory({ id }: { readonly id: string }) {

@@ -33,7 +33,9 @@ export function instanceInputOf(task: Task, facts: Facts): InstanceInput | undef
   // Until its first step, nothing tells a plain actor from another task that has messages.
   if (task.durable === undefined || task.durable.sent === 0) return ofMachine;
   const [isInCall, crashes] = [task.durable.call !== undefined || undefined, crashesOf(task)];
-  return (isInCall ?? crashes) === undefined ? ofMachine : { ...ofMachine, ...given({ isInCall, crashes }) };
+  const hasExpiry = task.spec.options?.expiresMs !== undefined || undefined;
+  if ((isInCall ?? crashes ?? hasExpiry) === undefined) return ofMachine;
+  return { ...ofMachine, ...given({ isInCall, crashes, hasExpiry }) };
 }
 
 function crashesOf({ attempts, failures }: Task): number | undefined {

@@ -13,6 +13,7 @@ import {
   problemOf,
   invalid,
 } from '../../../domain/base/errors.ts';
+import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
@@ -54,8 +55,11 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     // Only an idempotency key remembers the ticket that the leader has chosen.
     if (awaited !== undefined && ('key' in body || 'ticket' in body))
       throw invalidField('answerWaitMs', 'cannot be combined with key or ticket; use idempotencyKey');
-    if (awaited !== undefined && 'delayMs' in body)
-      throw invalidField('answerWaitMs', 'cannot be combined with delayMs, since a reminder has no answer');
+    if (awaited !== undefined && ('delayMs' in body || 'everyMs' in body))
+      throw invalidField(
+        'answerWaitMs',
+        'cannot be combined with delayMs or everyMs, since a reminder has no answer',
+      );
     messages =
       'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
     for (const outgoing of messages) bytes += bytesOfOutgoing(outgoing, leader.state);
@@ -144,6 +148,9 @@ function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: Addre
     ? { hash: hashForKey(data) }
     : { message: fromJsonText(data satisfies JsonText) };
   // The length of the delay is left out, since a repeat may compute it from the clock.
-  const kind = isReminder(outgoing) && { reminder: outgoing.reminder ?? null };
+  const kind = isReminder(outgoing) && {
+    reminder: outgoing.reminder ?? null,
+    ...given({ everyMs: outgoing.everyMs }),
+  };
   return { key, digest: digestOfValue({ to, ...content, ...kind }), isIdempotency: true };
 }

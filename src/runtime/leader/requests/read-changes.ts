@@ -56,6 +56,7 @@ type Addressed = Pick<
   | 'isActorMessage'
   | 'delayMs'
   | 'reminder'
+  | 'everyMs'
 > & {
   readonly to: object;
   readonly once?: boolean;
@@ -168,7 +169,19 @@ function readValue(
 
 /** `at` is the prefix for field names in errors. */
 export function readOutgoing(sent: Addressed, at: string, source: Reading): OutgoingMessage {
-  const { to, message, orStart, once, minVersion, machineVersion, delayMs, reminder } = sent;
+  const {
+    to,
+    message,
+    orStart,
+    once,
+    minVersion,
+    machineVersion,
+    everyMs,
+    delayMs = everyMs,
+    reminder,
+  } = sent;
+  if (everyMs !== undefined && reminder === undefined)
+    throw invalidField(`${at}everyMs`, 'requires reminder, the name by which it is cancelled');
   if (reminder !== undefined && delayMs === undefined)
     throw invalidField(`${at}reminder`, 'requires delayMs');
   if (delayMs !== undefined && (sent.request ?? sent.ticket ?? sent.isFollowed) !== undefined)
@@ -179,6 +192,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
     marks: sent.values === undefined ? sent.eventMarks : MARKS_IN_TEXT,
     delayMs: delayMs && Math.ceil(delayMs),
     reminder,
+    everyMs: everyMs && Math.ceil(everyMs),
   });
   const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
   if (!isUploaded(data) && sent.messageType !== undefined)
@@ -273,7 +287,8 @@ export function bytesOfOutgoing(
 ): number {
   const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
   const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
-  const reminderBytes = delayMs === undefined ? 0 : bytesInEntry.item + valueBytes(reminder);
+  const reminderBytes =
+    delayMs === undefined ? 0 : bytesInEntry.item + bytesInEntry.field + valueBytes(reminder);
   const requestBytes = request === undefined ? 0 : bytesInEntry.field + valueBytes(request);
   return (
     bytesInEntry.event +

@@ -123,12 +123,15 @@ export function workflowView(
 function remindersView(state: FleetState, { spec }: Task): Pick<WorkflowView, 'reminders'> {
   const all = state.backlogs.get(remindersKeyOf(state, spec.id))?.messages;
   if (all === undefined) return {};
-  const first = all.slice(0, REMINDERS_MAX).map(({ reminder, at, dueAt = at, messageType, data }) => ({
-    name: reminder ?? null,
-    dueAt,
-    type: messageType,
-    ...shownValue(data, DETAIL_LENGTH_MAX),
-  }));
+  const first = all
+    .slice(0, REMINDERS_MAX)
+    .map(({ reminder, at, dueAt = at, everyMs, messageType, data }) => ({
+      name: reminder ?? null,
+      dueAt,
+      ...(everyMs !== undefined && { everyMs }),
+      type: messageType,
+      ...shownValue(data, DETAIL_LENGTH_MAX),
+    }));
   return { reminders: { total: all.length, first } };
 }
 

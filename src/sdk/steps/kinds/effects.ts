@@ -104,7 +104,8 @@ export function send(
     return effect(journal, fields, async () => {
       const outgoing = await input();
       await journal.requireExactValues([outgoing, outgoing.orStart]);
-      if (reminder !== null) await journal.requireFormat(formatFor.reminders, `reminder ${name}`);
+      const format = reminder?.everyMs === undefined ? formatFor.reminders : formatFor.repeatingReminders;
+      if (reminder !== null) await journal.requireFormat(format, `reminder ${name}`);
       return { sends: [{ ...outgoing, ...reminder }] };
     });
   });
