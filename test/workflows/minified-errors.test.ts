@@ -23,7 +23,7 @@ describe.each(['type', 'step'])('with the keys on the %s', (place) => {
   test.each([
     ['Declined', ['Base', 'Declined']],
     ['Unused', []],
-  ])('a replay in the next build takes %s for %o', async (thrown, expected) => {
+  ])('a replay in the next build takes %s for %j', async (thrown, expected) => {
     const code = (classes) => {
       const options = { errors: { Declined: classes.Declined, Fraud: classes.Fraud } };
       const type = defineTask('order', place === 'type' ? options : {});
