@@ -74,7 +74,7 @@ export type { ScheduleView } from './wire/messages/schedules.ts';
 export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/options/calls.ts';
 export type { FailureFilter, TypeFilter } from './sdk/fleet/failures.ts';
 export type { FailureGroup, FailuresView } from './wire/views/failures.ts';
-export type { StepSummary, TypeSummary, VersionSummary } from './wire/views/type-summary.ts';
+export type { MethodSummary, StepSummary, TypeSummary, VersionSummary } from './wire/views/type-summary.ts';
 export type { TypeSummaryOptions } from './sdk/fleet/summaries.ts';
 export type { StorageView } from './wire/views/storage.ts';
 export type { TypesView, TypeView } from './wire/views/task-types.ts';

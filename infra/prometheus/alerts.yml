@@ -50,6 +50,13 @@ groups:
         annotations:
           summary: More than a quarter of the tasks of one type fail.
           description: The label `type` names it. `conclave failures --since 1h` lists the causes.
+      # The second half is for a method whose first call is rejected, which increase() does not see.
+      - alert: ConclaveUnawaitedCallsRejected
+        expr: max by (job, type, method) (increase(conclave_actor_calls_rejected_total{awaited="false"}[15m])) > 0 or max by (job, type, method, version) (conclave_actor_calls_rejected_total{awaited="false"}) > 0 unless max by (job, type, method, version) (max_over_time(conclave_actor_calls_total[1h] offset 15m))
+        labels: { severity: warning }
+        annotations:
+          summary: An actor has rejected a one-way call or a reminder, so no caller has seen the error.
+          description: The labels name the type and the method. `conclave failures --since 1h` has the error. The call is not repeated.
       - alert: ConclaveAppendsSlow
         expr: max by (job, agent) (histogram_quantile(0.99, sum by (job, instance, agent, le) (rate(conclave_ledger_append_seconds_bucket[5m])))) > 0.5
         for: 5m

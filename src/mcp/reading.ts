@@ -78,6 +78,26 @@ export const findTasks = toolOf({
     ),
 });
 
+export const listFailures = toolOf({
+  name: 'list_failures',
+  description: 'Groups failed tasks, and calls that actors have rejected, by root cause.',
+  hints,
+  takes: Closed({ ...pick(TasksSchema.properties, 'type', 'name', 'since'), limit }),
+  says: {
+    type: 'task type',
+    name: 'name of a task or actor',
+    since: 'such as 1h',
+    limit: `most groups; default ${PAGE_ITEMS}`,
+  },
+  gives: shapes.failures,
+  run: async ({ ask }, { limit: most = PAGE_ITEMS, ...filter }) => {
+    const found = await pageWithinBudget(most, shapes.failures, (size) =>
+      ask('failures', { ...filter, limit: size }),
+    );
+    return found.groups.length === 0 ? withWarnings(ask, filter, found) : found;
+  },
+});
+
 export const explainTask = toolOf({
   name: 'explain_task',
   description:

@@ -2,7 +2,15 @@
 import { offered, type Surface } from '../wire/surfaces.ts';
 import type { OperationName } from '../wire/operations.ts';
 import type { Grants } from './grants.ts';
-import { explainTask, findTasks, fleetStatus, listAgents, listProposals, waitForTask } from './reading.ts';
+import {
+  explainTask,
+  findTasks,
+  fleetStatus,
+  listAgents,
+  listFailures,
+  listProposals,
+  waitForTask,
+} from './reading.ts';
 import type { Tool } from './tool.ts';
 import { cancelTool, proposeTool, submitTool, voteTool } from './writing.ts';
 import { readValue } from './read-value.ts';
@@ -19,7 +27,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   agent: { omitted: 'list_agents finds an agent by its id' },
   tasks: () => findTasks,
   task: () => readValue,
-  failures: { omitted: 'find_tasks finds failed tasks by error, code and time' },
+  failures: () => listFailures,
   types: { omitted: 'fleet_status names a type that fails' },
   type: { omitted: 'find_tasks finds the tasks at a step or on a version' },
   storage: forOperators,

@@ -14,6 +14,7 @@ import {
   StatusViewSchema,
   TaskViewSchema,
 } from '../wire/views/views.ts';
+import { FailureGroupSchema, FailuresViewSchema } from '../wire/views/failures.ts';
 import { TasksPageSchema } from '../wire/views/list-pages.ts';
 import { pick } from './tool.ts';
 import { isUntrusted } from './untrusted.ts';
@@ -119,6 +120,24 @@ const ProposalSchema = Type.Object(
   closed,
 );
 
+const group = FailureGroupSchema.properties;
+const ExampleSchema = Type.Object(pick(task, 'id', 'name'), closed);
+const GroupSchema = Type.Object(
+  {
+    ...pick(group, 'cause', 'type', 'rootCause', 'count', 'firstAt', 'lastAt', 'rejected'),
+    example: ExampleSchema,
+  },
+  closed,
+);
+const FailuresSchema = Type.Object(
+  {
+    groups: Type.Array(GroupSchema),
+    ...pick(FailuresViewSchema.properties, 'total', 'rejected', 'unlisted', 'isComplete'),
+    warnings,
+  },
+  closed,
+);
+
 const untrustedFields = (...names: readonly string[]): Readonly<Record<string, Difference>> =>
   Object.fromEntries(names.map((name) => [name, isUntrusted]));
 const ballots = untrustedFields('reason');
@@ -151,6 +170,9 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [RunningStepsSchema, untrustedFields('names')],
   [AttemptViewSchema, untrustedFields('error', 'blame')],
   [OutcomeViewSchema, untrustedFields('result', 'error')],
+  [GroupSchema, untrustedFields('rootCause')],
+  [group.rejected, untrustedFields('reminder')],
+  [ExampleSchema, untrustedFields('name')],
   [ProposalSchema, untrustedFields('description', 'data')],
   [proposal.ballots.items, ballots],
   [proposal.people.anyOf[0].properties.ballots.items, ballots],
@@ -162,6 +184,7 @@ export const shapes = {
   status: shape(StatusSchema),
   agents: shape(Type.Object({ agents: Type.Array(AgentSchema), ...page, warnings }, closed)),
   tasks: shape(Type.Object({ tasks: Type.Array(ListedTaskSchema), total, next, warnings }, closed)),
+  failures: shape(FailuresSchema),
   explained: shape(ExplainedSchema),
   outcome: shape(OutcomeViewSchema),
   proposals: shape(Type.Object({ proposals: Type.Array(ProposalSchema), ...page }, closed)),

@@ -1,6 +1,10 @@
 /** The calls that an attempt has taken and not stored yet. They share one write, with the state that the last of them has left. */
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
 import { bytesInEntry } from '../domain/base/sizes.ts';
+import { formatFor } from '../domain/base/format-table.ts';
+import { valueBytes } from '../domain/base/value-bytes.ts';
+import type { ReportedCall } from '../domain/base/ended-calls.ts';
+import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
@@ -8,14 +12,13 @@ import type { StoredActorState } from './code.ts';
 
 /** What came of one call. */
 export interface TakenCall {
-  readonly number: number;
   readonly state: StoredActorState;
   /** Undefined for a one-way call. */
   readonly answer: GivenAnswer<unknown> | undefined;
   /** What it does to the actor's reminders. A batch has at most one such call. */
   readonly reminders?: Changes | undefined;
-  /** For the history, if it was rejected. */
-  readonly error?: string;
+  /** For the fleet's counts. It has an error if the call was rejected. */
+  readonly ended: ReportedCall;
   /** The sizes of the state and of the answer as JSON. */
   readonly stateBytes: number;
   readonly answerBytes: number;
@@ -25,6 +28,8 @@ export interface TakenCall {
 const COPIED_BYTES_MAX = 2_000_000;
 /** What a call adds to an entry apart from its answer. */
 const CALL_BYTES = 2 * bytesInEntry.item;
+/** Whoever may read the history is not shown the error. */
+const REJECTED = 'the call was rejected';
 
 export class CallBatch {
   state: StoredActorState;
@@ -33,15 +38,22 @@ export class CallBatch {
   #read: number[] = [];
   #answers: GivenAnswer<unknown>[] = [];
   #moves: InstanceMove[];
+  /** Null if the fleet's format has no counts, since its leader may not know the field. */
+  #calls: ReportedCall[] | null;
   #reminders: Changes | undefined;
   #bytes = 0;
   #copiedBytes = 0;
 
-  /** `moves`: the start or migration that has led to the state. `bytesMax`: what one report can safely carry. */
-  constructor(state: StoredActorState, moves: InstanceMove[], bytesMax: number) {
+  /** `moves`: the start or migration that has led to the state. */
+  constructor(
+    state: StoredActorState,
+    moves: InstanceMove[],
+    { changesBytesMax, format }: Pick<WorkflowAttempt, 'changesBytesMax' | 'format'>,
+  ) {
     this.state = state;
     this.#moves = moves;
-    this.#bytesMax = bytesMax;
+    this.#bytesMax = changesBytesMax;
+    this.#calls = format >= formatFor.callCounts ? [] : null;
   }
 
   get isEmpty(): boolean {
@@ -57,13 +69,16 @@ export class CallBatch {
     return reminders === undefined && this.#bytes + stateBytes + answerBytes <= this.#bytesMax;
   }
 
-  add({ number, state, answer, error, reminders, stateBytes, answerBytes }: TakenCall): void {
+  add({ ended, state, answer, reminders, stateBytes, answerBytes }: TakenCall): void {
+    const { number, error } = ended;
     this.#reminders ??= reminders;
     this.state = state;
     this.#read.push(number);
-    this.#moves.push(error === undefined ? { message: number } : { message: number, error });
+    this.#moves.push(error === undefined ? { message: number } : { message: number, error: REJECTED });
+    this.#calls?.push(ended);
     if (answer !== undefined) this.#answers.push(answer);
-    this.#bytes += CALL_BYTES + answerBytes;
+    this.#bytes +=
+      CALL_BYTES + answerBytes + (error === undefined ? 0 : bytesInEntry.event + valueBytes(error));
     this.#copiedBytes += stateBytes;
   }
 
@@ -78,12 +93,14 @@ export class CallBatch {
       states: [],
       read: this.#read,
       moves: this.#moves,
+      ...(this.#calls !== null && { calls: this.#calls }),
       ...this.#reminders,
       ...(this.#moves[0]?.kind === 'start' && { isActor: true as const }),
       ...(this.#answers.length > 0 && { answers: this.#answers }),
     };
     [this.#read, this.#answers, this.#moves, this.#bytes] = [[], [], [], 0];
     this.#reminders = undefined;
+    this.#calls &&= [];
     return changes;
   }
 }

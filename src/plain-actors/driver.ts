@@ -8,6 +8,7 @@
 import { ConclaveError } from '../domain/base/errors.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
+import { YEAR_MS } from '../lib/duration.ts';
 import { errorMessage } from '../lib/error-message.ts';
 import { markDivergence } from '../runtime/agent/attempts/divergence.ts';
 import { finalIfLasting, isLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
@@ -41,6 +42,7 @@ import {
 import { methodContextOf } from './method-context.ts';
 import { idleWakeOf, warnOfExpiry } from './lifetime.ts';
 import { hasRepeating, remindersFor, reportedReminders, type ReminderChanges } from './reminder-changes.ts';
+import { rejectionErrorOf } from './rejection-error.ts';
 import { StepGuard } from './step-guard.ts';
 import { warningOfMinified } from '../values/errors/error-class.ts';
 
@@ -68,7 +70,7 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
   if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
   warnOfExpiry(code, attempt);
   const state = await upToDate(code, task.name ?? task.id, stored);
-  const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt.changesBytesMax);
+  const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt);
   return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
 }
 
@@ -105,6 +107,8 @@ class ActorAttempt {
   #abandonMethod: ((error: unknown) => void) | undefined;
   /** The latest call whose method has begun. */
   #begun: Call | null = null;
+  /** When this attempt turned to the current call. */
+  #takenAt = 0;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -146,6 +150,7 @@ class ActorAttempt {
   async #take(call: Call): Promise<void> {
     const { code, task, context, attempt, batch } = this.#parts;
     const before = batch.state;
+    this.#takenAt = attempt.now();
     const state = stateIn(code, before);
     const outcome = await this.#outcomeOf(call, state);
     if ('error' in outcome) {
@@ -161,7 +166,7 @@ class ActorAttempt {
       const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
       checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
-      await this.#add({ reminders, ...takenCall(call, after, answer) });
+      await this.#add({ reminders, ended: this.#endOf(call), ...takenCall(call, after, answer) });
       for (const name of this.#reminders.keys()) (this.#staleReminders ??= new Set()).add(name);
     } catch (error) {
       // After a step, a rejection would tell the caller that nothing has happened, and drop the records that show otherwise.
@@ -223,9 +228,17 @@ class ActorAttempt {
     if (call.isRequest !== true)
       attempt.warn(`call ${call.number} of ${call.type} was rejected: ${errorMessage(error)}${advice}`);
     batch.add({
-      error: 'the call was rejected',
+      ended: {
+        error: rejectionErrorOf(error),
+        ...this.#endOf(call),
+        ...(!code.methods.has(call.type as string) && { isUnknown: true }),
+      },
       ...takenCall(call, state, rejection(call.number, error, isPublic)),
     });
+  }
+
+  #endOf({ number }: Call): TakenCall['ended'] {
+    return { number, tookMs: Math.min(YEAR_MS, Math.max(0, this.#parts.attempt.now() - this.#takenAt)) };
   }
 
   async #outcomeOf(call: Call, state: object): Promise<StepOutcome> {
@@ -341,10 +354,10 @@ class ActorAttempt {
 }
 
 function takenCall(
-  { number, isRequest }: Call,
+  { isRequest }: Call,
   state: StoredActorState,
   given: NonNullable<TakenCall['answer']>,
-): TakenCall {
+): Omit<TakenCall, 'ended'> {
   const answer = isRequest === true ? given : undefined;
-  return { number, state, answer, stateBytes: bytesOf(state), answerBytes: bytesOf(answer?.value) };
+  return { state, answer, stateBytes: bytesOf(state), answerBytes: bytesOf(answer?.value) };
 }

@@ -222,7 +222,8 @@ export class Fleet {
 
   /**
    * Groups the retained failed tasks by type and root cause, largest group first, each with its latest task as an example. To retry
-   * a group, pass its `cause` and the same filter to `retryMany`.
+   * a group, pass its `cause` and the same filter to `retryMany`. A group with `rejected` holds calls that actors have rejected; only
+   * those that nobody awaited add to `total`.
    */
   failures(filter: FailureFilter = {}): Promise<FailuresView> {
     return listFailures(this.#session, filter);
@@ -235,7 +236,8 @@ export class Fleet {
 
   /**
    * Returns the steps and versions of a task type: how many tasks are at each, and the durations and failures of its latest tasks. To
-   * list the tasks of a row, pass `step` or `onVersion` to `tasks`. Throws `NOT_FOUND` for a type without tasks or agents.
+   * list the tasks of a row, pass `step` or `onVersion` to `tasks`. For actors, `methods` counts the calls and rejections.
+   * Throws `NOT_FOUND` for a type without tasks or agents.
    */
   type(type: string, options: TypeSummaryOptions = {}): Promise<TypeSummary> {
     return summariseType(this.#session, type, options);

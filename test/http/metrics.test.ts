@@ -124,7 +124,10 @@ test('counters start at 0, so that the first increase is visible', async () => {
   const { server, metrics } = await serve(fleet);
   await until(() => server.readReplica.isCaughtUp);
   const before = samplesOf(await metrics.text());
-  const counters = Object.entries(metricList).filter(([, { type }]) => type === 'counter');
+  // A method gets its series with its first call.
+  const counters = Object.entries(metricList).filter(
+    ([, { type, labels }]) => type === 'counter' && !labels.includes('method'),
+  );
   for (const [name] of counters)
     expect.soft([...before.keys()].filter((key) => key.replace(/\{.*/, '') === name)).not.toEqual([]);
   await (await ada.fleet.submit({ type: 'broken', maxRetries: 3 })).outcome();

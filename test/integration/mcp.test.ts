@@ -43,6 +43,7 @@ const looking = [
   'read_value',
   'explain_task',
   'wait_for_task',
+  'list_failures',
   'list_proposals',
   'read_state',
 ];

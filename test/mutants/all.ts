@@ -5,6 +5,7 @@
 import { accounts } from './accounts.ts';
 import { ai } from './ai.ts';
 import { answers } from './answers.ts';
+import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
 import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
@@ -84,5 +85,6 @@ export const mutants: readonly Mutant[] = [
   ...callCosts,
   ...plainActors,
   ...actorLifetimes,
+  ...callCounts,
   ...requests,
 ];

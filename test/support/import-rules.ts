@@ -108,6 +108,7 @@ const domainOrder = [
   'limits',
   'votes',
   'divergence',
+  'calls',
   ['versions', 'output', 'retention'],
   'capacity',
   'cold',

@@ -16,6 +16,7 @@ const functions = new Set([
     'count',
     'rate',
     'increase',
+    'max_over_time',
     'histogram_quantile',
     'label_values',
     'topk',

@@ -6,6 +6,7 @@ import { decideBulk } from '../../src/domain/tasks/decide-bulk.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { deletedBy } from '../../src/runtime/reads/events/event-lines.ts';
 import { RecentLines } from '../../src/runtime/reads/events/recent-lines.ts';
+import { News } from '../../src/runtime/reads/overview/news.ts';
 import { Chronicle } from '../../src/runtime/reads/past/chronicle.ts';
 import { Milestones } from '../../src/runtime/reads/past/milestones.ts';
 import { accept, Harness } from './harness.ts';
@@ -128,6 +129,38 @@ test('a reader forgets the name of a deleted task when the ledger is purged', as
     'account was cancelled: requested by olga; task ID',
     'account was deleted: requested by olga; task ID',
   ]);
+});
+
+test('a reader forgets the failures of a deleted task when the ledger is purged, whichever comes first', async () => {
+  const { fleet, remove, ledger, rows } = fleetOf();
+  const [alice, bob] = ['alice', 'bob'].map((name) => {
+    fleet.wait(60_000);
+    const id = fleet.running('ada', named(name));
+    fleet.failed(id, true);
+    return id;
+  });
+  const failures = () => rows({ kinds: ['task.failed'] });
+  remove('olga', alice);
+  const [ofAlice, ofBob] = await failures();
+  expect(ofAlice).toMatch(/^account alice failed: /);
+  fleet.join('bob');
+  ledger.first = fleet.entries.length;
+  expect(await failures()).toEqual(['account failed: null', ofBob]);
+  remove('olga', bob);
+  expect(await failures()).toEqual(['account failed: null', 'account failed: null']);
+});
+
+test('the news forget the failure of a deleted task at the next round of its erasure', () => {
+  const { fleet, remove } = fleetOf();
+  const id = fleet.running('ada', named('alice'));
+  fleet.failed(id, true);
+  const news = new News();
+  news.add(fleet.entries.at(-1), fleet.state);
+  expect(JSON.stringify(news.stories())).toContain('alice');
+  remove('olga', id);
+  fleet.emit({ type: 'erasure.advanced', isLast: false });
+  news.add(fleet.entries.at(-1), fleet.state);
+  expect(JSON.stringify(news.stories())).not.toContain('alice');
 });
 
 test('the live list names a deleted task', () => {

@@ -1,20 +1,24 @@
-/** `conclave failures` groups the failed tasks by type and root cause. */
+/** `conclave failures` groups the failed tasks and the rejected calls of actors by type and root cause. */
 import type { Command } from 'commander';
+import { errorText } from '../../domain/base/error-text.ts';
 import { given } from '../../domain/base/fields.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import type { FailureFilter, FailureGroup, FailuresView } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
 import { shellQuoted, withFleetOption } from '../../lib/suggestions.ts';
+import { sumOf } from '../../lib/sum.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer } from '../input/values.ts';
 import { ago, factsOf, tableOf, type Cell, type Fact } from '../output/output.ts';
 import { colors, paragraphs, type Printable } from '../output/styled.ts';
-import { describeError, taskText } from './tasks.ts';
+import { describeError, taskText, thrownIn } from './tasks.ts';
 
 export function addFailures(program: Command): void {
   withTaskFilters(program.command('failures'))
-    .description('group the failed tasks by type and root cause; of a single group, also show an example')
+    .description(
+      'group failed tasks and rejected calls by type and root cause; of a single group, also show an example',
+    )
     .option('--limit <n>', 'most groups to list (default: 50)', integer('limit', { min: 1, max: 500 }))
     .action(onFleet(failures));
 }
@@ -23,39 +27,86 @@ async function failures({ fleet, print, warnOfUnknown }: Connected, options: Fai
   const choice = given(mapTaskFilters((_, name) => options[name]));
   const filter = { ...choice, ...given({ limit: options.limit }) } as FailureFilter;
   const view = await fleet.failures(filter);
-  if (view.total === 0) await warnOfUnknown(filter);
+  if (view.groups.length === 0) await warnOfUnknown(filter);
   print(view, () => failuresText(view, choice, fleet.name));
 }
 
 function failuresText(view: FailuresView, choice: object, fleet: string): Printable {
-  const [largest, second] = view.groups;
-  if (largest === undefined) return summaryOf(view);
-  const table = tableOf(['cause', 'tasks', 'type', 'first', 'last', 'root cause'], view.groups.map(rowOf));
-  const flags = flagsOf({ ...choice, ...timesOf(view), cause: largest.cause });
-  const suggest = (command: string): string => `${withFleetOption(`conclave ${command}`, fleet)} ${flags}`;
-  const commands: Fact[] =
-    second === undefined
-      ? [['retry them', suggest('retry')]]
-      : [
-          ['example of the first', suggest('failures')],
-          ['retry the first', suggest('retry')],
-        ];
-  const example = second === undefined ? [[colors.bold('example'), taskText(largest.example)]] : [];
-  return paragraphs([table, ...example, [summaryOf(view), factsOf(commands, Infinity)]]);
+  const [first, second] = view.groups;
+  if (first === undefined) return summaryOf(view);
+  const tasks = view.groups.filter(({ rejected }) => rejected === undefined);
+  const calls = view.groups.filter(({ rejected }) => rejected !== undefined);
+  const suggest = (command: string, { cause }: FailureGroup): string =>
+    `${withFleetOption(`conclave ${command}`, fleet)} ${flagsOf({ ...choice, ...timesOf(view), cause })}`;
+  const tables = [
+    ...(tasks.length === 0 ? [] : [tableOf(taskTitles, tasks.map(taskRow))]),
+    ...(calls.length === 0 ? [] : [tableOf(callTitles, calls.map(callRow))]),
+  ];
+  const [largest] = tasks;
+  const commands: Fact[] = [];
+  if (second !== undefined) commands.push(['example of the first', suggest('failures', largest ?? first)]);
+  if (largest !== undefined)
+    commands.push([second === undefined ? 'retry them' : 'retry the first', suggest('retry', largest)]);
+  const example = second === undefined ? [[colors.bold('example'), exampleText(first)]] : [];
+  const advice = commands.length === 0 ? [] : [factsOf(commands, Infinity)];
+  return paragraphs([...tables, ...example, [summaryOf(view), ...advice]]);
 }
 
-function rowOf({ cause, count, type, firstAt, lastAt, rootCause }: FailureGroup): Cell[] {
+const taskTitles = ['cause', 'tasks', 'type', 'first', 'last', 'root cause'];
+const callTitles = ['cause', 'calls', 'not awaited', 'type', 'method', 'first', 'last', 'root cause'];
+
+function taskRow({ cause, count, type, firstAt, lastAt, rootCause }: FailureGroup): Cell[] {
   return [cause, count, type, ago(firstAt), ago(lastAt), describeError(rootCause)];
 }
 
-function summaryOf(view: FailuresView): string {
-  const { total, unlisted, isComplete } = view;
+function callRow({ cause, count, rejected, type, firstAt, lastAt, rootCause }: FailureGroup): Cell[] {
+  const times = [ago(firstAt), ago(lastAt)];
+  return [cause, count, rejected?.unawaited, type, rejected?.method, ...times, describeError(rootCause)];
+}
+
+/** The actor of a rejected call goes on, so most facts of its task would say nothing about the error. */
+function exampleText({ example, rejected }: FailureGroup): Printable {
+  if (rejected === undefined) return taskText(example);
+  const { call, method, reminder, version } = rejected;
+  const facts: Fact[] = [
+    ['actor', `${example.type} ${example.name ?? ''}`],
+    ['task', example.id],
+    ['call', `${call} (${method})${reminder === undefined ? '' : `, from reminder ${reminder}`}`],
+    ['version', version],
+    ['error', errorText(example.error)],
+  ];
+  return paragraphs([factsOf(facts), ...thrownIn(example)]);
+}
+
+function summaryOf(view: FailuresView): Printable {
+  const { rejected, isComplete } = view;
   const range = Object.entries(timesOf(view)).map(([name, time]) => ` ${name} ${time}`);
-  return [
+  const total = view.total - (rejected?.unawaited ?? 0);
+  const unlisted = total - sumOf(view.groups, (each) => (each.rejected === undefined ? each.count : 0));
+  const tasks = [
     `${total === 0 ? 'no failed tasks' : counted(total, 'failed task')}${range.join('')}`,
-    ...(unlisted === 0 ? [] : [`${unlisted} of them in smaller groups: raise --limit, or add --type`]),
+    ...unlistedText(unlisted),
     ...(isComplete ? [] : ['older failures were not searched: add --type or --until']),
   ].join('; ');
+  return rejected === undefined ? tasks : [tasks, callsSummaryOf(rejected)];
+}
+
+function callsSummaryOf({
+  count,
+  unawaited,
+  unlisted,
+  isComplete,
+}: NonNullable<FailuresView['rejected']>): string {
+  return [
+    count === 0 ? 'no rejected calls' : `${counted(count, 'rejected call')}, ${unawaited} not awaited`,
+    ...unlistedText(unlisted),
+    ...(isComplete ? [] : ['only the actors that were rejected last could be searched']),
+    ...(unawaited === 0 ? [] : ['a rejected call is not repeated, and cannot be retried']),
+  ].join('; ');
+}
+
+function unlistedText(count: number): string[] {
+  return count === 0 ? [] : [`${count} of them in smaller groups: raise --limit, or add --type`];
 }
 
 /** As points in time, so that a suggested command still means the same tasks later. */

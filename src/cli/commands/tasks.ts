@@ -285,7 +285,7 @@ export function taskText(
 }
 
 /** The error as Node prints it, followed by its causes. The lines are indented so that a stack cannot imitate a fact. */
-function thrownIn({ error }: TaskView): Printable[] {
+export function thrownIn({ error }: TaskView): Printable[] {
   if (error?.name === undefined && error?.stack === undefined && error?.causes === undefined) return [];
   const { stack, causes = [] } = error;
   const lines = [

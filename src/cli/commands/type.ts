@@ -1,23 +1,25 @@
-/** `conclave type` shows the steps and the versions of one task type. */
+/** `conclave type` shows the steps, the methods and the versions of one task type. */
 import type { Command } from 'commander';
+import { TALLY_CALLS } from '../../domain/calls/method-counts.ts';
 import { removalTexts } from '../../domain/versions/version-text.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
-import type { StepSummary, TypeSummary, VersionSummary } from '../../index.ts';
+import type { MethodSummary, StepSummary, TypeSummary, VersionSummary } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
+import { shellQuoted, withFleetOption } from '../../lib/suggestions.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { integer, name } from '../input/values.ts';
-import { percent, tableOf, type Cell } from '../output/output.ts';
+import { ago, percent, tableOf, type Cell } from '../output/output.ts';
 import { colors, type Printable } from '../output/styled.ts';
 
 export function addType(program: Command): void {
   program
     .command('type')
-    .description("show a type's steps and versions: where tasks wait, what is slow, and what fails")
+    .description("show a type's steps, methods and versions: where tasks wait, what is slow, and what fails")
     .argument('<type>', 'the task type', name('type', 'type'))
     .option(
       '--on-version <n>',
-      'only the steps of the tasks that have this version',
+      'only the steps of the tasks that have this version, and the calls that it ran',
       integer('onVersion', { min: FIRST_VERSION }),
     )
     .action(onFleet(show));
@@ -29,13 +31,47 @@ async function show(
   { onVersion }: { readonly onVersion?: number },
 ): Promise<void> {
   const summary = await fleet.type(type, { onVersion });
-  print(summary, () => [...stepsText(summary), ...versionsText(summary)]);
+  print(summary, () => [
+    ...methodsText(summary, fleet.name),
+    ...stepsText(summary),
+    ...versionsText(summary),
+  ]);
 }
 
-function stepsText({ steps, sampled, unreadable }: TypeSummary): Printable[] {
+function methodsText({ type, methods }: TypeSummary, fleet: string): Printable[] {
+  if (methods === undefined) return [];
+  const titles = [
+    'method',
+    'version',
+    'calls',
+    'rejected',
+    'not awaited',
+    'rejected lately',
+    'p50',
+    'p95',
+    'last call',
+    'last rejected',
+  ];
+  const errors = methods.some(({ rejected }) => rejected > 0)
+    ? [`for the errors: ${withFleetOption('conclave failures', fleet)} --type ${shellQuoted(type)}`]
+    : [];
+  const note = `the share and the durations are of each method's latest calls, up to ${2 * TALLY_CALLS}`;
+  return [tableOf(titles, methods.map(methodRow)), note, ...errors];
+}
+
+function methodRow(row: MethodSummary): Cell[] {
+  const { method, version, calls, rejected, unawaited, rejectedShare, durationMs, lastAt, lastRejectedAt } =
+    row;
+  const rejections = [failures(rejected), failures(unawaited), percent(rejectedShare + Number.EPSILON)];
+  const latest = [ago(lastAt), lastRejectedAt === null ? null : ago(lastRejectedAt)];
+  return [method, version, calls, ...rejections, ...times(durationMs), ...latest];
+}
+
+function stepsText({ steps, methods, sampled, unreadable }: TypeSummary): Printable[] {
   const lacking =
     unreadable === 0 ? [] : [`${counted(unreadable, 'task')} could not be read from the value stream`];
-  if (steps.length === 0) return ['no steps', ...lacking];
+  // An actor keeps only the steps of its current call.
+  if (steps.length === 0) return methods === undefined ? ['no steps', ...lacking] : lacking;
   const titles = [
     'step',
     'kind',
@@ -49,6 +85,7 @@ function stepsText({ steps, sampled, unreadable }: TypeSummary): Printable[] {
     'p95',
   ];
   return [
+    ...(methods === undefined ? [] : ['']),
     tableOf(titles, steps.map(stepRow)),
     `tries and durations are of the latest ${counted(sampled, 'task')}`,
     ...lacking,

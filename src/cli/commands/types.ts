@@ -50,7 +50,13 @@ const titles = [
 
 function typesText({ types: rows, total, from, to }: TypesView): Printable {
   const summary = `${rows.length} of ${total} types shown; the last ${duration(to - from)}, since ${new Date(from).toISOString()}`;
-  return pageOf(titles, rows.map(rowOf), { summary, next: null });
+  const hasCalls = rows.some(({ calls }) => calls !== undefined);
+  const cells = rows.map((row) => [...rowOf(row), ...(hasCalls ? callCells(row) : [])]);
+  return pageOf(hasCalls ? [...titles, 'calls', 'rejected'] : titles, cells, { summary, next: null });
+}
+
+function callCells({ calls, rejectedCalls: rejected }: TypeView): Cell[] {
+  return [calls, (rejected ?? 0) === 0 ? rejected : colors.red(String(rejected))];
 }
 
 function rowOf(row: TypeView): Cell[] {

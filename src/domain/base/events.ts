@@ -4,6 +4,7 @@
  * I1  An event records an outcome, never inputs to be evaluated again: replay needs no clock, randomness or settings.
  * I2  All events of one decision are in one entry.
  */
+import type { TaskError } from './task-error.ts';
 import type { ActorRole } from './actor-tasks.ts';
 import type { FeatureEventFields } from '../fleet/models.ts';
 import type { IdRuns } from './id-runs.ts';
@@ -117,20 +118,7 @@ export interface Discards {
   readonly only?: string;
 }
 
-export interface ErrorCause {
-  /** Never empty. */
-  readonly message: string;
-  /** Name of the error's class: `TypeError`. */
-  readonly name?: string;
-  readonly code?: string;
-}
-
-export interface TaskError extends ErrorCause {
-  /** The chain of causes, nearest first. */
-  readonly causes?: readonly ErrorCause[];
-  /** Stack trace: one line per frame, innermost first. */
-  readonly stack?: string;
-}
+export type { ErrorCause, TaskError } from './task-error.ts';
 
 /** The `name` of the error of a task that failed because its children did. */
 export const CHILD_FAILED = 'ChildFailed';

@@ -8,6 +8,8 @@ import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
 import { applyMember } from '../members/apply-member.ts';
 import { applyFormatRaised } from './apply-format.ts';
+import { kindOf } from '../base/task-kind.ts';
+import { forgetRejections } from '../calls/rejection-groups.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes, taskBytes } from '../base/bytes.ts';
 import { removeEnded } from '../base/ended-tasks.ts';
@@ -192,6 +194,7 @@ function dropTask(state: FleetState, id: TaskId): void {
   const task = present(tasks.get(id), 'task ', id);
   if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped while ${task.status}`);
   if (task.status === 'failed') forgetReminders(state, task);
+  if (kindOf(task) === 'actor') forgetRejections(state, id);
   if (hasRelations(task)) relateDropped(state, task);
   const { type } = task.spec;
   const left = (counts.tasksByType.get(type) ?? 0) - 1;

@@ -1,5 +1,6 @@
 /** The behaviour of all features, as `apply`, the timers and the checkers call it. */
 import { divergenceFeature, noteFollowed } from '../divergence/apply-divergence.ts';
+import { callsFeature, countCalls } from '../calls/calls-feature.ts';
 import { limitsFeature } from '../limits/limits-feature.ts';
 import type { Entry, EventOf, LedgerEvent } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
@@ -32,6 +33,7 @@ import { restoresFeature } from '../restores/restores-feature.ts';
 const workflowsFeature: Feature<'durable'> = {
   apply: {
     'task.saved': (state, event) => {
+      countCalls(state, event);
       settleAnswered(state, event);
       applySaved(state, event);
       noteSaved(state, event);
@@ -78,6 +80,7 @@ const features = Object.values({
   tags: tagsFeature,
   answers: answersFeature,
   failedActors: failedActorsFeature,
+  calls: callsFeature,
   restores: restoresFeature,
   divergence: divergenceFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });

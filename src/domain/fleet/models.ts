@@ -1,5 +1,6 @@
 /** The models of all features, and the event types, state fields, snapshot fields and copies that follow from them. */
 import { divergenceModel } from '../divergence/divergence-model.ts';
+import { callsModel } from '../calls/calls-model.ts';
 import { limitsModel } from '../limits/limits-model.ts';
 import type { Fields } from '../base/fields.ts';
 import type { NamedFormat } from '../base/format-table.ts';
@@ -40,6 +41,7 @@ const models = {
   tags: tagsModel,
   answers: answersModel,
   failedActors: failedActorsModel,
+  calls: callsModel,
   restores: restoresModel,
   divergence: divergenceModel,
 };

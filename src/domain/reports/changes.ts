@@ -46,6 +46,7 @@ import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
 import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
 import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
+import type { ReportedCall } from '../base/ended-calls.ts';
 import type { GivenAnswer } from '../answers/answers-model.ts';
 import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall } from './actor-calls.ts';
@@ -95,6 +96,7 @@ export interface TaskChanges {
   readonly accepted?: readonly number[];
   readonly call?: number;
   readonly endsCall?: true;
+  readonly calls?: readonly ReportedCall[];
   readonly isActor?: true;
   readonly note?: string;
   readonly states?: readonly string[];

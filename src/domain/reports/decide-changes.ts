@@ -23,6 +23,7 @@ import {
   isRouted,
 } from './changes.ts';
 import { conflictsOf, createRefused } from './duplicate-children.ts';
+import { endedCallsOf } from './ended-calls.ts';
 import { loggedValues } from './edits.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
@@ -89,6 +90,7 @@ export function emitChanges(
     awaits: changes.awaits && loggedAwait(context.state, changes.awaits),
     call: changes.call,
     endsCall: changes.endsCall,
+    calls: unlessEmpty(endedCallsOf(context.state, task, changes, taken)),
     isActor: changes.isActor,
     note: changes.note,
     states: changes.states,

@@ -8,6 +8,7 @@ import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import type { EditOutcome, LedgerValue } from '../base/stored-value.ts';
+import type { LoggedCall } from '../base/ended-calls.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
@@ -186,6 +187,8 @@ export interface WorkflowEvents {
     readonly call?: number;
     /** That call has ended, and its records go. Format 5. */
     readonly endsCall?: true;
+    /** The calls of an actor among the messages that were read. Format 6. */
+    readonly calls?: readonly LoggedCall[];
     /** Comes with the first state of an actor. Format 5. */
     readonly isActor?: true;
     /** It requests the outcome of task `id`. The event has the `result` if that is in a segment, which `apply` cannot read. Format 5. */

@@ -42,6 +42,8 @@ const histogram = (of: 'fleet' | 'server', help: string, buckets: readonly numbe
 
 const byType = (help: string) => gauge('fleet', `${help}, over 5 minutes`, 'type');
 
+const byMethod = ['type', 'method', 'version'] as const;
+
 export const metricList = {
   conclave_fleet_health: gauge('fleet', '1 for the current health: healthy, degraded or unhealthy', 'health'),
   conclave_work_problems: gauge(
@@ -191,6 +193,23 @@ export const metricList = {
     'Steps and waits that threw to their handler',
     'type',
     'step',
+  ),
+  conclave_actor_calls_total: counter(
+    'fleet',
+    'Calls that actors have ended, including one-way calls and reminders; names that are not methods count as (unknown)',
+    ...byMethod,
+  ),
+  conclave_actor_calls_rejected_total: counter(
+    'fleet',
+    'Calls that were rejected; awaited is false if no caller got the error',
+    ...byMethod,
+    'awaited',
+  ),
+  conclave_actor_call_seconds: histogram(
+    'fleet',
+    'Time for which a call held its actor, with its steps and waits',
+    waits,
+    ...byMethod,
   ),
   conclave_state_runs: gauge(
     'fleet',

@@ -29,6 +29,17 @@ export interface FigureSources {
   readonly counts: SocketCounts;
 }
 
+type Labels = Readonly<Record<string, string>>;
+
+/** One series of a histogram, in the metric's unit. */
+export interface HistogramSeries {
+  readonly labels: Labels;
+  /** How many values are at most each of the metric's bounds. */
+  readonly buckets: readonly number[];
+  readonly sum: number;
+  readonly count: number;
+}
+
 /** Records metric values by name. */
 export interface Meter {
   /** Replaces all series of a gauge. */
@@ -37,9 +48,17 @@ export interface Meter {
   setOne(name: MetricNamesOf<'gauge'>, value: number | null): void;
   /** Sets a counter whose total is maintained elsewhere. */
   setTotal(name: MetricNamesOf<'counter'>, value: number): void;
-  add(name: MetricNamesOf<'counter'>, labels?: Readonly<Record<string, string>>, count?: number): void;
-  observe(name: MetricNamesOf<'histogram'>, labels: Readonly<Record<string, string>>, value: number): void;
+  /** Replaces all series of such a counter. */
+  setTotals(name: MetricNamesOf<'counter'>, series: readonly (readonly [Labels, number])[]): void;
+  /** Replaces all series of a histogram that is maintained elsewhere. */
+  setHistogram(name: KeptHistogramName, series: readonly HistogramSeries[]): void;
+  add(name: MetricNamesOf<'counter'>, labels?: Labels, count?: number): void;
+  observe(name: MetricNamesOf<'histogram'>, labels: Labels, value: number): void;
 }
+
+/** The histograms that a heartbeat or the state has whole, so that a server observes no value of them. */
+export const keptHistograms = ['conclave_ledger_append_seconds', 'conclave_actor_call_seconds'] as const;
+export type KeptHistogramName = (typeof keptHistograms)[number];
 
 /** Limit on task types with a series of their own. */
 const TYPES_MAX = 100;

@@ -5,17 +5,21 @@
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import { appendBucketsMs, Recoveries, type ReadReplica } from '../../runtime/reads/index.ts';
+import { Recoveries, type ReadReplica } from '../../runtime/reads/index.ts';
 import {
   countEvent,
   fillFleet,
   fillServer,
   LAG_RESOLUTION_MS,
+  keptHistograms,
   OTHER,
   type FigureSources,
+  type HistogramSeries,
+  type KeptHistogramName,
   type Meter,
 } from './metric-values.ts';
-import { metricList, type MetricDefinition, type MetricName, type MetricNamesOf } from './metric-list.ts';
+import { metricList, type MetricDefinition, type MetricNamesOf } from './metric-list.ts';
+import { fillCalls } from './call-metrics.ts';
 import { StepMetrics } from './step-metrics.ts';
 
 export interface MetricsOptions extends FigureSources {
@@ -40,8 +44,8 @@ const methods = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIO
 
 export function createMetrics(options: MetricsOptions): Metrics {
   const { readReplica } = options;
-  const fleet = new Instruments('fleet', () => appendsOf(options));
-  const server = new Instruments('server', () => []);
+  const fleet = new Instruments('fleet');
+  const server = new Instruments('server');
   const recoveries = new Recoveries(() => readReplica.state);
   const steps = new StepMetrics(fleet, () => readReplica.state);
   const lag = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
@@ -63,6 +67,8 @@ export function createMetrics(options: MetricsOptions): Metrics {
       fillServer(server, options, lag);
       if (!readReplica.isCaughtUp) return server.text();
       fillFleet(fleet, options);
+      fillCalls(fleet, readReplica.state);
+      fleet.setHistogram('conclave_ledger_append_seconds', appendsOf(options));
       return `${await fleet.text()}\n${await server.text()}`;
     },
     observeRequest: ({ method, route, status, durationMs }) => {
@@ -82,20 +88,14 @@ export function createMetrics(options: MetricsOptions): Metrics {
   };
 }
 
-interface AppendSeries {
-  readonly agent: string;
-  readonly buckets: readonly number[];
-  readonly sumMs: number;
-  readonly count: number;
-}
-
 /** The append latency histogram from the current leader's heartbeat, if any. */
-function appendsOf({ readReplica }: MetricsOptions): AppendSeries[] {
+function appendsOf({ readReplica }: MetricsOptions): HistogramSeries[] {
   const { leader } = readReplica.state;
   if (leader === null) return [];
   const heartbeat = readReplica.roster.get(leader.id);
   if (heartbeat?.appends === undefined || heartbeat.incarnation !== leader.incarnation) return [];
-  return [{ agent: leader.id, ...heartbeat.appends }];
+  const { buckets, sumMs, count } = heartbeat.appends;
+  return [{ labels: { agent: leader.id }, buckets, sum: sumMs / 1_000, count }];
 }
 
 /** The metrics of one scope, by name. */
@@ -104,8 +104,9 @@ class Instruments implements Meter {
   readonly #gauges = new Map<string, Gauge>();
   readonly #counters = new Map<string, Counter>();
   readonly #histograms = new Map<string, Histogram>();
+  readonly #kept = new Map<string, KeptHistogram>();
 
-  constructor(of: MetricDefinition['of'], appends: () => AppendSeries[]) {
+  constructor(of: MetricDefinition['of']) {
     for (const [name, definition] of Object.entries<MetricDefinition>(metricList)) {
       if (definition.of !== of) continue;
       const { help, labels, values = [], buckets = [] } = definition;
@@ -115,8 +116,8 @@ class Instruments implements Meter {
         const made = new Counter(configuration);
         for (const value of values) made.inc({ [String(labels[0])]: value }, 0);
         this.#counters.set(name, made);
-      } else if (name === appendsName) {
-        this.#histograms.set(name, new RemoteHistogram({ ...configuration, buckets: [...buckets] }, appends));
+      } else if (keptHistograms.some((each) => each === name)) {
+        this.#kept.set(name, new KeptHistogram({ ...configuration, buckets: [...buckets] }));
       } else this.#histograms.set(name, new Histogram({ ...configuration, buckets: [...buckets] }));
     }
   }
@@ -141,9 +142,18 @@ class Instruments implements Meter {
   }
 
   setTotal(name: MetricNamesOf<'counter'>, value: number): void {
+    this.setTotals(name, [[{}, value]]);
+  }
+
+  setTotals(name: MetricNamesOf<'counter'>, series: Parameters<Meter['setTotals']>[1]): void {
     const found = this.#counters.get(name);
     found?.reset();
-    found?.inc(value);
+    for (const [labels, value] of series) found?.inc(labels, value);
+  }
+
+  setHistogram(name: KeptHistogramName, series: readonly HistogramSeries[]): void {
+    const found = this.#kept.get(name);
+    if (found !== undefined) found.series = series;
   }
 
   add(name: MetricNamesOf<'counter'>, labels: Readonly<Record<string, string>> = {}, count = 1): void {
@@ -155,33 +165,32 @@ class Instruments implements Meter {
   }
 }
 
-const appendsName: MetricName = 'conclave_ledger_append_seconds';
-
-/** A histogram whose data is maintained by another process. prom-client 15 calls `getForPromString` to render it. */
-class RemoteHistogram extends Histogram {
+/** A histogram whose data is maintained elsewhere. prom-client 15 calls `getForPromString` to render it. */
+class KeptHistogram extends Histogram {
+  series: readonly HistogramSeries[] = [];
   readonly #name: string;
   readonly #help: string;
-  readonly #told: () => AppendSeries[];
+  readonly #bounds: readonly number[];
 
-  constructor(configuration: ConstructorParameters<typeof Histogram>[0], told: () => AppendSeries[]) {
+  constructor(configuration: ConstructorParameters<typeof Histogram>[0]) {
     super(configuration);
     this.#name = configuration.name;
     this.#help = configuration.help;
-    this.#told = told;
+    this.#bounds = configuration.buckets ?? [];
   }
 
   getForPromString(): Promise<object> {
-    const values = this.#told().flatMap(({ agent, buckets, sumMs, count: total }) => {
+    const values = this.series.flatMap(({ labels, buckets, sum, count }) => {
       const bucket = (le: number | string, value: number) => ({
         metricName: `${this.#name}_bucket`,
-        labels: { le, agent },
+        labels: { le, ...labels },
         value,
       });
       return [
-        ...appendBucketsMs.map((bound, i) => bucket(bound / 1_000, buckets[i] ?? total)),
-        bucket('+Inf', total),
-        { metricName: `${this.#name}_sum`, labels: { agent }, value: sumMs / 1_000 },
-        { metricName: `${this.#name}_count`, labels: { agent }, value: total },
+        ...this.#bounds.map((bound, i) => bucket(bound, buckets[i] ?? count)),
+        bucket('+Inf', count),
+        { metricName: `${this.#name}_sum`, labels, value: sum },
+        { metricName: `${this.#name}_count`, labels, value: count },
       ];
     });
     return Promise.resolve({ name: this.#name, help: this.#help, type: 'histogram', values });

@@ -10,9 +10,9 @@ export function addFailures(app: FastifyInstance, { reads }: Backend): void {
   addView(app, reads, '/coordination/failures', {
     operationId: 'listFailures',
     tags: ['tasks'],
-    summary: 'Group the failed tasks by type and root cause',
+    summary: 'Group the failed tasks and the rejected calls of actors by type and root cause',
     description:
-      "To retry a group, send its `cause` and this request's filters to `/coordination/tasks/retry`.",
+      "To retry a group of tasks, send its `cause` and this request's filters to `/coordination/tasks/retry`.",
     querystring: queries.failures,
     gives: answers('the groups', ref('Failures')),
     look: 'failures',

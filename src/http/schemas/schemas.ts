@@ -149,7 +149,12 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   ],
   [
     FailureGroupSchema,
-    { type: { name: 'task_type' }, example: says('the latest of them, with only its last attempt') },
+    {
+      type: { name: 'task_type' },
+      example: says(
+        'the latest of them, with only its last attempt; for calls, their actor with the error of its rejection',
+      ),
+    },
   ],
   [TypeViewSchema, { type: { name: 'task_type' } }],
   [TypeSummarySchema, { type: { name: 'task_type' } }],

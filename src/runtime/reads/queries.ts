@@ -59,6 +59,7 @@ import { keyOfProposal } from './indexes/proposal-list.ts';
 import { shownTask, tasksPage } from './views/task-pages.ts';
 import type { TypeSummary, TypeSummaryQuery } from '../../wire/views/type-summary.ts';
 import { tasksInSteps } from '../heartbeats/progress.ts';
+import { methodSummaries } from './statistics/method-summaries.ts';
 import { stepSummaries } from './statistics/step-summaries.ts';
 import { versionSummaries } from './statistics/version-summaries.ts';
 import { StorageSurvey } from './storage/storage-survey.ts';
@@ -188,7 +189,7 @@ export class Queries {
   }
 
   failures(query: FailuresQuery = {}, cut: Cut = itself): FailuresView {
-    return failuresView(this.#catalogNow().failures, query, this.#source.ledgerNow(), cut);
+    return failuresView(this.#catalogNow(), query, this.#source.ledgerNow(), cut);
   }
 
   types(query: TypesQuery = {}): TypesView {
@@ -199,10 +200,12 @@ export class Queries {
   type(query: TypeSummaryQuery): TypeSummary | null {
     const { type } = query;
     const source = { catalog: this.#catalogNow(), cold: this.cold };
+    const methods = methodSummaries(source.catalog.state, query, this.#source.ledgerNow());
     const summary = {
       type,
       total: source.catalog.count({ type }),
       ...stepSummaries(source, query),
+      ...(methods.length > 0 && { methods }),
       ...versionSummaries(source, type, this.#everybody()),
     };
     return summary.total + summary.versionsTotal === 0 ? null : summary;

@@ -6,7 +6,7 @@ import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
 import { readFiltered } from './slow-reads.ts';
 
-/** Selects the failed tasks to group. */
+/** Selects the failed tasks and the rejected calls to group. */
 export interface FailureFilter extends TaskChoice {
   /** Maximum number of groups, up to 500. Default 50. */
   readonly limit?: number | undefined;

@@ -7,7 +7,7 @@ import type { FleetSession } from './session.ts';
 import { readSlowly } from './slow-reads.ts';
 
 export interface TypeSummaryOptions {
-  /** Counts and measures only the steps of the tasks that have this version. */
+  /** Counts and measures only the steps of the tasks that have this version, and the calls that it ran. */
   readonly onVersion?: number | undefined;
 }
 

@@ -15,6 +15,7 @@ import {
   WAIT_MS_MAX,
 } from '../../domain/base/workflow-bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/statuses.ts';
+import { rejectionBounds } from '../../domain/base/ended-calls.ts';
 import { COPIES_MAX } from '../../lib/text-edit.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { journalMarks, moveKinds } from '../../domain/workflows/workflows-model.ts';
@@ -148,6 +149,25 @@ const MoveSchema = Closed({
   isWrapped: Type.Optional(Type.Literal(true)),
 });
 
+const rejectionFields = {
+  message: Type.String({ minLength: 1, maxLength: rejectionBounds.message }),
+  name: Type.Optional(Text(rejectionBounds.word)),
+  code: Type.Optional(Text(rejectionBounds.word)),
+};
+/** A call that an actor has ended: see `ReportedCall`. */
+const EndedCallSchema = Closed({
+  number: Count,
+  tookMs: Type.Optional(Type.Integer({ minimum: 0, maximum: YEAR_MS })),
+  error: Type.Optional(
+    Closed({
+      ...rejectionFields,
+      causes: Type.Optional(Type.Array(Closed(rejectionFields), { maxItems: 1 })),
+      stack: Type.Optional(Text(rejectionBounds.stack)),
+    }),
+  ),
+  isUnknown: Type.Optional(Type.Literal(true)),
+});
+
 /** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
 export const ChangesSchema = Closed({
   /** A value replaces the one of the same name. `kind` and `tookMs` are for display. */
@@ -252,6 +272,8 @@ export const ChangesSchema = Closed({
   states: Type.Optional(States),
   /** For the history of a statechart's instance, oldest first. Only if the fleet can reach format 4. */
   moves: Type.Optional(Type.Array(MoveSchema)),
+  /** The calls in `read` that an actor has ended, for the fleet's counts. Only if the fleet has format 6. */
+  calls: Type.Optional(Type.Array(EndedCallSchema)),
   /** The chart of the task's type, for display. Send it only if the assignment's `charts` lacks its digest. `shape` is JSON text. */
   chart: Type.Optional(
     Closed({

@@ -1,4 +1,5 @@
-/** Schemas of the `failures` operation: failed tasks, grouped by type and root cause. */
+/** Schemas of the `failures` operation: failed tasks and the rejected calls of actors, grouped by type and root cause. */
+import { UNKNOWN_METHOD } from '../../domain/base/ended-calls.ts';
 import { page } from '../messages/fields.ts';
 import { taskChoice } from '../messages/tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
@@ -19,27 +20,54 @@ import {
 export const FailuresSchema = Closed({ ...taskChoice, limit: page.limit });
 export type FailuresQuery = Static<typeof FailuresSchema>;
 
+const RejectedCallsSchema = Described('only in a group of rejected calls, which cannot be retried', {
+  method: Text(`the method; ${UNKNOWN_METHOD} for all calls that name none`),
+  unawaited: Count(
+    'how many of the rejections no caller awaited, as with a one-way call or a reminder; only these add to `total`',
+  ),
+  actors: Count('matching actors of which a rejection is kept; a large group keeps only its latest'),
+  call: Count("number of the example's latest rejected call"),
+  version: Count('the version that rejected it'),
+  reminder: Type.Optional(Text('the name of the reminder, if that call was one')),
+});
+
 export const FailureGroupSchema = Closed({
-  cause: Text('id of the group; as the filter `cause`, it selects these tasks'),
+  cause: Text('id of the group; as the filter `cause`, it selects these tasks or calls'),
   type: Text('task type'),
   rootCause: Described('the innermost error of the example', causeFields),
-  count: Count('matching failed tasks in the group'),
+  count: Count('matching failed tasks, or rejected calls, in the group'),
   firstAt: Time('when the first of them failed'),
   lastAt: Time('when the latest of them failed'),
-  /** The latest of them, with only its last attempt. */
+  /** The latest of them, with only its last attempt. For calls it is their actor, and `error` is that of its rejection. */
   example: TaskViewSchema,
+  rejected: Type.Optional(RejectedCallsSchema),
 });
 export type FailureGroup = Shown<typeof FailureGroupSchema>;
 
-export const FailuresViewSchema = Described('retained failed tasks, by type and root cause', {
-  groups: Type.Array(
-    FailureGroupSchema,
-    described('largest first; each example is the latest task of its group, with only its last attempt'),
-  ),
-  total: Count('matching failed tasks'),
-  unlisted: Count('how many of them are in groups that are not listed'),
-  isComplete: Flag('false if the search reached its limit, so that older failures are not counted'),
-  since: Nullable(Type.Number(), 'the filter `since` as a time'),
-  until: Nullable(Type.Number(), 'the filter `until` as a time'),
-});
+export const FailuresViewSchema = Described(
+  'retained failed tasks and rejected calls, by type and root cause',
+  {
+    groups: Type.Array(
+      FailureGroupSchema,
+      described(
+        'those that add most to `total` first, then the largest; each example is the latest task of its group, with only its last attempt',
+      ),
+    ),
+    total: Count('matching failed tasks, and rejected calls that no caller awaited'),
+    rejected: Type.Optional(
+      Described('matching rejected calls; absent if there are certainly none', {
+        count: Count('all of them'),
+        unawaited: Count('those that are part of `total`'),
+        unlisted: Count('those in groups that are not listed'),
+        isComplete: Flag(
+          'false if the filter might match actors whose rejections are no longer kept one by one',
+        ),
+      }),
+    ),
+    unlisted: Count('how many of `total` are in groups that are not listed'),
+    isComplete: Flag('false if the search reached its limit, so that older failures are not counted'),
+    since: Nullable(Type.Number(), 'the filter `since` as a time'),
+    until: Nullable(Type.Number(), 'the filter `until` as a time'),
+  },
+);
 export type FailuresView = Shown<typeof FailuresViewSchema>;

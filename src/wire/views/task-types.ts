@@ -24,11 +24,18 @@ export const TypeViewSchema = Closed({
   failedPerMinute: Type.Number(described('failed tasks per minute of the window')),
   waitingMs: Quantiles('time until the first attempt, to within 5 %; null if none began in the window'),
   runMs: Quantiles('run time of completed and failed tasks, to within 5 %; null if there were none'),
+  calls: Type.Optional(Count('calls that its actors ended in the window; only for a type of actors')),
+  rejectedCalls: Type.Optional(
+    Count('how many of those were rejected, whether or not a caller awaited them'),
+  ),
 });
 export type TypeView = Shown<typeof TypeViewSchema>;
 
 export const TypesViewSchema = Described('recent outcomes and durations, by task type', {
-  types: Type.Array(TypeViewSchema, described('most failures first, then the busiest')),
+  types: Type.Array(
+    TypeViewSchema,
+    described('most failures first, then most rejected calls, then the busiest'),
+  ),
   total: Count('number of types, including those that are not listed'),
   from: Time('start of the window: a full minute, or later if the tasks before that are no longer retained'),
   to: Time('end of the window'),

@@ -1,8 +1,10 @@
-/** Schemas of the `type` operation: the steps and the versions of one task type. */
+/** Schemas of the `type` operation: the steps, the methods and the versions of one task type. */
 import { TypeName, Version } from '../messages/fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Quantiles } from './task-types.ts';
-import { Closed, Count, described, Described, Flag, Nullable, Text, type Shown } from './views.ts';
+import { Closed, Count, described, Described, Flag, Nullable, Text, Time, type Shown } from './views.ts';
+import { UNKNOWN_METHOD } from '../../domain/base/ended-calls.ts';
+import { TALLY_CALLS } from '../../domain/calls/method-counts.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 
 export const STEP_ROWS_MAX = 100;
@@ -42,6 +44,28 @@ const StepSummarySchema = Closed({
 });
 export type StepSummary = Shown<typeof StepSummarySchema>;
 
+const MethodSummarySchema = Closed({
+  method: Text(`its name; ${UNKNOWN_METHOD} for all calls that name no method`),
+  version: Count('the version of the type that ran the calls'),
+  calls: Count('calls that have ended since `firstAt`, including one-way calls and reminders'),
+  rejected: Count('how many of them were rejected'),
+  unawaited: Count('how many of the rejected ones no caller awaited'),
+  recent: Described('the last 5 minutes, from the start of a minute', {
+    calls: Count('calls that ended'),
+    rejected: Count('how many of them were rejected'),
+  }),
+  rejectedShare: Type.Number(
+    described(`share of rejections among the latest ${TALLY_CALLS} to ${2 * TALLY_CALLS} calls`),
+  ),
+  durationMs: Quantiles(
+    'time for which those latest calls held their actor, to within 5 %; null if only agents before 0.6.0 ran them',
+  ),
+  firstAt: Time('when the first counted call ended'),
+  lastAt: Time('when the latest call ended'),
+  lastRejectedAt: Nullable(Type.Number(), 'when the latest was rejected; null if none was'),
+});
+export type MethodSummary = Shown<typeof MethodSummarySchema>;
+
 const VersionSummarySchema = Closed({
   version: Count('a version of the type'),
   agents: Count('present agents that have it, according to their heartbeats'),
@@ -65,7 +89,7 @@ const VersionSummarySchema = Closed({
 });
 export type VersionSummary = Shown<typeof VersionSummarySchema>;
 
-export const TypeSummarySchema = Described('the steps and the versions of one task type', {
+export const TypeSummarySchema = Described('the steps, the methods and the versions of one task type', {
   type: Text('task type'),
   total: Count('its retained tasks'),
   steps: Type.Array(
@@ -76,6 +100,14 @@ export const TypeSummarySchema = Described('the steps and the versions of one ta
     `tasks in the sample: up to ${STEP_SAMPLE} open ones and as many that completed or failed, the latest submitted`,
   ),
   unreadable: Count('tasks that the sample lacks because the value stream could not be read'),
+  methods: Type.Optional(
+    Type.Array(
+      MethodSummarySchema,
+      described(
+        'the called methods of an actor, highest version first, then by name; absent if no call is counted',
+      ),
+    ),
+  ),
   versions: Type.Array(
     VersionSummarySchema,
     described(`highest first; of more than ${VERSION_ROWS_MAX}, the highest and the lowest that is in use`),

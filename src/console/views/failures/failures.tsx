@@ -1,4 +1,4 @@
-/** The failures view: failed tasks grouped by type and root cause, with one group's example beside the list. */
+/** The failures view: failed tasks and rejected calls, grouped by type and root cause, with one group's example beside the list. */
 import { mapTaskFilters } from '../../../domain/tasks/filters.ts';
 import type { FailureGroup, Failures as Found } from '../../api/shapes.ts';
 import { CodeFilter, LinkedFilters, SelectFilter, TimeFilter } from '../../parts/filter-fields.tsx';
@@ -12,8 +12,9 @@ import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { nameOf } from '../tasks/failure.tsx';
 import { isNarrow, type Filter } from '../tasks/filter.ts';
-import { GroupPanel, RetryGroup } from './group-panel.tsx';
+import { GroupPanel, rejectedText, RetryGroup, titleOf } from './group-panel.tsx';
 import { RetryButton } from './retry-button.tsx';
+import { sumOf } from '../../../lib/sum.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 
 const GROUPS_MAX = 100;
@@ -93,18 +94,25 @@ function timeText(at: number | null | undefined): string {
 }
 
 function Groups({ found, filter }: { readonly found: Found; readonly filter: Filter }) {
-  const { groups, total, unlisted, is_complete: isComplete } = found;
-  const causes = `${unlisted > 0 ? 'more than ' : ''}${plural(groups.length, 'cause')}`;
+  const { groups, rejected, is_complete: isComplete } = found;
+  const ofTasks = groups.filter((group) => group.rejected === undefined);
+  const [tasks, calls] = [found.total - (rejected?.unawaited ?? 0), rejected?.count ?? 0];
+  const unlisted = tasks + calls - sumOf(groups, (group) => group.count);
+  const parts = [
+    tasks > 0 && plural(tasks, 'failed task'),
+    calls > 0 && plural(calls, 'rejected call'),
+    `${unlisted > 0 ? 'more than ' : ''}${plural(groups.length, 'cause')}`,
+  ];
   return (
     <>
       <header class="summary">
-        <h1>{total === 0 ? 'No failed tasks' : `${plural(total, 'failed task')}, ${causes}`}</h1>
-        {sharedCodes(groups, filter).map((code) => (
+        <h1>{groups.length === 0 ? 'No failed tasks' : parts.filter(Boolean).join(', ')}</h1>
+        {sharedCodes(ofTasks, filter).map((code) => (
           <RetryButton key={code} filter={{ ...filter, code }} detail={`Tasks that failed with ${code}.`}>
             Retry all {code}
           </RetryButton>
         ))}
-        {groups.length > 1 && (
+        {ofTasks.length > 1 && (
           <RetryButton
             filter={{ ...filter, status: 'failed' }}
             detail="All failed tasks that match the filter."
@@ -113,13 +121,13 @@ function Groups({ found, filter }: { readonly found: Found; readonly filter: Fil
           </RetryButton>
         )}
       </header>
-      {total === 0 && <NoFailures />}
+      {groups.length === 0 && <NoFailures />}
       {!isComplete && (
         <p class="remark warn">
           The search stopped at its limit. Choose a type or an earlier time to search older failures.
         </p>
       )}
-      {total > 0 && (
+      {groups.length > 0 && (
         <div class="scroller">
           <ol class="groups">
             {groups.map((group) => (
@@ -160,7 +168,7 @@ function NoFailures() {
 }
 
 function Group({ group, filter }: { readonly group: FailureGroup; readonly filter: Filter }) {
-  const { cause, root_cause: root, first_at: firstAt, last_at: lastAt } = group;
+  const { cause, rejected, root_cause: root, first_at: firstAt, last_at: lastAt } = group;
   const now = shownAt.value;
   const [first, last] = [clock(firstAt, now), clock(lastAt, now)];
   const isOpen = route.value.id === cause;
@@ -170,12 +178,13 @@ function Group({ group, filter }: { readonly group: FailureGroup; readonly filte
         href={hrefOf({ view: 'failures', id: cause, filter: route.value.filter })}
         aria-current={isOpen ? 'true' : undefined}
       >
-        <b class="num bad">{count(group.count)}</b>
+        <b class={rejected?.unawaited === 0 ? 'num' : 'num bad'}>{count(group.count)}</b>
         <span class="what">
-          <b>{group.task_type}</b> {root.message}
+          <b>{titleOf(group)}</b> {root.message}
         </span>
         <small>
           {nameOf(root) !== '' && <code>{nameOf(root)}</code>}
+          {rejected !== undefined && <span>{rejectedText(group.count, rejected.unawaited)}</span>}
           <span>{group.count === 1 ? `at ${last}` : `first ${first}, last ${last}`}</span>
         </small>
       </a>

@@ -17,10 +17,18 @@ interface Props {
   readonly filter: Filter;
 }
 
-export function RetryGroup({
-  group: { cause, task_type: type, root_cause: root, count: tasks },
-  filter,
-}: Props) {
+export function titleOf({ task_type: type, rejected }: FailureGroup): string {
+  return rejected === undefined ? type : `${type}.${rejected.method}`;
+}
+
+export function rejectedText(calls: number, unawaited: number): string {
+  return `${plural(calls, 'rejected call')}, ${unawaited === 0 ? 'all' : `${count(unawaited)} not`} awaited`;
+}
+
+/** Nothing for rejected calls, which cannot be retried. */
+export function RetryGroup({ group, filter }: Props) {
+  const { cause, task_type: type, root_cause: root, count: tasks } = group;
+  if (group.rejected !== undefined) return null;
   return (
     <RetryButton
       filter={{ ...filter, cause }}
@@ -35,7 +43,33 @@ export function RetryGroup({
   );
 }
 
-export function GroupPanel({ group, filter }: Props) {
+export function GroupPanel(props: Props) {
+  const { group } = props;
+  const { example, rejected } = group;
+  if (rejected === undefined) return <TasksPanel {...props} />;
+  const now = shownAt.value;
+  return (
+    <Panel
+      title={titleOf(group)}
+      state={rejectedText(group.count, rejected.unawaited)}
+      facts={[
+        ['First', clock(group.first_at, now)],
+        ['Last', clock(group.last_at, now)],
+        [
+          'Example',
+          <a class="accent" href={hrefOf({ view: 'tasks', id: example.task_id })}>
+            call {rejected.call} of {example.name ?? 'the actor'}
+          </a>,
+        ],
+        ['Version', String(rejected.version)],
+      ]}
+    >
+      <Failure error={example.error} isExpanded />
+    </Panel>
+  );
+}
+
+function TasksPanel({ group, filter }: Props) {
   const { cause, task_type: type, example } = group;
   const now = shownAt.value;
   const scope = `type:${type}`;

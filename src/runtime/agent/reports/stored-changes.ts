@@ -114,7 +114,14 @@ export function changesBytesOf(changes: Changes = {}): number {
 
 function otherBytesOf(changes: Changes): number {
   if (isOnlyTransitions(changes))
-    return valueBytes([transitionFields, changes.states, changes.note, changes.read, changes.moves]);
+    return valueBytes([
+      transitionFields,
+      changes.states,
+      changes.note,
+      changes.read,
+      changes.moves,
+      changes.calls,
+    ]);
   const { values: _, answers: _answers, ...others } = changes;
   return Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
 }
@@ -125,6 +132,7 @@ const transitionFields: readonly string[] = [
   'note',
   'read',
   'moves',
+  'calls',
   'answers',
 ] satisfies (keyof Changes)[];
 

@@ -1,5 +1,6 @@
 /** Validates the changes in a report and the messages in a request, and converts their values to the stored form. */
 import { ACTOR_MESSAGE, isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../../../domain/base/actor-tasks.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
@@ -142,6 +143,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       accepted: changes.accepted,
       call: changes.call,
       endsCall: changes.endsCall,
+      calls: changes.calls,
       isActor: changes.isActor,
       keepsFailures: changes.keepsFailures,
       freesSlot: changes.freesSlot,
@@ -231,6 +233,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   if (changes.accepted !== undefined) bytes += bytesInEntry.field + valueBytes(changes.accepted);
   if (changes.tags !== undefined) bytes += bytesInEntry.event + valueBytes(changes.tags);
   if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
+  bytes += bytesOfCalls(changes);
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += bytesOfValue(successor.payload);
   for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);
@@ -257,6 +260,14 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       state,
     ) +
     (votes.length === 0 ? 0 : bytesOfProposals(proposals, state))
+  );
+}
+
+/** The leader adds a cause to each rejection. For an older agent it makes the calls from the moves of an actor, which has no states. */
+function bytesOfCalls({ calls, moves = [], states }: TaskChanges): number {
+  const ended = calls ?? (states?.length === 0 ? moves : []);
+  return sumOf<{ readonly error?: unknown }>(ended, ({ error }) =>
+    error === undefined ? bytesInEntry.field : bytesInEntry.event + valueBytes(error),
   );
 }
 

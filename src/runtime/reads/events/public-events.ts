@@ -177,6 +177,7 @@ function withoutValues(event: TaskEvent): object {
     accepted: _accepted,
     call: _call,
     endsCall: _endsCall,
+    calls: _calls,
     isActor: _isActor,
     awaits: _awaits,
     freesSlot: _freesSlot,

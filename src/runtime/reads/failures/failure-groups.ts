@@ -1,4 +1,4 @@
-/** Answers the `failures` operation: failed tasks grouped by type and root cause. */
+/** Answers the `failures` operation: failed tasks and rejected calls, grouped by type and root cause. */
 import {
   matcherOf,
   searchCostOf,
@@ -14,6 +14,12 @@ import type { Cut } from '../paging/cursor.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../paging/page.ts';
 import { taskPreview } from '../views/views.ts';
 import type { Failure, FailureIndex } from './failure-index.ts';
+import { rejectedCalls, type RejectedCalls } from './rejected-calls.ts';
+import type { Catalog } from '../indexes/catalog.ts';
+import type { TaskError } from '../../../domain/base/events.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { FleetState, Task } from '../../../domain/base/state.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
 
 /** See `FailureScope.causes`. */
@@ -40,13 +46,42 @@ interface Tallies {
 }
 
 /** `now` is ledger time. Throws `INVALID` for a malformed time. */
-export function failuresView(index: FailureIndex, query: FailuresQuery, now: number, cut: Cut): FailuresView {
+export function failuresView(catalog: Catalog, query: FailuresQuery, now: number, cut: Cut): FailuresView {
   const choice = withTimes(query, now);
-  const { tallies, total, isComplete } = tally(index, choice);
-  tallies.sort((a, b) => b.count - a.count || b.last.at - a.last.at || b.last.ordinal - a.last.ordinal);
-  const groups = cut(tallies.slice(0, query.limit ?? PAGE_ITEMS).map(groupView));
-  const unlisted = groups.reduce((rest, { count }) => rest - count, total);
-  return { groups, total, unlisted, isComplete, since: choice.since ?? null, until: choice.until ?? null };
+  const tasks = tally(catalog.failures, choice);
+  const { calls, isComplete } = rejectedCalls(catalog.state, choice, now);
+  const listed = [...tasks.tallies, ...calls].sort(byWeight).slice(0, query.limit ?? PAGE_ITEMS);
+  const groups = cut(
+    listed.map((each) => ('group' in each ? callsView(catalog.state, each) : groupView(each))),
+  );
+  const [count, unawaited] = [sumOf(calls, (each) => each.count), sumOf(calls, (each) => each.unawaited)];
+  const listedCalls = sumOf(groups, (each) => (each.rejected === undefined ? 0 : each.count));
+  const total = tasks.total + unawaited;
+  return {
+    groups,
+    total,
+    ...((count > 0 || !isComplete) && {
+      rejected: { count, unawaited, unlisted: count - listedCalls, isComplete },
+    }),
+    unlisted: total - sumOf(groups, (each) => each.rejected?.unawaited ?? each.count),
+    isComplete: tasks.isComplete,
+    since: choice.since ?? null,
+    until: choice.until ?? null,
+  };
+}
+
+/** A rejection that its caller has seen may be the right answer, so any number of those ranks below one failure. */
+function byWeight(a: Tally | RejectedCalls, b: Tally | RejectedCalls): number {
+  const [one, other] = [weightOf(a), weightOf(b)];
+  return (
+    other.failures - one.failures || b.count - a.count || other.at - one.at || other.ordinal - one.ordinal
+  );
+}
+
+function weightOf(each: Tally | RejectedCalls): Record<'failures' | 'at' | 'ordinal', number> {
+  return 'group' in each
+    ? { failures: each.unawaited, at: each.lastAt, ordinal: 0 }
+    : { failures: each.count, at: each.last.at, ordinal: each.last.ordinal };
 }
 
 function tally(index: FailureIndex, choice: ResolvedChoice): Tallies {
@@ -85,20 +120,35 @@ function scan(latest: readonly Failure[], available: number, choice: ResolvedCho
 }
 
 function groupView({ count, first, last }: Tally): FailureGroup {
-  const { task, cause, error } = last;
-  const { name, code, message } = rootCauseOf(error);
-  const example = taskPreview(task, null, EXAMPLE_PAYLOAD_MAX);
   return {
-    cause,
-    type: task.spec.type,
-    rootCause: {
-      message: truncated(message, MESSAGE_MAX),
-      ...(name === undefined ? {} : { name }),
-      ...(code === undefined ? {} : { code }),
-    },
+    cause: last.cause,
     count,
     firstAt: first.at,
     lastAt: last.at,
-    example: { ...example, attempts: example.attempts.slice(-1) },
+    ...exampleOf(last.task, last.error),
+  };
+}
+
+function callsView({ tasks }: FleetState, calls: RejectedCalls): FailureGroup {
+  const { group, count, firstAt, lastAt, unawaited, actors, latest } = calls;
+  const { id, call, version, reminder, error } = latest;
+  const rejected = { method: group.method, unawaited, actors, call, version, ...given({ reminder }) };
+  return {
+    cause: group.cause,
+    count,
+    firstAt,
+    lastAt,
+    ...exampleOf(tasks.peek(id) as Task, error),
+    rejected,
+  };
+}
+
+function exampleOf(task: Task, error: TaskError): Pick<FailureGroup, 'type' | 'rootCause' | 'example'> {
+  const { name, code, message } = rootCauseOf(error);
+  const example = taskPreview(task, null, EXAMPLE_PAYLOAD_MAX);
+  return {
+    type: task.spec.type,
+    rootCause: { message: truncated(message, MESSAGE_MAX), ...given({ name, code }) },
+    example: { ...example, error, attempts: example.attempts.slice(-1) },
   };
 }

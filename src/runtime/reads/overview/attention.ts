@@ -14,7 +14,7 @@ import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
-import { failureRows } from './failure-rows.ts';
+import { failureRows, rejectionRows } from './failure-rows.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 
 type Concern = OverviewView['attention'][number];
@@ -51,6 +51,7 @@ export function attentionRows(sources: Sources): Concern[] {
   const { unhandled, handled } = failureRows(sources);
   return [
     ...limited(unhandled, 'error', { view: 'failures' }),
+    ...limited(rejectionRows(sources), 'rejection', { view: 'failures' }),
     ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
     ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
     ...limited(stuckRuns(sources), 'state', { view: 'tasks', filter: { sort: 'entered' } }),

@@ -9,6 +9,7 @@ import { truncated } from '../../../lib/cut-text.ts';
 import { DAY_MS } from '../../../lib/duration.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { Failure } from '../failures/failure-index.ts';
+import { rejectedCalls } from '../failures/rejected-calls.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 
 type Concern = OverviewView['attention'][number];
@@ -60,6 +61,21 @@ export function failureRows({
     unhandled: groups.filter(({ rank }) => rank !== ranks.handled).map(rowOf),
     handled: groups.filter(({ rank }) => rank === ranks.handled).map(rowOf),
   };
+}
+
+/** The calls of the last day whose rejection no caller has seen, latest first. Their errors are only among the failures. */
+export function rejectionRows({ state, at }: Sources): Concern[] {
+  return rejectedCalls(state, { since: at - DAY_MS }, at)
+    .calls.filter(({ unawaited }) => unawaited > 0)
+    .sort((a, b) => b.lastAt - a.lastAt)
+    .map(({ group: { cause, type, method }, unawaited, lastAt }) => ({
+      kind: 'failures',
+      text: `\`${type}\` rejected ${counted(unawaited, 'call')} of \`${method}\` that nobody awaited`,
+      since: lastAt,
+      view: 'failures',
+      id: cause,
+      filter: { type, since: '24h' },
+    }));
 }
 
 function rankOf({ tasks }: FleetState, { task: { spec } }: Failure): number {

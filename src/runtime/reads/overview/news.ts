@@ -3,6 +3,7 @@
  * that join within seconds make one line. Routine events are omitted.
  */
 import type { Entry, EventOf, LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
@@ -49,6 +50,7 @@ export class News {
     const names = namesIn(() => state);
     for (const event of entry.events) {
       if (event.type === 'task.attemptLost') this.#lose(event, entry.at, state);
+      else if (event.type === 'erasure.advanced') this.#forgetGoneTasks(state);
       else if (isTold(event)) {
         const line = lineOf(event, written, names);
         if (event.type === 'broker.recovered') this.#addOutage(event, line);
@@ -69,6 +71,12 @@ export class News {
       ...line,
       steps: steps.length > 1 && (line.about !== null || line.kind === 'broker.recovered') ? [...steps] : [],
     }));
+  }
+
+  /** In a quiet fleet, the story of a failure would keep a deleted task's name and error for ever. */
+  #forgetGoneTasks({ tasks }: FleetState): void {
+    const isGone = ({ about }: LineView): boolean => about?.kind === 'task' && !tasks.has(about.id as TaskId);
+    this.#stories = this.#stories.filter(({ steps }) => !steps.some(isGone));
   }
 
   #tell(event: LedgerEvent, line: LineView, state: FleetState): void {

@@ -130,7 +130,6 @@ export class Chronicle {
   async #readOn(): Promise<Ends> {
     const ends = await this.#source.ends();
     this.#milestones.forgetBefore(ends.first);
-    this.#moments.removals.forgetNamesBefore(ends.first);
     const isRestarted = this.#state === null || this.#state.sequence + 1 < ends.first;
     if (isRestarted) await this.#restart(ends);
     const state = this.#state;
@@ -142,6 +141,7 @@ export class Chronicle {
       this.#state = null;
       throw error;
     }
+    this.#moments.forgetBefore(ends.first, state);
     const begin = this.#begin;
     if (isRestarted && begin !== null) {
       this.#enough = new Promise((enough) => {

@@ -4,6 +4,7 @@
  * cancellations and deletions.
  */
 import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { LineView } from '../../../wire/views/history.ts';
@@ -22,6 +23,11 @@ export interface Moment {
   count: number;
 }
 
+interface Row extends Moment {
+  /** The text of a failure without its task's name, as long as the row has that name or the error. */
+  bareText?: string;
+}
+
 /** Rows per kind. */
 const KEPT_MAX = 2_000;
 const FOLD_MS = 60_000;
@@ -32,6 +38,11 @@ const foldedTexts = {
   'task.attemptFailed': 'attempts failed',
   'task.attemptLost': 'attempts were lost',
 } as const;
+const bareTexts: Readonly<Record<keyof typeof foldedTexts, string>> = {
+  'task.failed': 'failed',
+  'task.attemptFailed': 'will be retried',
+  'task.attemptLost': 'lost an attempt',
+};
 type FailureEvent = Extract<LedgerEvent, { readonly type: keyof typeof foldedTexts }>;
 
 function isFailure(event: LedgerEvent): event is FailureEvent {
@@ -42,7 +53,7 @@ export class Moments {
   readonly deployments = new Deployments();
   readonly removals = new RemovalRows();
   /** By kind, in the order in which they were added. */
-  readonly #rows = new Map<string, Moment[]>();
+  readonly #rows = new Map<string, Row[]>();
   /** The rows of failures in one minute, by kind and type. */
   #folds = { minute: -1, rows: new Map<string, Moment>() };
   /** Pauses that handlers asked for. They have a separate budget from those of operators. */
@@ -75,6 +86,21 @@ export class Moments {
     return [...this.#rows.values(), this.removals.all(), deployments].flat();
   }
 
+  /**
+   * The ledger now begins at `first`. A deletion promises that a task's name and errors leave with the entries, so a process that has
+   * read them earlier must not go on showing them. A task can also be deleted after its entries have gone, so `state` decides.
+   */
+  forgetBefore(first: number, state: FleetState): void {
+    this.removals.forgetNamesBefore(first);
+    for (const row of [...this.#rows.values()].flat()) {
+      const { line, bareText } = row;
+      if (bareText === undefined || line.sequence >= first) continue;
+      if (state.tasks.has(line.about?.id as TaskId)) continue;
+      row.line = { ...line, text: row.count === 1 ? bareText : line.text, detail: null };
+      delete row.bareText;
+    }
+  }
+
   #addFailure(event: FailureEvent, at: number, names: Names, describe: () => Moment): void {
     if (event.type === 'task.attemptFailed' && event.isDeferred === true) return;
     const minute = Math.floor(at / FOLD_MS);
@@ -83,7 +109,8 @@ export class Moments {
     const key = `${event.type} ${type}`;
     const row = this.#folds.rows.get(key);
     if (row === undefined) {
-      this.#keep(getOrMake(this.#folds.rows, key, describe));
+      const bareText = `${type} ${bareTexts[event.type]}`;
+      this.#keep(getOrMake(this.#folds.rows, key, () => ({ ...describe(), bareText })));
       return;
     }
     row.count += 1;
@@ -91,7 +118,7 @@ export class Moments {
     row.line = {
       ...row.line,
       text: `${row.count} ${type} ${foldedTexts[event.type]} within a minute`,
-      detail: row.count === 2 ? `for example ${detail ?? ''}` : detail,
+      detail: row.count === 2 && detail !== null ? `for example ${detail}` : detail,
     };
   }
 

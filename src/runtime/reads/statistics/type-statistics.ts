@@ -18,6 +18,9 @@ import {
 } from '../../../domain/tasks/durations.ts';
 import type { TypesQuery, TypesView, TypeView } from '../../../wire/views/task-types.ts';
 import { PAGE_ITEMS } from '../../../wire/views/views.ts';
+import { callsSince } from '../../../domain/calls/method-counts.ts';
+import { roundedDuration } from '../../../lib/rounded-duration.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { WindowedCounter } from '../../../lib/windowed-counter.ts';
 import type { TypeCounts } from '../indexes/catalog.ts';
@@ -93,9 +96,15 @@ export class TypeStatistics {
     const from = Math.min(now, Math.max(start - (start % BUCKET_MS), born, this.#completeFrom));
     const perMinute = (count: number): number =>
       Number(((count * BUCKET_MS) / Math.max(SPAN_MS_MIN, now - from)).toPrecision(3));
+    const calls = callsByType(this.#state, start);
     const rows = [...new Set([...kept.keys(), ...this.#types.keys()])]
       .filter((type) => (query.type ?? type) === type)
-      .map((type) => ({ type, ...outcomesIn(this.#types.buckets(start, type)), ...openOf(kept.get(type)) }))
+      .map((type) => ({
+        type,
+        ...outcomesIn(this.#types.buckets(start, type)),
+        ...openOf(kept.get(type)),
+        ...calls.get(type),
+      }))
       .filter(({ type, completed, failed }) => kept.has(type) || completed + failed > 0)
       .sort(byAttention);
     const types = rows.slice(0, limit).map((row): TypeView => {
@@ -146,11 +155,30 @@ export class TypeStatistics {
   }
 }
 
-type Row = Pick<TypeView, 'type' | 'completed' | 'failed' | 'pending' | 'running'>;
+type Row = Pick<
+  TypeView,
+  'type' | 'completed' | 'failed' | 'pending' | 'running' | 'calls' | 'rejectedCalls'
+>;
+
+function callsByType(
+  { methodCounts }: FleetState,
+  since: number,
+): Map<string, { readonly calls: number; readonly rejectedCalls: number }> {
+  const types = new Map<string, { calls: number; rejectedCalls: number }>();
+  for (const counts of methodCounts.values()) {
+    const { calls, rejected } = callsSince(counts, since);
+    const sum = getOrMake(types, counts.type, () => ({ calls: 0, rejectedCalls: 0 }));
+    sum.calls += calls;
+    sum.rejectedCalls += rejected;
+  }
+  return types;
+}
 
 function byAttention(a: Row, b: Row): number {
-  const load = ({ completed, pending, running }: Row): number => completed + pending + running;
-  return b.failed - a.failed || load(b) - load(a) || (a.type < b.type ? -1 : 1);
+  const load = ({ completed, pending, running, calls = 0 }: Row): number =>
+    completed + pending + running + calls;
+  const rejected = (b.rejectedCalls ?? 0) - (a.rejectedCalls ?? 0);
+  return b.failed - a.failed || rejected || load(b) - load(a) || (a.type < b.type ? -1 : 1);
 }
 
 function openOf(counts: Readonly<TypeCounts> | undefined): Pick<Row, 'pending' | 'running'> {
@@ -207,24 +235,13 @@ function isFarFromFull(state: FleetState, retention: TaskRetentionSettings): boo
   );
 }
 
-/**
- * A sparse histogram of durations, for quantiles. Values are rounded by at most 5 %, and round ones such as 250 ms stay exact.
- * Rounds to two significant digits: in steps of 1 from 10 to 20, of 2 up to 50, and of 5 up to 100.
- */
-function binOf(ms: number): number {
-  if (ms < 20) return Math.max(0, Math.round(ms));
-  let unit = 1;
-  while (ms >= 100 * unit) unit *= 10;
-  const step = unit * (ms < 20 * unit ? 1 : ms < 50 * unit ? 2 : 5);
-  return Math.round(ms / step) * step;
-}
-
+/** A sparse histogram of durations, for quantiles. Values are rounded by at most 5 %. */
 export class DurationHistogram {
   readonly #counts = new Map<number, number>();
 
   /** A negative `count` takes values back. */
   add(ms: number, count = 1): void {
-    const bin = binOf(ms);
+    const bin = roundedDuration(ms);
     this.#counts.set(bin, (this.#counts.get(bin) ?? 0) + count);
   }
 
