@@ -59,8 +59,8 @@ export const taskOptions: readonly Mutant[] = [
     rule: 'tasks, expiry',
     breaks: 'an expired task is assigned before its timer is handled',
     file: 'src/domain/placement/decide-placement.ts',
-    find: 'if (expireIfDue(context, task)) return;',
-    replace: '',
+    find: 'if (!expireIfDue(context, task)) assign(',
+    replace: 'assign(',
     tests: of('unit/task-options', 'placement does not assign an expired task, and goes on with the others'),
   },
   {
