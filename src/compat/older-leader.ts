@@ -98,3 +98,13 @@ export function addSuspendedCount(operation: string, reply: unknown): void {
   const holder = operation === 'status' ? (reply as { readonly tasks: unknown }).tasks : reply;
   (holder as { readonly byStatus: { suspended?: number } }).byStatus.suspended ??= 0;
 }
+
+/** Whether the error is that of a leader before release 0.6.0, for a list in which a message has an idempotency key. */
+export function refusesKeysInLists(error: unknown): boolean {
+  return (
+    error instanceof ConclaveError &&
+    error.fields.some(
+      ({ field, message }) => field.endsWith('.idempotencyKey') && message.startsWith('is unknown'),
+    )
+  );
+}

@@ -189,7 +189,7 @@ export class Fleet {
 
   /** Removes the task's reminder of this name. Returns false if there is none, for example because it is already in the mailbox. */
   cancelReminder(id: string, reminder: string): Promise<boolean> {
-    return this.#session.sends.cancelReminder({ id }, reminder);
+    return this.#session.wait(this.#session.sends.cancelReminder({ id }, reminder));
   }
 
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */

@@ -170,7 +170,9 @@ const withOwnSubject = {
         /** Only with `answerWaitMs`. Null if there is none yet. */
         answer: Type.Optional(Type.Union([AnswerViewSchema, Type.Null()])),
       }),
-      Type.Object({ receipts: Type.Array(ReceiptSchema) }),
+      Type.Object({
+        receipts: Type.Array(Type.Object({ ...ReceiptSchema.properties, ticket: Type.Optional(Ticket) })),
+      }),
     ]),
     isNew: true,
   },

@@ -156,9 +156,9 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a small message overtakes a large one',
-    file: 'src/sdk/requests/send-order.ts',
-    find: 'this.#latest.size > 0 &&',
-    replace: 'this.#latest.size < 0 &&',
+    file: 'src/sdk/requests/send-queue.ts',
+    find: 'line.isBusy = true;',
+    replace: '',
     tests: workflows('is not overtaken by later ones, starts its task, and is stored once under a key'),
   },
   {

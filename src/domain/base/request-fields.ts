@@ -8,6 +8,8 @@ export interface RequestKey {
   readonly expiresAt: number;
   /** Set for a user's idempotency key, which has a long window. Other keys cover only the retries of one call. */
   readonly isIdempotency?: true;
+  /** A page has generated the idempotency key for the retries of one message, and no caller knows it. Format 6. */
+  readonly isGenerated?: true;
 }
 
 /** Who requested a change, and why, if known. */
@@ -27,6 +29,8 @@ export interface MessageReceipt {
   /** Only of a request with an idempotency key: the ticket under which a repeat finds the answer. Format 5. */
   readonly ticket?: string;
 }
+
+export type MessagePlace = Pick<MessageReceipt, 'id' | 'number'>;
 
 /** The tick for which a schedule submitted a task. */
 export interface Tick {

@@ -69,25 +69,75 @@ export interface OutgoingMessage extends VersionFields {
 
 export interface AddressedMessage extends OutgoingMessage {
   readonly to: Address;
+  /** Its idempotency key. */
+  readonly key?: NamedRequest;
 }
 
-/** Stores a client's messages in order, all or none. A repeat gets the first receipts. */
+/**
+ * Stores a client's messages in order, all or none. A repeat of the request, or of a message that has an idempotency key, gets the
+ * first receipts. `request` is null if every message has such a key.
+ */
 export function decideSend(
   context: DecisionContext,
-  request: NamedRequest,
+  request: NamedRequest | null,
   messages: readonly AddressedMessage[],
 ): Verdict<readonly MessageReceipt[]> {
-  const repeat = repeatOf(context, request);
-  if (repeat !== undefined) {
-    if ('kind' in repeat) return repeat;
-    if (messages[0]?.request?.key !== undefined && repeat.receipts?.[0]?.ticket === undefined)
+  const repeat = request && earlierReceipts(context, request);
+  if (repeat !== null) return repeat;
+  const repeats = new Map<AddressedMessage, MessageReceipt>();
+  const newKeys = new Set<string>();
+  for (const outgoing of messages) {
+    const { key } = outgoing;
+    if (key === undefined) continue;
+    if (newKeys.has(key.key)) return refused('CONFLICT', `two messages have the idempotency key ${key.key}`);
+    const earlier = earlierReceipts(context, key);
+    if (earlier?.kind === 'refused') return earlier;
+    const [receipt] = earlier?.value ?? [];
+    if (receipt === undefined) newKeys.add(key.key);
+    else if (outgoing.request === undefined || receipt.ticket !== undefined) repeats.set(outgoing, receipt);
+    else
       return refused(
         'CONFLICT',
-        `idempotency key ${request.key} was already used for a message that has no answer`,
+        `idempotency key ${key.key} was already used for a message that has no answer`,
       );
-    if (repeat.receipts !== undefined) return accepted(repeat.receipts);
-    return refused('CONFLICT', `key ${request.key} was already used for a request that is not a message`);
   }
+  const added = repeats.size === 0 ? messages : messages.filter((each) => !repeats.has(each));
+  const refusal = added.length === 0 ? null : refusalOfNewMessages(context, request, added, newKeys.size);
+  if (refusal !== null) return refusal;
+  // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
+  if (newKeys.size > 0) requireFormat(context, formatFor.messageKeys, 'the key of a message');
+  const sender = given({ by: context.asked?.by });
+  const record = (key: NamedRequest, receipts: readonly MessageReceipt[]): void =>
+    context.emit({ type: 'request.accepted', request: rememberedKey(context, key), tasks: [], receipts });
+  const receipts = messages.flatMap((outgoing) => {
+    const receipt = repeats.get(outgoing) ?? store(context, outgoing, sender);
+    if (receipt === null) return [];
+    if (outgoing.key !== undefined && !repeats.has(outgoing)) record(outgoing.key, [receipt]);
+    return receipt;
+  });
+  if (request !== null) record(request, receipts);
+  return accepted(receipts);
+}
+
+/** Null if the key is new. */
+function earlierReceipts(
+  context: DecisionContext,
+  key: NamedRequest,
+): Verdict<readonly MessageReceipt[]> | null {
+  const repeat = repeatOf(context, key);
+  if (repeat === undefined) return null;
+  if ('kind' in repeat) return repeat;
+  if (repeat.receipts !== undefined) return accepted(repeat.receipts);
+  return refused('CONFLICT', `key ${key.key} was already used for a request that is not a message`);
+}
+
+/** `keyed` of the messages have an idempotency key. It may raise the format. */
+function refusalOfNewMessages(
+  context: DecisionContext,
+  request: NamedRequest | null,
+  messages: readonly AddressedMessage[],
+  keyed: number,
+): Refusal | null {
   const gone = refusalOfUploads(context.state, messages.flatMap(valuesOfMessage));
   if (gone !== null) return gone;
   const found = deliveriesOf(context.state, messages);
@@ -98,11 +148,13 @@ export function decideSend(
   const limit =
     (starts === 0 ? context.refusalOfNew?.() : newWorkLimitOf(context)) ??
     roomLimitOf(context, found.value) ??
-    keyLimitOf(context, request) ??
+    (request === null
+      ? keyLimitOf(context, { isIdempotency: true }, keyed - 1)
+      : keyLimitOf(context, request, keyed)) ??
     mailboxLimitOf(found.value) ??
     (starts === 0 ? null : tasksLimitOf(context, starts));
   if (limit !== null) return refused('LIMIT_REACHED', limit);
-  const refusal =
+  return (
     refusalOfReminders(context.state, found.value) ??
     (messages.some(hasMarksInText)
       ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
@@ -120,14 +172,8 @@ export function decideSend(
     ) ??
     (messages.some(({ type }) => isXStateType(type))
       ? requireFormat(context, formatFor.actorTrees, ROUTE_EVENT)
-      : requireFormat(context, formatFor.workflows, 'a message to a task'));
-  if (refusal !== null) return refusal;
-  // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
-  if (request.isIdempotency === true) requireFormat(context, formatFor.messageKeys, 'the key of a message');
-  const sender = given({ by: context.asked?.by });
-  const receipts = messages.flatMap((outgoing) => store(context, outgoing, sender) ?? []);
-  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: [], receipts });
-  return accepted(receipts);
+      : requireFormat(context, formatFor.workflows, 'a message to a task'))
+  );
 }
 
 /** Returns whether there was such a reminder. A repeat gets the first answer, and leaves a later reminder of the name alone. */

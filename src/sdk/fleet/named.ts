@@ -67,7 +67,7 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       sendByName(session, definition, { type, name, message }, options, (outbound) =>
         sendMessage(session, outbound, definition),
       ),
-    cancelReminder: (reminder) => session.sends.cancelReminder({ type, name }, reminder),
+    cancelReminder: (reminder) => session.wait(session.sends.cancelReminder({ type, name }, reminder)),
     request: (message, options = {}) =>
       requestByName(session, definition, { type, name, message }, options) as never,
   };

@@ -113,7 +113,7 @@ export class FleetSession {
   /** Rejects all pending and future calls with this problem. Only the first call has an effect. */
   close(why: Problem): void {
     if (this.#end !== null) return;
-    this.sends.flushRequests();
+    this.sends.sendLast();
     this.#end = why;
     this.outcomes.close(why);
     this.instances.waits.close(why);

@@ -108,14 +108,15 @@ export async function listTasks(session: FleetSession, filter: TaskFilter): Prom
 }
 
 export async function cancelTask(
-  { caller, random, sends }: FleetSession,
+  { caller, random, sends, wait }: FleetSession,
   id: string,
   options: CancelOptions,
 ): Promise<'cancelled' | 'cancelling'> {
   checkNames<CancelOptions>(options, { force: flag });
   // A 0.3.0 leader does not know the field.
   const { force } = options;
-  sends.flushRequests();
+  const sent = sends.flushRequests();
+  if (sent !== null) await wait(sent);
   const answer = await caller.call('cancel', { id, key: random.id(), ...(force === true && { force }) });
   return answer.status;
 }

@@ -13,12 +13,15 @@ import { plainAwait } from './awaiter.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 
 /** Stores all items or none, and resolves to one result for each. */
-type Request<Item, Result> = (items: readonly Item[], options: AskOptions) => Promise<readonly Result[]>;
+export type BatchRequest<Item, Result> = (
+  items: readonly Item[],
+  options: AskOptions,
+) => Promise<readonly Result[]>;
 
 /** Items with the same key are refused for the same limit. Null: the item may be accepted although others are not. */
 type LineOf<Item> = (item: Item) => string | null;
 
-interface Single<Item, Result> {
+export interface Single<Item, Result> {
   /** A copy taken at the call. */
   readonly item: Item;
   readonly resolve: (result: Result) => void;
@@ -26,11 +29,11 @@ interface Single<Item, Result> {
 }
 
 /** Maximum number of items per batch. */
-const TOGETHER_MAX = 200;
+export const TOGETHER_MAX = 200;
 /** Maximum size of a batch. No fleet has a lower limit. */
-const TOGETHER_BYTES_MAX = 200_000;
+export const TOGETHER_BYTES_MAX = 200_000;
 /** Refusals that may be caused by a single item or by the size of the batch. */
-const refusals: ReadonlySet<ErrorCode> = new Set([
+export const refusals: ReadonlySet<ErrorCode> = new Set([
   'INVALID',
   'TOO_LARGE',
   'CONFLICT',
@@ -41,14 +44,14 @@ const refusals: ReadonlySet<ErrorCode> = new Set([
 
 export class Batcher<Item, Result> {
   readonly #clock: Clock;
-  readonly #request: Request<Item, Result>;
+  readonly #request: BatchRequest<Item, Result>;
   readonly #lineOf: LineOf<Item>;
   readonly #waiting: Single<Item, Result>[] = [];
   #waitingBytes = 0;
   /** The reason for closing, or null while open. */
   #end: Problem | null = null;
 
-  constructor(clock: Clock, request: Request<Item, Result>, lineOf: LineOf<Item>) {
+  constructor(clock: Clock, request: BatchRequest<Item, Result>, lineOf: LineOf<Item>) {
     this.#clock = clock;
     this.#request = request;
     this.#lineOf = lineOf;
@@ -71,11 +74,6 @@ export class Batcher<Item, Result> {
   flush(): void {
     this.#waitingBytes = 0;
     if (this.#waiting.length > 0) void this.#ask(this.#waiting.splice(0));
-  }
-
-  /** Like `flush`, if any waiting item passes the test. */
-  flushIf(test: (item: Item) => boolean): void {
-    if (this.#waiting.some(({ item }) => test(item))) this.flush();
   }
 
   /** Rejects unsent and future items with this problem. */
@@ -127,12 +125,15 @@ export class Batcher<Item, Result> {
   }
 }
 
-function rejectAll(singles: readonly { readonly reject: (error: Error) => void }[], problem: Problem): void {
+export function rejectAll(
+  singles: readonly { readonly reject: (error: Error) => void }[],
+  problem: Problem,
+): void {
   for (const { reject } of singles) reject(errorOf(problem));
 }
 
 /** An unserializable or oversized item counts as infinitely large, so it is sent immediately and alone. */
-function copyOf<Item>(item: Item): { readonly copy: Item; readonly bytes: number } {
+export function copyOf<Item>(item: Item): { readonly copy: Item; readonly bytes: number } {
   try {
     const copy = plain(item, { depthMax: DEPTH_MAX, bytesMax: TOGETHER_BYTES_MAX }) as Item;
     return { copy, bytes: valueBytes(copy) };

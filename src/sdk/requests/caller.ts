@@ -33,14 +33,12 @@ import { readOperations, VALUE_HEADER } from '../../wire/messages/values.ts';
 import type { ByteRange, Channel } from '../../runtime/values/transfer.ts';
 import {
   askLarge,
-  copyOfRequest,
   readValue,
   sentIn,
   takesUploads,
   withOneValue,
   type ValueAddress,
 } from './large-values.ts';
-import { SendOrder } from './send-order.ts';
 import { asksForOneValue, type WorkflowQuery } from '../../wire/messages/send.ts';
 import { failure, fateOf, mayPass } from './call-failure.ts';
 import { showsGroups } from '../../compat/older-groups.ts';
@@ -110,14 +108,6 @@ const contentType = { 'Content-Type': contentTypes.columns };
 
 type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
 
-/** How far a request with large values has come. */
-interface Stage {
-  /** The earlier messages to its addresses have been answered. */
-  readonly hasTurn?: true;
-  /** Given once it names its uploads: all of its repeats share one key window. */
-  readonly isKnown?: () => boolean;
-}
-
 /** The state of an unanswered call, across all of its tries. */
 interface Call {
   readonly operation: OperationName;
@@ -146,7 +136,6 @@ export class Caller {
   readonly #calls = new Set<Call>();
   /** Callbacks that resend the tries in flight when a new leader is elected. */
   readonly #tries = new Set<() => void>();
-  readonly #sendOrder = new SendOrder();
   /** The reason for closing, or null while open. */
   #end: Problem | null = null;
   /** The highest term seen in a reply, and when it was last seen. */
@@ -246,41 +235,32 @@ export class Caller {
         channel: this.#channel(operation, options),
         random: this.#options.ports.random,
         keyWindow: () => this.#keyWindow(),
-        send: (body, isKnown) => this.#ask(operation, body as never, inner, { isKnown }) as Promise<T>,
+        send: (body, isKnown) => this.#ask(operation, body as never, inner, isKnown) as Promise<T>,
       }),
     );
   }
 
-  #askInTurn<T>(request: object, options: AskOptions): Promise<T> {
-    const { wait = this.#options.wait ?? plainAwait } = options;
-    const copy = copyOfRequest(request);
-    const send = () => this.#ask('send', copy as never, { ...options, wait: plainAwait }, { hasTurn: true });
-    return wait(this.#sendOrder.inTurn(copy, send) as Promise<T>);
-  }
-
+  /** `isKnown` is given once a request names its uploads: all of its repeats share one key window. */
   async #ask<V extends OperationName>(
     operation: V,
     request: RequestBody<V>,
     options: AskOptions,
-    stage: Stage = {},
+    isKnown?: () => boolean,
   ): Promise<Answer<AnswerTo<V>>> {
-    const { isKnown } = stage;
     if (this.#end !== null) throw errorOf(this.#end);
     const { ports, subjects, electionPatienceMs = 0 } = this.#options;
     const { wait = this.#options.wait ?? plainAwait } = options;
     const { subject, body } = addressed(subjects, operation, request);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
     const mayUpload = takesUploads(operation) && isKnown === undefined;
-    const needsTurn = operation === 'send' && mayUpload && stage.hasTurn !== true;
     let data: Uint8Array;
     try {
       data = messageOf(operation, body, ports.bus.payloadBytesMax);
     } catch (error) {
       if (!mayUpload || problemOf(error).code !== 'TOO_LARGE') throw error;
-      return needsTurn ? this.#askInTurn(body, options) : this.#askLarge(operation, body, error, options);
+      return this.#askLarge(operation, body, error, options);
     }
     const mayBeLarge = mayUpload && data.length > SURELY_INLINE_BYTES;
-    if (needsTurn && (mayBeLarge || this.#sendOrder.isHeldUp(body))) return this.#askInTurn(body, options);
     const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
     headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
     if (showsGroups.has(operation)) headers[CLIENT_FORMAT_HEADER] = String(FORMAT_LATEST);
@@ -313,7 +293,7 @@ export class Caller {
       const older =
         withoutNewerFields(request, error) ??
         (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
-      if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, stage);
+      if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, isKnown);
       throw atCall(error);
     }
   }

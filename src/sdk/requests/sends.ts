@@ -1,17 +1,18 @@
-/** Sends messages to tasks in the order of the calls, and batches those without an idempotency key. */
+/** Sends messages to tasks in batches, and those to one address in the order of the calls. */
 import { ConclaveError, invalidField, type Problem } from '../../domain/base/errors.ts';
 import type { Sendable } from '../../wire/operations.ts';
 import type { SendMessage } from '../../wire/messages/send.ts';
 import { Timeout } from '../../runtime/messaging/timeout.ts';
-import { Batcher } from './batcher.ts';
+import { SendQueue } from './send-queue.ts';
 import type { AskOptions, Caller } from './caller.ts';
-import { explainOlderPoll, explainOlderRequest } from '../../compat/older-leader.ts';
+import { explainOlderPoll, explainOlderRequest, refusesKeysInLists } from '../../compat/older-leader.ts';
 import type { Clock, Random } from '../../ports.ts';
 import type { MessageDelivery } from '../../wire/messages/instances.ts';
 import type { PendingWait, Waits } from './waits.ts';
 import type { Receipt } from '../tasks/task.ts';
 import type { Followed } from './instances.ts';
 import { plainAwait } from './awaiter.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import type { Answers, StoredRequest } from './answers.ts';
 import { reminderName } from '../tasks/reminders.ts';
 
@@ -29,7 +30,7 @@ type EarlyWaits = Partial<Pick<Followed, 'earlyWait'> & StoredRequest>;
 interface SendsOptions {
   readonly clock: Clock;
   readonly random: Pick<Random, 'id'>;
-  readonly caller: Pick<Caller, 'ask' | 'call'>;
+  readonly caller: Pick<Caller, 'ask' | 'call' | 'term'>;
   readonly waits: Waits<'instanceWaits'>;
   readonly answers: Answers;
 }
@@ -49,7 +50,9 @@ const REMEMBERED = 10_000;
 
 export class Sends {
   readonly #options: SendsOptions;
-  readonly #batcher: Batcher<Outbound, Receipt & Followed>;
+  readonly #queue: SendQueue<Outbound, Receipt & Followed>;
+  /** The term of a leader that takes no idempotency key in a list, or null. */
+  #olderTerm: number | null = null;
   /** By task id and by `recipientOf`: the latest stored message. The first map replaces the second when it is full. */
   #latest = new Map<string, Stored>();
   #older = new Map<string, Stored>();
@@ -60,24 +63,18 @@ export class Sends {
   constructor(options: SendsOptions) {
     this.#options = options;
     this.#turnEnd = new Timeout(options.clock);
-    this.#batcher = new Batcher<Outbound, Receipt & Followed>(
-      options.clock,
-      (messages, asking) => this.#send(messages, asking),
-      recipientOf,
-    );
+    this.#queue = new SendQueue<Outbound, Receipt & Followed>({
+      clock: options.clock,
+      request: (messages, asking) => this.#send(messages, asking),
+      mustGoAlone: (outbound) => this.#mustGoAlone(outbound),
+      needOf,
+    });
   }
 
   /** Resolves when the message is stored. */
   one(outbound: Outbound): Promise<Receipt> {
     if (outbound.message === undefined) return Promise.reject(invalidField('message', 'is required'));
-    // A leader of release 0.4.0 follows only a message that comes alone. It would refuse a batch, which later messages could then overtake.
-    const { isServed, hasOlderLeader } = this.#options.waits;
-    const isAlone =
-      outbound.idempotencyKey !== undefined ||
-      (outbound.isFollowed === true && (hasOlderLeader || !isServed));
-    if (!isAlone) return this.#batcher.add(outbound);
-    this.#batcher.flush();
-    return this.#send([outbound], { wait: plainAwait }).then(([receipt]) => receipt as Receipt);
+    return this.#queue.add(recipientOf(outbound), outbound);
   }
 
   /** Like `one`, for a sender that passes the receipt to `untilTaken`. */
@@ -94,9 +91,9 @@ export class Sends {
   async cancelReminder(to: Pick<Outbound, 'id' | 'type' | 'name'>, name: string): Promise<boolean> {
     const { caller, random } = this.#options;
     const body = { ...to, cancelReminder: reminderName(name), key: random.id() };
-    this.#batcher.flush();
     try {
-      return (await caller.call('cancelReminder', body)).isCancelled;
+      const ask = () => caller.call('cancelReminder', body, { wait: plainAwait });
+      return (await this.#queue.inTurn(recipientOf(to), ask)).isCancelled;
     } catch (error) {
       throw explainOlderRequest(error);
     }
@@ -118,13 +115,28 @@ export class Sends {
     return stored?.turn === this.#turn ? (this.#latestOf(stored.id) ?? null) : null;
   }
 
-  /** A `request` leaves before a cancellation or a `close` that follows it in the same turn, as it does in release 0.4.0. */
-  flushRequests(): void {
-    this.#batcher.flushIf(({ isFollowed, ticket }) => isFollowed === true || ticket !== undefined);
+  /**
+   * Call before a cancellation. Resolves when the requests and keyed messages so far have left, or have been held up for too long.
+   * Null if they have left already.
+   */
+  flushRequests(): Promise<void> | null {
+    return this.#queue.untilSent(isUrgent);
+  }
+
+  /** Call before the connection closes. Nothing is retried after that, so the requests and keyed messages need not wait their turn. */
+  sendLast(): void {
+    this.#queue.sendLast(isUrgent);
   }
 
   close(why: Problem): void {
-    this.#batcher.close(why);
+    this.#queue.close(why);
+  }
+
+  /** A leader of release 0.4.0 follows only a message that comes alone, and one before 0.6.0 takes only such a message's key. */
+  #mustGoAlone({ idempotencyKey, isFollowed }: Outbound): boolean {
+    const { caller, waits } = this.#options;
+    if (idempotencyKey !== undefined && this.#olderTerm === caller.term) return true;
+    return isFollowed === true && waits.hasOlderLeader;
   }
 
   async #send(messages: readonly Outbound[], options: AskOptions): Promise<readonly (Receipt & Followed)[]> {
@@ -153,6 +165,7 @@ export class Sends {
         early?.earlyWait?.close();
         early?.earlyAnswer?.close();
       }
+      if (refusesKeysInLists(error)) this.#olderTerm = caller.term;
       throw explainOlderPoll(explainOlderRequest(error));
     }
   }
@@ -192,6 +205,19 @@ export class Sends {
     };
     this.#latest.set(id, stored).set(recipientOf(outbound), stored);
   }
+}
+
+/** Such a message leaves before a cancellation or a `close` that follows it. */
+function isUrgent({ isFollowed, ticket, idempotencyKey }: Outbound): boolean {
+  return isFollowed === true || (ticket ?? idempotencyKey) !== undefined;
+}
+
+/** A full mailbox still takes a type that its task waits for, and a reminder does not enter it. */
+function needOf({ message, delayMs, idempotencyKey }: Outbound, { isLasting }: Problem): string | null {
+  // The key may be a repeat, which needs no room. Finding that out is quick only if the refusal is not retried.
+  if (idempotencyKey !== undefined && isLasting === true) return null;
+  const type = isRecord(message) ? message['type'] : undefined;
+  return delayMs === undefined ? `message ${typeof type === 'string' ? type : ''}` : 'reminder';
 }
 
 function orNull<Result>(wait: PendingWait<Result>): PendingWait<Result> {

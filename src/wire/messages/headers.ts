@@ -6,5 +6,7 @@ export const answerHeaders = { term: 'Conclave-Term', sequence: 'Conclave-Sequen
 export const MAX_PAYLOAD_HEADER = 'Conclave-Max-Payload';
 /** Request header: an id chosen by the sender, for logs. */
 export const WIRE_REQUEST_ID_HEADER = 'Conclave-Request-Id';
+/** Header of a message whose idempotency key a page has generated. It is no field, because an older leader would refuse that. */
+export const GENERATED_KEY_HEADER = 'Conclave-Generated-Key';
 /** Header of the SDK's requests for tasks and schedules: the latest ledger format that its release knows. */
 export const CLIENT_FORMAT_HEADER = 'Conclave-Client-Format';

@@ -44,12 +44,24 @@ const ticket = Type.Optional(Ticket);
 /** The tickets of earlier requests whose answers the sender has, so that the fleet need not keep them. */
 const delivered = Type.Optional(Type.Array(Ticket, { maxItems: SENDS_MAX }));
 
+const idempotencyKey = Type.Optional(
+  Type.String({
+    minLength: 1,
+    maxLength: NAME_LENGTH_MAX,
+    description:
+      'a message to the same address with the same key is stored once, until the key window (1 h) after its recipient has ended',
+  }),
+);
+
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
-  messages: Type.Array(Closed({ ...messageFields, ...uploadFields, ...reminderFields, isFollowed, ticket }), {
-    minItems: 1,
-    maxItems: SENDS_MAX,
-  }),
+  messages: Type.Array(
+    Closed({ ...messageFields, ...uploadFields, ...reminderFields, idempotencyKey, isFollowed, ticket }),
+    {
+      minItems: 1,
+      maxItems: SENDS_MAX,
+    },
+  ),
   key,
   delivered,
 });
@@ -58,14 +70,7 @@ export const SendSchema = Closed({
   ...messageFields,
   ...reminderFields,
   key,
-  idempotencyKey: Type.Optional(
-    Type.String({
-      minLength: 1,
-      maxLength: NAME_LENGTH_MAX,
-      description:
-        'a message to the same address with the same key is stored once, until the key window (1 h) after its recipient has ended',
-    }),
-  ),
+  idempotencyKey,
   isFollowed,
 });
 export type SendMessage = Static<typeof SendSchema>;

@@ -14,9 +14,12 @@ import {
   invalid,
 } from '../../../domain/base/errors.ts';
 import { given } from '../../../domain/base/fields.ts';
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
+import { GENERATED_KEY_HEADER } from '../../../wire/messages/headers.ts';
 import type { RequestOf } from '../../../wire/operations.ts';
 import { fromJsonText } from '../../../wire/encoding/json-text.ts';
 import type { SendMessage } from '../../../wire/messages/send.ts';
@@ -42,12 +45,12 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     const { ticket = awaited?.ticket } = sent;
     const to = addressIn(sent, at);
     const outgoing = readOutgoing({ to, ...sent }, at, { message, settings, upload });
-    if (ticket === undefined) return { to, ...outgoing };
     const { idempotencyKey } = sent;
-    const key = idempotencyKey !== undefined && {
-      key: keyAt(keyedAddress(leader.state, to), idempotencyKey),
-    };
-    return { to, request: { ticket, ...key }, ...outgoing };
+    const key =
+      idempotencyKey === undefined ? null : keyOf(leader.state, idempotencyKey, { to, ...outgoing }, message);
+    const keyed = key && { key };
+    if (ticket === undefined) return { to, ...keyed, ...outgoing };
+    return { to, request: { ticket, ...(key && { key: key.key }) }, ...keyed, ...outgoing };
   };
   let messages: AddressedMessage[];
   let bytes = 0;
@@ -63,16 +66,17 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     messages =
       'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
     for (const outgoing of messages) bytes += bytesOfOutgoing(outgoing, leader.state);
+    // Every entry has room for one key.
+    if (messages.length > 1) bytes += sumOf(messages, bytesOfKey);
     checkSize('the request', bytes, entryBytesMaxOf(settings, bus));
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
     leader.requestQueue.reject(message, problemOf(error));
     return;
   }
-  const request =
-    'idempotencyKey' in body
-      ? keyedRequest(leader.state, body.idempotencyKey, messages[0] as AddressedMessage)
-      : nameOf(body, message.data, () => random.id());
+  const isKeyed = messages.every(({ key }) => key !== undefined);
+  const request = isKeyed ? null : nameOf(body, message.data, () => random.id());
+  const sent = 'messages' in body ? body.messages : [body];
   const starts = messages.filter(
     ({ start }) => start !== null && holderOf(leader.state, start) === undefined,
   );
@@ -84,7 +88,10 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
       if (body.delivered !== undefined) decideDelivered(context, body.delivered);
       return verdict;
     },
-    view: (receipts) => ('messages' in body ? { receipts } : receiptFor(body, receipts[0] as MessageReceipt)),
+    view: (all) => {
+      const receipts = all.map((receipt, i) => receiptFor(sent[i] ?? {}, receipt));
+      return 'messages' in body ? { receipts } : receipts[0];
+    },
     replyLater:
       awaited &&
       (([receipt]) =>
@@ -94,7 +101,6 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
           awaited.waitMs,
         )),
     onCommitted: (receipts) => {
-      const sent = 'messages' in body ? body.messages : [body];
       receipts.forEach((receipt, i) => {
         if (sent[i]?.isFollowed === true) leader.waits.instances.follow(receipt);
       });
@@ -140,7 +146,16 @@ function keyAt(to: Address, idempotencyKey: string): string {
   return `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
 }
 
-function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: AddressedMessage): NamedRequest {
+function bytesOfKey({ key }: AddressedMessage): number {
+  return key === undefined ? 0 : bytesInEntry.event + bytesInEntry.key + Buffer.byteLength(key.key);
+}
+
+function keyOf(
+  state: FleetState,
+  idempotencyKey: string,
+  outgoing: AddressedMessage,
+  { headers }: Incoming,
+): NamedRequest {
   const to = keyedAddress(state, outgoing.to);
   const key = keyAt(to, idempotencyKey);
   const { data } = outgoing;
@@ -152,5 +167,6 @@ function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: Addre
     reminder: outgoing.reminder ?? null,
     ...given({ everyMs: outgoing.everyMs }),
   };
-  return { key, digest: digestOfValue({ to, ...content, ...kind }), isIdempotency: true };
+  const origin = headers[GENERATED_KEY_HEADER] === 'true' && { isGenerated: true as const };
+  return { key, digest: digestOfValue({ to, ...content, ...kind }), isIdempotency: true, ...origin };
 }
