@@ -65,7 +65,7 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -84,6 +84,12 @@ groups:
         annotations:
           summary: Ended tasks, history and output are about to be dropped early, or are being dropped.
           description: Enlarge the value stream. `conclave status` names the tasks that hold and write most.
+      - alert: ConclaveKeysShortLived
+        expr: max by (job) (conclave_work_problems{cause="short_lived_keys"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Idempotency keys last less than three days, so a late repeat of a call runs again.
+          description: The fleet is short of keys. `conclave status` names the type, and the limit to raise.
       - alert: ConclaveReplicaMissing
         expr: max by (job) (conclave_work_problems{cause="missing_replicas"}) > 0
         labels: { severity: warning }

@@ -1,4 +1,5 @@
 /** Sends a page's messages in order. Each has an idempotency key, so that repeating it stores it once. */
+import { GENERATED_KEY_PREFIX } from '../lib/generated-key-prefix.ts';
 import { abortable, RemoteError, type Call, type Connection } from './connection.ts';
 
 export interface RemoteSendOptions {
@@ -16,6 +17,11 @@ const FIRST_WAIT_MS = 1_000;
 
 export function randomKey(): string {
   return crypto.getRandomValues(new Uint32Array(4)).join('-');
+}
+
+/** An idempotency key that serves only the retries of one message. */
+export function generatedKey(): string {
+  return GENERATED_KEY_PREFIX + randomKey();
 }
 
 /** JSON would silently make null or an empty object of these values. */
@@ -43,7 +49,7 @@ export class MessageSender {
     message: unknown,
     options: RemoteSendOptions = {},
   ): Promise<unknown> {
-    const { idempotencyKey = randomKey(), timeoutMs = TIMEOUT_MS } = options;
+    const { idempotencyKey = generatedKey(), timeoutMs = TIMEOUT_MS } = options;
     if (!/^[ -~]+$/.test(idempotencyKey))
       throw new RemoteError('INVALID', 'idempotencyKey must be printable ASCII');
     options.signal?.throwIfAborted();

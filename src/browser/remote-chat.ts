@@ -6,7 +6,7 @@
 import type { ApprovalResponse, SdkChat, ChatClass, ToolOutput } from './chat-answer.ts';
 import { ChatView, isOpen, type ChatInit, type OwnQuestion, type TurnState } from './chat-view.ts';
 import { Connection, RemoteError, type RemoteOptions } from './connection.ts';
-import { MessageSender, randomKey } from './message-sender.ts';
+import { generatedKey, MessageSender, randomKey } from './message-sender.ts';
 import { toolRequestsIn, type Message } from './transcript.ts';
 
 export interface RemoteChatOptions extends RemoteOptions {
@@ -137,7 +137,7 @@ class ChatActions {
 
   async #store(message: object): Promise<void> {
     const json = JSON.stringify(message);
-    const key = this.#doubtful?.json === json ? this.#doubtful.key : randomKey();
+    const key = this.#doubtful?.json === json ? this.#doubtful.key : generatedKey();
     try {
       await this.#send(message, key);
     } catch (error) {

@@ -287,6 +287,21 @@ describe('a page', () => {
     await expect.poll(alice.getSnapshot).toMatchObject({ status: 'active', context: { balance: 9 } });
   });
 
+  test('has the keys that it generates end after their window, but not its own', async () => {
+    const { page, fleet } = await start(open({ idempotencyWindowMs: 1_000 }));
+    const alice = remoteActor(page('account', { context: ['balance'] }));
+    const keyed = () => alice.call('deposit', 1, { idempotencyKey: 'own' });
+    await keyed();
+    for (const _ of times(5)) await alice.call('deposit', 1);
+    const keptKeys = async () => {
+      // Only an entry removes keys, and this read makes one.
+      await alice.state();
+      return (await fleet.status()).capacity.limits.find(({ setting }) => setting === 'requestKeysMax').used;
+    };
+    await expect.poll(keptKeys, { timeout: PATIENCE_MS }).toBe(1);
+    expect(await keyed()).toBe(1);
+  });
+
   test.each([NaN, -Infinity, new Set([1]), new Map([[1, 2]])])(
     'refuses the argument %s, which JSON would lose',
     async (amount) => {

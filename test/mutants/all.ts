@@ -7,6 +7,7 @@ import { ai } from './ai.ts';
 import { answers } from './answers.ts';
 import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
+import { callKeys } from './call-keys.ts';
 import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
@@ -83,6 +84,7 @@ export const mutants: readonly Mutant[] = [
   ...ai,
   ...caches,
   ...callCosts,
+  ...callKeys,
   ...plainActors,
   ...actorLifetimes,
   ...callCounts,

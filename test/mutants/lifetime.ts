@@ -51,7 +51,7 @@ export const lifetime: readonly Mutant[] = [
     rule: 'message keys',
     breaks: "the window does not restart at the recipient's end",
     file: 'src/domain/fleet/apply-task.ts',
-    find: 'if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);',
+    find: 'if (task.durable !== undefined) restartMessageWindowsOf(state, task);',
     replace: '',
     tests: of(file, 'a key lives while its recipient or a successor is open, and for the window afterwards'),
   },

@@ -63,8 +63,8 @@ export const tasks: readonly Mutant[] = [
     rule: 'tasks, keys',
     breaks: 'a key expires while its task is open',
     file: 'src/domain/keys/key-lifetimes.ts',
-    find: 'if (isOpen(state, remembered)) restartWindow',
-    replace: 'if (false) restartWindow',
+    find: 'if (isOpen(state, remembered)) renew',
+    replace: 'if (false) renew',
     tests: of('simulation/task-keys', 'a key lives while its task is open, and for the window after its end'),
   },
 ];

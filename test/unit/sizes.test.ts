@@ -126,6 +126,20 @@ describe('a snapshot', () => {
     versions: (input) =>
       growth(input, ofTask({ versions: { start: 1, ran: 2, ranBefore: 1, loweredTo: null } })),
     key: (input) => growth(input, key(input)) - utf8(input.label) - digest.length,
+    generatedKey: (input) =>
+      growth(input, key(input, { receipts: [] }), key(input, { receipts: [], isGenerated: true })),
+    movedKey: (input) =>
+      growth(
+        input,
+        key(input, { receipts: [] }),
+        key(input, { receipts: [], movedTo: { id: input.id, number: input.count } }),
+      ),
+    endedKey: (input) =>
+      growth(
+        input,
+        key(input, { receipts: [] }),
+        key(input, { receipts: [], ended: { type: input.name, at: input.at } }),
+      ) - input.name.length,
     receipt: (input) =>
       growth(
         input,

@@ -103,11 +103,15 @@ export function bytesWithGate(state: Records, task: Task): number {
 
 export function keyBytes(
   key: string,
-  { digest, tasks, receipts }: Pick<Remembered, 'digest' | 'tasks' | 'receipts'>,
+  { digest, tasks, receipts, isGenerated, movedTo, ended }: Omit<Remembered, 'expiresAt' | 'proposal'>,
 ): number {
   const receiptBytes =
     (receipts?.length ?? 0) * bytesInSnapshot.receipt + (receipts?.[0]?.ticket?.length ?? 0);
-  return bytesInSnapshot.key + key.length + digest.length + valueBytes(tasks) + receiptBytes;
+  const addedBytes =
+    (isGenerated === undefined ? 0 : bytesInSnapshot.generatedKey) +
+    (movedTo === undefined ? 0 : bytesInSnapshot.movedKey) +
+    (ended === undefined ? 0 : bytesInSnapshot.endedKey + ended.type.length);
+  return bytesInSnapshot.key + key.length + digest.length + valueBytes(tasks) + receiptBytes + addedBytes;
 }
 
 type Workflow = NonNullable<Task['durable']>;

@@ -13,6 +13,10 @@ export const bytesInSnapshot = {
   /** The versions that have run a task. */
   versions: 50,
   key: 20,
+  /** What each of the fields of format 6 adds to the key of a message, without the name of its type. */
+  generatedKey: 15,
+  movedKey: 55,
+  endedKey: 28,
   receipt: 35,
   /** An open request or an answer, without its ticket, key and value. */
   request: 50,

@@ -27,7 +27,7 @@ import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import type { endStatuses, taskStatuses, memberStates } from './statuses.ts';
 import type { OutputRecord, StoredOutput } from '../output/records.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
-import type { MessageReceipt } from './request-fields.ts';
+import type { MessagePlace, MessageReceipt } from './request-fields.ts';
 import type { LogKind, Segment, Tail } from '../values/segments.ts';
 import type { Cold } from '../cold/cold-model.ts';
 import type { Tasks } from './task-store.ts';
@@ -209,6 +209,20 @@ export interface Remembered {
   readonly windowMs?: number;
   /** Only for messages. Format 3. */
   readonly receipts?: readonly MessageReceipt[];
+  /** As in `RequestKey`. Only of a message's idempotency key, and of format 6, like the fields below. */
+  readonly isGenerated?: true;
+  /** Where the message is since it went to a later task of its name. */
+  readonly movedTo?: MessagePlace;
+  /** The type of the recipient, and the ledger time since which that no longer needs the key. */
+  readonly ended?: { readonly type: string; readonly at: number };
+}
+
+/** The keys that have an `ended` with one type. */
+export interface KeysOfType {
+  /** In the order of their ends. No event depends on the order. */
+  readonly keys: Set<string>;
+  /** The sum of their `keyBytes`. */
+  bytes: number;
 }
 
 /** A process that an operator removed. */
@@ -253,8 +267,10 @@ export interface FleetState extends FeatureState {
   readonly keys: Map<string, Remembered>;
   /** The idempotency keys, sorted, of each task or proposal that can still end. Follows from `keys`. Empty in format 2. */
   readonly keysByWork: IdMap<TaskId | ProposalId, readonly string[]>;
-  /** The idempotency keys of messages, by `chainOf` their recipient. Follows from `keys`. */
-  readonly keysByRecipient: Map<number, Set<string>>;
+  /** The idempotency keys of messages, by `chainOf` their recipient and by the message's number. Follows from `keys`. */
+  readonly keysByRecipient: Map<number, Map<number, string>>;
+  /** Follows from `keys`. */
+  readonly keysByType: Map<string, KeysOfType>;
   /** The open tasks of each schedule that has any, by its name. Follows from `tasks`. */
   readonly openRuns: Map<string, Set<TaskId>>;
   /** Tasks that have ended and are kept, in the order of their ends, except those in the next three queues. */

@@ -16,7 +16,12 @@ import { bytesInSnapshot } from '../base/sizes.ts';
 import { addEnded, markSmallRun, removeEnded } from '../base/ended-tasks.ts';
 import type { AttemptEnd, Blame, EventOf, Loss, StatusKeepingEvent, TaskError } from '../base/events.ts';
 import type { EventAbout } from './event-table.ts';
-import { restartMessageWindowsOf, restartWindowsOf } from '../keys/key-lifetimes.ts';
+import {
+  moveMessageKey,
+  restartMessageWindowsOf,
+  restartWindowsOf,
+  reviewMessageKeysOf,
+} from '../keys/key-lifetimes.ts';
 import { given } from '../base/fields.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from '../tasks/running-alone.ts';
 import {
@@ -91,18 +96,21 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   if (isContinued) abandonChildren(state, task);
   else if (isEnded(task)) {
     restartWindowsOf(state, event.id);
-    if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);
-    if (hasRelations(task)) relateEnded(state, task, event.type === 'task.failed' ? event.thrown : undefined);
+    if (task.durable !== undefined) restartMessageWindowsOf(state, task);
+    if (hasRelations(task))
+      relateEnded(state, task, moveMessageKey, event.type === 'task.failed' ? event.thrown : undefined);
   }
   if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
   if (event.type === 'task.retried') resumeReminders(state, event.id);
   if (event.type === 'task.suspended' && event.wake.idleMs !== undefined) restartIdleTime(state, event.id);
-  if (event.type === 'task.retried' && !wasEnded) settleSkipped(state, event);
+  if (event.type === 'task.retried') {
+    settleSkipped(state, event);
+    reviewMessageKeysOf(state, task);
+  }
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
   if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);
-  if (event.type === 'task.retried') settleSkipped(state, event);
-  else settleUnanswered(state, task);
+  if (event.type !== 'task.retried') settleUnanswered(state, task);
   if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
 }
 
@@ -143,7 +151,7 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
   state.counts.tasks[status] += 1;
   state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
   if (event.predecessor !== undefined) takeOver(state, task, event.predecessor);
-  else if (hasRelations(task)) relateNew(state, task, event);
+  else if (hasRelations(task)) relateNew(state, task, event, moveMessageKey);
 }
 
 /** Like `step`, and updates the fleet's bytes. The events of every attempt change so little that the task need not be measured whole. */

@@ -28,6 +28,7 @@ export function emptyState(): FleetState {
     keys: new Map(),
     keysByWork: new IdMap(),
     keysByRecipient: new Map(),
+    keysByType: new Map(),
     openRuns: new Map(),
     ended: new IdSet(),
     failed: new IdSet(),

@@ -27,6 +27,8 @@ import { answersFeature } from '../answers/answers-feature.ts';
 import { requestOutcome, settleAnswered } from '../workflows/apply-requests.ts';
 import { failedActorsFeature } from '../retention/failed-actors.ts';
 import { checkIdleTime, idleEndProblem } from '../tasks/idle-actors.ts';
+import { noteEndedMessages } from '../keys/key-lifetimes.ts';
+import { keysFeature } from '../keys/keys-feature.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
@@ -40,6 +42,7 @@ const workflowsFeature: Feature<'durable'> = {
       noteFollowed(state, event);
       requestOutcome(state, event);
       if (event.read !== undefined) resumeReminders(state, event.id);
+      noteEndedMessages(state, event);
     },
     'task.messaged': applyMessaged,
     'task.suspended': (state, event, charts) => applyTask(state, event, charts.task),
@@ -81,6 +84,7 @@ const features = Object.values({
   answers: answersFeature,
   failedActors: failedActorsFeature,
   calls: callsFeature,
+  keys: keysFeature,
   restores: restoresFeature,
   divergence: divergenceFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });

@@ -13,7 +13,7 @@ import {
   type TaskError,
 } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
-import { broken, Fields } from '../base/fields.ts';
+import { broken, Fields, given } from '../base/fields.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { Attempt, Leadership, Member, Remembered, Removed, Task, Term } from '../base/state.ts';
@@ -260,10 +260,12 @@ function profileIn(value: unknown): Profile {
 }
 
 export function rememberedRow([key, remembered]: readonly [string, Remembered]): Row {
-  const { digest, expiresAt, tasks, proposal, windowMs, receipts } = remembered;
+  const { digest, expiresAt, tasks, proposal, windowMs, receipts, isGenerated, movedTo, ended } = remembered;
   const row = [key, digest, expiresAt, tasks, proposal];
-  if (receipts !== undefined) return [...row, windowMs ?? null, receipts.map(receiptRow.write)];
-  return windowMs === undefined ? row : [...row, windowMs];
+  if (receipts === undefined) return windowMs === undefined ? row : [...row, windowMs];
+  const added =
+    (isGenerated ?? movedTo ?? ended) === undefined ? [] : [given({ isGenerated, movedTo, ended })];
+  return [...row, windowMs ?? null, receipts.map(receiptRow.write), ...added];
 }
 
 const receiptRow = rowOf<MessageReceipt>('a receipt', {
@@ -273,9 +275,9 @@ const receiptRow = rowOf<MessageReceipt>('a receipt', {
   ticket: column.added(),
 });
 
-/** Format 3 may append the window, and after it the receipts. */
+/** Format 3 may append the window, and after it the receipts. Format 6 may append an object with its fields. */
 export function rememberedIn(row: unknown): [string, Remembered] {
-  const length = Array.isArray(row) ? Math.min(7, Math.max(5, row.length)) : 5;
+  const length = Array.isArray(row) ? Math.min(8, Math.max(5, row.length)) : 5;
   const fields = Fields.row(row, length, 'a request key');
   const key = fields.text();
   const remembered: { -readonly [Name in keyof Remembered]: Remembered[Name] } = {
@@ -287,6 +289,11 @@ export function rememberedIn(row: unknown): [string, Remembered] {
   const windowMs = length > 5 ? fields.numberOrNull() : null;
   if (windowMs !== null) remembered.windowMs = windowMs;
   if (length > 6) remembered.receipts = fields.list(receiptRow.read);
+  if (length > 7)
+    Object.assign(
+      remembered,
+      fields.entries((value) => value),
+    );
   return [key, remembered];
 }
 

@@ -48,7 +48,10 @@ export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
 /** Every field of the state must be saved, unless it follows from the others. Queues of ended tasks are saved from their format on. */
 type SnapshotFields = Record<
-  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'openRuns' | 'bytes' | EndedQueue>
+  | Exclude<
+      keyof FleetState,
+      'format' | 'keysByWork' | 'keysByRecipient' | 'keysByType' | 'openRuns' | 'bytes' | EndedQueue
+    >
   | 'ended'
   | 'v'
   | 'lastHash',
@@ -152,6 +155,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     keys: new Map(field('keys').list(rememberedIn)),
     keysByWork: new IdMap(),
     keysByRecipient: new Map(),
+    keysByType: new Map(),
     openRuns: new Map(),
     ended: new IdSet(field('ended').texts<TaskId>()),
     failed: new IdSet(format >= formatFor.failedRetention ? field('failed').texts<TaskId>() : []),

@@ -152,6 +152,7 @@ export const reasonTable = {
     link: ({ subject }) => ({ filter: { status: 'open', type: subject, diverged: 'true' } }),
   },
   fleet_full: { ...byLeader, page: null },
+  short_lived_keys: { ...byLeader, page: null },
   snapshots_failing: { ...byLeader, page: null },
   overdue_schedules: { ...byLeader, page: 'schedules', link: onlySubject },
   failing_schedules: { ...byLeader, page: 'schedules', link: onlySubject },

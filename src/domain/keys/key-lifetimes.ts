@@ -3,18 +3,24 @@
  * proposal is open, and for its window after the last of them has ended. From format 4 on, a message's key lives likewise with its
  * recipient. A task that has a successor counts as open while its latest successor is.
  *
+ * From format 6 on, a message's key records when the message has ended: when it was read and, if it is a request, answered. Until
+ * then, and while its recipient is failed and can be retried, nothing ends the key. After that, a key that a page has generated lives
+ * for its window, and a caller's own key lives with its recipient, unless `capacity/key-shortage.ts` drops it.
+ *
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
  */
 import { keyBytes } from '../base/bytes.ts';
 import { formatFor } from '../base/format-table.ts';
 import { idsIn } from '../base/id-runs.ts';
 import { chainOf, type ProposalId, type TaskId } from '../base/ids.ts';
-import { isEnded, type FleetState, type Remembered } from '../base/state.ts';
+import { isEnded, type FleetState, type Remembered, type Task } from '../base/state.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { KEYED_MESSAGES_KEPT } from '../base/workflow-bounds.ts';
 import { latestIdOf, latestOf } from '../workflows/chains.ts';
-import type { MessageReceipt, RequestKey } from '../base/request-fields.ts';
-import { dropAnswer } from '../answers/answer-tables.ts';
+import type { MessagePlace, RequestKey } from '../base/request-fields.ts';
+import { dropAnswer, requestsTo } from '../answers/answer-tables.ts';
+import type { EventOf } from '../base/events.ts';
+import { lacksItsName } from '../workflows/names.ts';
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;
@@ -40,9 +46,17 @@ export function addKey(state: FleetState, key: string, remembered: Remembered): 
 export function expireKeys(state: FleetState): void {
   for (const [key, remembered] of state.keys) {
     if (remembered.expiresAt > state.at) return;
-    if (isOpen(state, remembered)) restartWindow(state, key);
+    if (isOpen(state, remembered)) renew(state, key, remembered);
     else removeKey(state, key, remembered);
   }
+}
+
+/** A key of an earlier format learns here that its message has ended. The time of that is unknown, so it is taken to be now. */
+function renew(state: FleetState, key: string, remembered: Remembered): void {
+  const message = state.format >= formatFor.callKeys ? messageOf(remembered) : undefined;
+  const task = message && remembered.ended === undefined ? latestOf(state, message.id) : undefined;
+  if (task !== undefined) review(state, task, key);
+  restartWindow(state, key);
 }
 
 /** Call when a task has ended or a proposal was decided. */
@@ -54,13 +68,82 @@ export function restartWindowsOf(state: FleetState, id: WorkId): void {
 }
 
 /** Call when a task that was sent messages has ended without a successor. */
-export function restartMessageWindowsOf(state: FleetState, id: TaskId): void {
-  const keys =
-    state.format < formatFor.messageKeys || state.keysByRecipient.size === 0
-      ? undefined
-      : state.keysByRecipient.get(chainOf(id));
-  // Sorted, so that a restored state renews them in the same order as a replayed one.
-  for (const key of [...(keys ?? [])].sort()) restartWindow(state, key);
+export function restartMessageWindowsOf(state: FleetState, task: Task): void {
+  if (state.format < formatFor.messageKeys) return;
+  for (const key of sortedKeysOf(state, task)) {
+    if (task.status === 'failed') review(state, task, key);
+    restartWindow(state, key);
+  }
+}
+
+/** Call when a task was retried, which may have dropped messages, or made them unread again. */
+export function reviewMessageKeysOf(state: FleetState, task: Task): void {
+  for (const key of sortedKeysOf(state, task)) review(state, task, key);
+}
+
+/** Call after the rest of the event. */
+export function noteEndedMessages(
+  state: FleetState,
+  { id, read = [], answers = [] }: EventOf<'task.saved'>,
+): void {
+  const keys = keysOfMessagesTo(state, id);
+  const task = keys && state.tasks.get(id);
+  if (keys === undefined || task === undefined) return;
+  for (const number of [...read, ...answers.map((each) => each.number)]) {
+    const key = keys.get(number);
+    if (key !== undefined) review(state, task, key);
+  }
+}
+
+/** Call when an unread message goes to the next task of its name. Its key then lives with that task. */
+export function moveMessageKey(state: FleetState, from: MessagePlace, movedTo: MessagePlace): void {
+  const key =
+    state.format >= formatFor.callKeys ? keysOfMessagesTo(state, from.id)?.get(from.number) : undefined;
+  const known = key === undefined ? undefined : state.keys.get(key);
+  if (key === undefined || known === undefined) return;
+  const moved = { ...known, movedTo };
+  unlinkMessage(state, known);
+  replace(state, key, known, moved);
+  link(state, key, moved);
+}
+
+function keysOfMessagesTo(
+  { keysByRecipient }: FleetState,
+  id: TaskId,
+): ReadonlyMap<number, string> | undefined {
+  return keysByRecipient.size === 0 ? undefined : keysByRecipient.get(chainOf(id));
+}
+
+/** Sorted, so that a restored state renews them in the same order as a replayed one. */
+function sortedKeysOf(state: FleetState, { spec }: Task): string[] {
+  return [...(keysOfMessagesTo(state, spec.id)?.values() ?? [])].sort();
+}
+
+/** Whether the task has not finished with its message of this number, or can be retried and then take it again. */
+export function isStillNeeded(state: FleetState, task: Task, number: number): boolean {
+  if (isEnded(task)) return task.status === 'failed' && !lacksItsName(state, task);
+  return task.durable?.mailbox.has(number) === true || requestsTo(state, task.spec.id)?.has(number) === true;
+}
+
+/** Makes the key's `ended` true to its message, whose recipient is `task`. The window counts from each change. */
+function review(state: FleetState, task: Task, key: string): void {
+  const known = state.format >= formatFor.callKeys ? state.keys.get(key) : undefined;
+  const message = known && messageOf(known);
+  if (known === undefined || message === undefined) return;
+  const isNeeded = isStillNeeded(state, task, message.number);
+  if (isNeeded === (known.ended === undefined)) return;
+  const changed: { -readonly [Name in keyof Remembered]: Remembered[Name] } = Object.assign({}, known);
+  if (isNeeded) delete changed.ended;
+  else changed.ended = { type: task.spec.type, at: state.at };
+  replace(state, key, known, changed);
+  restartWindow(state, key);
+}
+
+function replace(state: FleetState, key: string, known: Remembered, changed: Remembered): void {
+  unlistEnded(state, key, known);
+  state.keys.set(key, changed);
+  state.bytes.kept += keyBytes(key, changed) - keyBytes(key, known);
+  listEnded(state, key, changed);
 }
 
 /** Call when a task has got a successor. */
@@ -81,15 +164,41 @@ export function adoptKeys(state: FleetState): void {
   linkKeys(state);
 }
 
-/** Fills `keysByWork` and `keysByRecipient`, which a snapshot does not hold. */
+/** Fills `keysByWork`, `keysByRecipient` and `keysByType`, which a snapshot does not hold. */
 export function linkKeys(state: KeyState): void {
-  for (const [key, remembered] of state.keys) link(state, key, remembered);
+  const ended: [string, Remembered][] = [];
+  for (const each of state.keys) {
+    link(state, ...each);
+    if (each[1].ended !== undefined) ended.push(each);
+  }
+  ended.sort(([, a], [, b]) => (a.ended?.at ?? 0) - (b.ended?.at ?? 0));
+  for (const each of ended) listEnded(state, ...each);
+}
+
+function listEnded({ keysByType }: KeyState, key: string, remembered: Remembered): void {
+  if (remembered.ended === undefined) return;
+  const ofType = getOrMake(keysByType, remembered.ended.type, () => ({ keys: new Set<string>(), bytes: 0 }));
+  ofType.keys.add(key);
+  ofType.bytes += keyBytes(key, remembered);
+}
+
+function unlistEnded({ keysByType }: KeyState, key: string, remembered: Remembered): void {
+  const { ended } = remembered;
+  const ofType = ended && keysByType.get(ended.type);
+  if (ended === undefined || ofType === undefined) return;
+  ofType.keys.delete(key);
+  ofType.bytes -= keyBytes(key, remembered);
+  if (ofType.keys.size === 0) keysByType.delete(ended.type);
 }
 
 function link(state: KeyState, key: string, remembered: Remembered): void {
   if (remembered.windowMs === undefined) return;
-  const receipt = receiptOf(remembered);
-  if (receipt !== undefined) getOrMake(state.keysByRecipient, chainOf(receipt.id), () => new Set()).add(key);
+  const message = messageOf(remembered);
+  if (message !== undefined)
+    getOrMake(state.keysByRecipient, chainOf(message.id), () => new Map<number, string>()).set(
+      message.number,
+      key,
+    );
   for (const id of workOf(state, remembered)) {
     const keys = state.keysByWork.get(id) ?? [];
     // Sorted, so that a restored state renews them in the same order as a replayed one.
@@ -97,16 +206,21 @@ function link(state: KeyState, key: string, remembered: Remembered): void {
   }
 }
 
-function removeKey(state: FleetState, key: string, remembered: Remembered): void {
+function unlinkMessage({ keysByRecipient }: KeyState, remembered: Remembered): void {
+  const message = messageOf(remembered);
+  if (message === undefined) return;
+  const chain = chainOf(message.id);
+  const keys = keysByRecipient.get(chain);
+  if (keys?.delete(message.number) === true && keys.size === 0) keysByRecipient.delete(chain);
+}
+
+export function removeKey(state: FleetState, key: string, remembered: Remembered): void {
   state.keys.delete(key);
   state.bytes.kept -= keyBytes(key, remembered);
-  const receipt = receiptOf(remembered);
-  if (receipt !== undefined) {
-    if (receipt.ticket !== undefined) dropAnswer(state, state.keyedAnswers, receipt.ticket);
-    const chain = chainOf(receipt.id);
-    const keys = state.keysByRecipient.get(chain);
-    if (keys?.delete(key) === true && keys.size === 0) state.keysByRecipient.delete(chain);
-  }
+  const ticket = remembered.receipts?.[0]?.ticket;
+  if (ticket !== undefined) dropAnswer(state, state.keyedAnswers, ticket);
+  unlinkMessage(state, remembered);
+  unlistEnded(state, key, remembered);
   if (state.keysByWork.size === 0) return;
   for (const id of workOf(state, remembered)) {
     const others = state.keysByWork.get(id)?.filter((each) => each !== key) ?? [];
@@ -125,16 +239,26 @@ function restartWindow({ keys, at }: FleetState, key: string): void {
 function isOpen(state: FleetState, remembered: Remembered): boolean {
   if (remembered.windowMs === undefined) return false;
   if (remembered.proposal !== null) return state.proposals.get(remembered.proposal)?.status === 'open';
-  const receipt = state.format >= formatFor.messageKeys ? receiptOf(remembered) : undefined;
-  if (receipt !== undefined) {
-    const task = latestOf(state, receipt.id);
-    // A recipient may live for ever, and must not fill `requestKeysMax`.
-    return task?.endedAt === null && (task.durable?.numbered ?? 0) - receipt.number < KEYED_MESSAGES_KEPT;
-  }
+  const message = state.format >= formatFor.messageKeys ? messageOf(remembered) : undefined;
+  if (message !== undefined) return isMessageOpen(state, remembered, message);
   return idsIn(remembered.tasks).some((id) => {
     const task = latestOf(state, id);
     return task !== undefined && !isEnded(task);
   });
+}
+
+function isMessageOpen(
+  state: FleetState,
+  { ended, isGenerated }: Remembered,
+  { id, number }: MessagePlace,
+): boolean {
+  if (ended !== undefined && isGenerated === true) return false;
+  const task = latestOf(state, id);
+  if (task === undefined) return false;
+  if (state.format >= formatFor.callKeys && ended === undefined)
+    return !isEnded(task) || isStillNeeded(state, task, number);
+  // One busy recipient must not take the room of all keys of its type.
+  return !isEnded(task) && (task.durable?.numbered ?? 0) - number < KEYED_MESSAGES_KEPT;
 }
 
 /** A failed task can be retried, and then ends again. */
@@ -152,21 +276,21 @@ function workOf(state: KeyState, { tasks, proposal }: Remembered): WorkId[] {
   return proposal === null ? idsIn(tasks).map((id) => latestIdOf(state, id)) : [proposal];
 }
 
-/** Only of a message's key. A submit that found the holder of its name has a receipt with the number 0. */
-function receiptOf({ receipts }: Remembered): MessageReceipt | undefined {
+/** Where the key's message is, if it has one. A reminder, and a submit that found the holder of its name, have a receipt with the number 0. */
+export function messageOf({ receipts, movedTo }: Remembered): MessagePlace | undefined {
   const receipt = receipts?.[0];
-  return receipt?.number === 0 ? undefined : receipt;
+  return movedTo ?? (receipt?.number === 0 ? undefined : receipt);
 }
 
 /** Records the result of a request under its key. */
 export function remember(
   state: FleetState,
-  { key, digest, expiresAt, isIdempotency }: RequestKey,
+  { key, digest, expiresAt, isIdempotency, isGenerated }: RequestKey,
   what: Partial<Pick<Remembered, 'tasks' | 'proposal' | 'receipts'>>,
 ): void {
   const remembered: Remembered = { digest, expiresAt, tasks: [], proposal: null, ...what };
   if (isIdempotency === true && state.format >= formatFor.keyLifetimes) {
-    addKey(state, key, remembered);
+    addKey(state, key, isGenerated === true ? { ...remembered, isGenerated } : remembered);
     return;
   }
   const store = isIdempotency === true ? state.keys : state.requests;

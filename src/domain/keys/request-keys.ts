@@ -4,6 +4,7 @@
  */
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import type { RequestKey } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
 import { liveKey } from './key-lifetimes.ts';
 import type { Remembered } from '../base/state.ts';
 
@@ -22,14 +23,16 @@ export function repeatOf(
 }
 
 /** The key with its expiry time, ready to be recorded. */
-export function rememberedKey({ at, settings }: DecisionContext, request: NamedRequest): RequestKey {
+export function rememberedKey({ state, at, settings }: DecisionContext, request: NamedRequest): RequestKey {
   const windowMs = request.isIdempotency === true ? settings.idempotencyWindowMs : settings.requestWindowMs;
   const { key, digest } = request;
   const expiresAt = at + windowMs;
-  return { key, digest, expiresAt, ...(request.isIdempotency === true ? { isIdempotency: true } : {}) };
+  if (request.isIdempotency !== true) return { key, digest, expiresAt };
+  const isGenerated = request.isGenerated === true && state.format >= formatFor.callKeys;
+  return { key, digest, expiresAt, isIdempotency: true, ...(isGenerated && { isGenerated }) };
 }
 
-/** Reason why this key and those of `keyedTasks` tasks would exceed the limit, or null. Keys are never evicted early. */
+/** Reason why this key and those of `keyedTasks` tasks would exceed the limit, or null. `capacity/key-shortage.ts` makes room before that. */
 export function keyLimitOf(
   { state, settings }: DecisionContext,
   { isIdempotency }: Pick<NamedRequest, 'isIdempotency'>,

@@ -215,11 +215,12 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   idempotencyWindowMs: {
     unit: 'ms',
     reason:
-      'How long an idempotency key stays valid after its task has ended. In ledger format 2: after the submit.',
+      'How long an idempotency key stays valid after its task has ended, and at least after its message has. In ledger format 2: after the submit.',
   },
   requestKeysMax: {
     unit: 'keys',
-    reason: 'Maximum request keys, and maximum idempotency keys. Further submits and proposals are rejected.',
+    reason:
+      'Maximum request keys, and maximum idempotency keys. Old keys of messages give way; beyond that, further requests are rejected.',
   },
   membersMax: {
     unit: 'members',

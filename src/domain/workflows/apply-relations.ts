@@ -34,10 +34,14 @@ import { fullBytes } from '../base/stored-bytes.ts';
 import { dropChain } from './chains.ts';
 import { awaitChild, noteStopped } from './stops.ts';
 import { moveRequest } from '../answers/answer-tables.ts';
+import type { MessagePlace } from '../base/request-fields.ts';
 import { forgetRequests } from './apply-requests.ts';
 
 /** Length of a child's error message if its parent has no room for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
+
+/** Is told of each unread message that goes to the next task of a name. */
+type OnPassed = (state: FleetState, from: MessagePlace, to: MessagePlace) => void;
 
 export function hasRelations({ spec, durable }: Task): boolean {
   return durable !== undefined || spec.parent !== undefined || spec.options?.name !== undefined;
@@ -51,7 +55,12 @@ export function restartedSpec(state: FleetState, spec: TaskSpec): TaskSpec {
 }
 
 /** Call when the task has been added to the state. */
-export function relateNew(state: FleetState, task: Task, event: EventOf<'task.submitted'>): void {
+export function relateNew(
+  state: FleetState,
+  task: Task,
+  event: EventOf<'task.submitted'>,
+  onPassed: OnPassed,
+): void {
   const { id, type, parent, options } = task.spec;
   if (parent !== undefined) {
     const owner = present(state.tasks.get(parent.id), 'parent ', parent.id);
@@ -80,11 +89,11 @@ export function relateNew(state: FleetState, task: Task, event: EventOf<'task.su
   assert((holderOf(state, task.spec)?.status ?? 'failed') === 'failed', 'two open tasks have one name');
   state.names.set(key, { key, latest: id, next: null, burstAt });
   const previous = record === undefined ? undefined : state.tasks.get(record.latest);
-  if (previous !== undefined) succeed(state, previous, task, event.isRestart === true);
+  if (previous !== undefined) succeed(state, previous, task, event.isRestart === true, onPassed);
 }
 
 /** Call when the task has ended and is in its retention queue. */
-export function relateEnded(state: FleetState, task: Task, thrown?: string): void {
+export function relateEnded(state: FleetState, task: Task, onPassed: OnPassed, thrown?: string): void {
   const { id, parent } = task.spec;
   if (parent !== undefined) state.orphans.delete(id);
   if (!noteStopped(state, task)) tellParent(state, task, thrown);
@@ -95,7 +104,7 @@ export function relateEnded(state: FleetState, task: Task, thrown?: string): voi
   if (record?.latest !== id || record.next === null) return;
   const next = present(state.tasks.get(record.next), 'task ', record.next);
   state.names.set(record.key, { ...record, latest: record.next, next: null });
-  succeed(state, task, next, false);
+  succeed(state, task, next, false, onPassed);
   if ((next.dueAt ?? 0) <= state.at) state.waking.add(record.next);
 }
 
@@ -175,7 +184,13 @@ function errorWithin({ message, name, code, causes }: TaskError, room: number): 
 }
 
 /** The name has passed from a task that has ended. The unread messages that were sent with `orStart` go with it. */
-function succeed(state: FleetState, previous: Task, next: Task, isRestart: boolean): void {
+function succeed(
+  state: FleetState,
+  previous: Task,
+  next: Task,
+  isRestart: boolean,
+  onPassed: OnPassed,
+): void {
   abandonChildren(state, previous);
   const messages = messagesToPassOn(previous.durable);
   if (messages.length === 0) return;
@@ -184,11 +199,10 @@ function succeed(state: FleetState, previous: Task, next: Task, isRestart: boole
       // A message starts at most one task. Otherwise a handler that reads nothing would be started for ever.
       const { start: _, ...starter } = message;
       addMessage(durable, { ...(isRestart && i === 0 ? starter : message), number: durable.numbered + 1 });
-      moveRequest(
-        state,
-        { id: previous.spec.id, number: message.number },
-        { id: next.spec.id, number: durable.numbered },
-      );
+      const from = { id: previous.spec.id, number: message.number };
+      const to = { id: next.spec.id, number: durable.numbered };
+      moveRequest(state, from, to);
+      onPassed(state, from, to);
     });
   });
   changeWorkflow(state, previous, (durable) => {

@@ -8,11 +8,12 @@ import { invalidField, renamed } from '../../domain/base/errors.ts';
 import type { Headers } from '../../ports.ts';
 import type { ReadReplica } from '../../runtime/reads/index.ts';
 import type { Answer, Caller } from '../../sdk/client.ts';
-import { WIRE_REQUEST_ID_HEADER } from '../../wire/messages/headers.ts';
+import { GENERATED_KEY_HEADER, WIRE_REQUEST_ID_HEADER } from '../../wire/messages/headers.ts';
 import { callerHeader } from '../../wire/subjects.ts';
 import type { AnswerTo, OperationName, RequestBody } from '../../wire/operations.ts';
 import { IDEMPOTENCY_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import { OWN_WRITE_WAIT_MS } from './limits.ts';
+import { GENERATED_KEY_PREFIX } from '../../lib/generated-key-prefix.ts';
 import { personToken } from '../../lib/person-token.ts';
 
 /** Longest idempotency key that the fleet accepts. */
@@ -70,9 +71,12 @@ export function writesOf(parts: { readonly caller: Caller; readonly readReplica:
   };
 }
 
-/** Forwards the request id and the caller's name. */
-function headersOf({ id, identity }: FastifyRequest): Headers {
+/** Forwards the request id, the caller's name, and whether a page has generated the idempotency key. */
+function headersOf({ id, identity, headers }: FastifyRequest): Headers {
+  const key = headers['idempotency-key'];
   return {
+    ...(typeof key === 'string' &&
+      key.startsWith(GENERATED_KEY_PREFIX) && { [GENERATED_KEY_HEADER]: 'true' }),
     [WIRE_REQUEST_ID_HEADER]: id,
     ...(identity === null ? {} : { [callerHeader]: personToken(identity.name) }),
   };

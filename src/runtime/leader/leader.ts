@@ -347,6 +347,7 @@ export class Leader {
       if (this.requestQueue.isSettling) return;
       const context = this.context();
       this.values.trimLogs(context);
+      this.retention.trimKeys();
       if (hasFollowUps(this.state)) decideFollowUps(context, () => this.committer.room);
       if (this.retention.isFull) return;
       this.room.call();

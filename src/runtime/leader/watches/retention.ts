@@ -1,8 +1,9 @@
-/** The leader's part of retention: which results clients wait for, and how results and new work share `keptBytesMax`. */
+/** The leader's part of retention: which results clients wait for, and how results and old keys give way to new work. */
 import { decideDropForRoom, lacksRoomFor } from '../../../domain/retention/decide-drops.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { BLOCKED_PAUSE_MS } from '../../../domain/settings/retention.ts';
 import { isFullOfResults } from '../../../domain/retention/task-retention.ts';
+import { areKeysShort, decideKeyDrops } from '../../../domain/capacity/key-shortage.ts';
 import { AwaitedResults } from '../dispatch/awaited-results.ts';
 import type { WatchingLeader } from './member-watch.ts';
 
@@ -13,6 +14,8 @@ export class LeaderRetention {
   readonly #leader: RetainingLeader;
   /** Monotonic time at which `makeRoom` last found nothing to drop. */
   #blockedAt = -Infinity;
+  /** The same for `trimKeys`. */
+  #keysBlockedAt = -Infinity;
 
   constructor(leader: RetainingLeader) {
     this.#leader = leader;
@@ -29,6 +32,21 @@ export class LeaderRetention {
     if (event.type === 'tasks.dropped') this.awaited.dropped(event.ids);
     else if (event.type === 'task.completed' && event.successor !== undefined)
       this.awaited.continued(event.id, event.successor);
+  }
+
+  /** Call before an entry is sent. A refused request also makes an entry, so its next try finds the room. */
+  trimKeys(): void {
+    const leader = this.#leader;
+    const { clock, settings } = leader.options;
+    if (
+      !areKeysShort({ state: leader.state, settings }) ||
+      clock.now() < this.#keysBlockedAt + BLOCKED_PAUSE_MS
+    )
+      return;
+    const context = leader.context();
+    // Only the start of an entry removes the keys that have expired, and those may be all that is too much.
+    if (context.at > leader.state.at) return;
+    if (!decideKeyDrops(context)) this.#keysBlockedAt = clock.now();
   }
 
   /** Call before deciding on new work that adds up to `tasks` tasks. Drops results rather than have it refused. */

@@ -34,12 +34,15 @@ import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState } from '../../../domain/base/state.ts';
 import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
+import { shortLivedKeys } from '../../../domain/capacity/key-shortage.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
   readonly ledgerNow: () => number;
   readonly roster: Pick<Roster, 'get'>;
   readonly log: Log;
+  readonly settings: Settings;
   readonly capacity: () => Capacity;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
   readonly inspected?: () => InspectedStreams;
@@ -100,6 +103,7 @@ export class WorkHealth {
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
       fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity()), now),
+      short_lived_keys: shortLivedKeys({ state, settings: this.#options.settings }, at),
       snapshots_failing: failingSnapshots(fleet, state, roster),
       overdue_schedules: overdueSchedules(state, at),
       failing_schedules: schedules.failing,
