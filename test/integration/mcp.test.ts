@@ -41,9 +41,9 @@ const looking = [
   'list_agents',
   'find_tasks',
   'read_value',
+  'list_failures',
   'explain_task',
   'wait_for_task',
-  'list_failures',
   'list_proposals',
   'read_state',
 ];
