@@ -33,8 +33,9 @@ function olderTask(task: object, now: number, cause: unknown): object {
   return { ...older, delayMs: time.value - now };
 }
 
-/** A leader before 0.4.0 rejects `from` as an unknown field, and one before 0.5.0 `only` and `dryRun`. Returns any other error unchanged. */
+/** A leader before 0.4.0 rejects `from` as an unknown field, one before 0.5.0 `only` and `dryRun`, and one before 0.6.0 `call`. Returns any other error unchanged. */
 export function explainOlderRetry(error: unknown): unknown {
+  if (rejects(error, 'call')) return needsUpgrade('dropping a call', error);
   if (rejects(error, 'only')) return needsUpgrade('a retry of only one step', error);
   if (rejects(error, 'dryRun')) return needsUpgrade('the dry run of a retry', error);
   return rejects(error, 'from') ? needsUpgrade('a retry from a step', error) : error;

@@ -8,3 +8,15 @@ export function namesAndRest(names: readonly string[], total = names.length, max
   const shown = names.slice(0, max);
   return total > shown.length ? `${shown.join(', ')} and ${total - shown.length} more` : shown.join(', ');
 }
+
+/** Lists the first types with their counts, and counts the rest of `total`: `1,200 mail, 3 account, 40 of other types`. */
+export function countsByType(
+  types: readonly { readonly type: string; readonly count: number }[],
+  total: number,
+): string {
+  const shown = types.slice(0, NAMES_MAX);
+  const count = shown.reduce((rest, each) => rest - each.count, total);
+  return [...shown, ...(count > 0 ? [{ type: 'of other types', count }] : [])]
+    .map((each) => `${each.count.toLocaleString('en')} ${each.type}`)
+    .join(', ');
+}

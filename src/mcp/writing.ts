@@ -116,17 +116,19 @@ export function voteTool(voter: string): Tool {
 
 export const cancelTool = toolOf({
   name: 'cancel_task',
-  description: 'Cancels a task after a person confirms.',
+  description: 'Cancels a task after a person confirms. An actor loses its state.',
   hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true },
   takes: Closed(pick(CancelSchema.properties, 'id', 'force')),
   says: { id: 'task id', force: 'skip its cleanup' },
   gives: changed,
   question: async ({ ask }, { id, force = false }) => {
-    const { type, target, agent } = await latestTask(ask, id);
+    const { type, name, target, agent, waiting } = await latestTask(ask, id);
     const about = target === null ? '' : `, about ${quoted(target)}`;
     const where = agent === null ? '' : ` It is assigned to ${agent}.`;
     const how = force ? ' at once, without its cleanup' : '';
-    return { about: `${id}${how}`, text: `Cancel task ${id} (${type}${about})${how}?${where}` };
+    const actor = `It is ${name === undefined ? 'an actor' : `the actor ${quoted(name)}`}`;
+    const loss = waiting?.actor === undefined ? '' : ` ${actor}, and its state will be discarded for good.`;
+    return { about: `${id}${how}`, text: `Cancel task ${id} (${type}${about})${how}?${loss}${where}` };
   },
   run: ({ ask }, { id, force }) => ask('cancel', { id, ...(force === true && { force }), key: randomUUID() }),
 });

@@ -40,6 +40,8 @@ export class CallBatch {
   #moves: InstanceMove[];
   /** Null if the fleet's format has no counts, since its leader may not know the field. */
   #calls: ReportedCall[] | null;
+  /** The start or migration that is not stored yet. */
+  #origin: InstanceMove['kind'];
   #reminders: Changes | undefined;
   #bytes = 0;
   #copiedBytes = 0;
@@ -54,10 +56,11 @@ export class CallBatch {
     this.#moves = moves;
     this.#bytesMax = changesBytesMax;
     this.#calls = format >= formatFor.callCounts ? [] : null;
+    this.#origin = moves[0]?.kind;
   }
 
   get isEmpty(): boolean {
-    return this.#read.length + this.#moves.length === 0;
+    return this.#read.length === 0 && this.#origin === undefined;
   }
 
   get isFull(): boolean {
@@ -85,22 +88,49 @@ export class CallBatch {
   /** The caller takes over what it holds. */
   take(): Changes {
     if (this.isEmpty) return {};
+    const changes = this.#changes();
+    this.#clear();
+    return changes;
+  }
+
+  /**
+   * Stores what it holds while a method runs. Until that is confirmed, the next write carries the same calls, so it is whole even if this
+   * one is refused. The leader ignores a call that is read or answered twice. Only the history would repeat, so that is sent once.
+   */
+  async storeEarly(commit: (changes: Changes) => Promise<void>): Promise<void> {
+    if (this.isEmpty) return;
+    const [changes, read, moves] = [this.#changes(), this.#read, this.#moves];
+    const count = read.length;
+    this.#moves = [];
+    const isStored = await commit(changes).then(
+      () => true,
+      () => false,
+    );
+    // A later write has taken the calls over.
+    if (this.#read !== read) return;
+    if (!isStored) this.#moves.unshift(...moves);
+    else if (read.length === count) this.#clear();
+  }
+
+  #changes(): Changes {
     const { version, snapshot, timers } = this.state;
-    const changes = {
+    return {
       values: [
         { name: MACHINE, kind: MACHINE, value: { version, snapshot, timers, singlyUpTo: this.singlyUpTo } },
       ],
       states: [],
-      read: this.#read,
-      moves: this.#moves,
-      ...(this.#calls !== null && { calls: this.#calls }),
+      ...(this.#calls !== null && { calls: [...this.#calls] }),
+      read: [...this.#read],
+      ...(this.#moves.length > 0 && { moves: this.#moves }),
       ...this.#reminders,
-      ...(this.#moves[0]?.kind === 'start' && { isActor: true as const }),
-      ...(this.#answers.length > 0 && { answers: this.#answers }),
+      ...(this.#origin === 'start' && { isActor: true as const }),
+      ...(this.#answers.length > 0 && { answers: [...this.#answers] }),
     };
+  }
+
+  #clear(): void {
     [this.#read, this.#answers, this.#moves, this.#bytes] = [[], [], [], 0];
-    this.#reminders = undefined;
     this.#calls &&= [];
-    return changes;
+    this.#reminders = this.#origin = undefined;
   }
 }

@@ -52,6 +52,8 @@ type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 const CRASHES_MAX = 3;
 /** A batch takes no further call after this long, since the earlier ones wait for their answers. */
 const BATCH_MS_MAX = 50;
+/** If a method is still running after this long, the calls before it are stored, and so answered. */
+const SLOW_METHOD_MS = 250;
 const NOTE = 'waits for a call';
 
 /** Resolves if a method has ended the actor. Otherwise it suspends the attempt, or rejects. */
@@ -109,6 +111,7 @@ class ActorAttempt {
   #begun: Call | null = null;
   /** When this attempt turned to the current call. */
   #takenAt = 0;
+  #stopWatching: (() => void) | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -120,6 +123,11 @@ class ActorAttempt {
     const calls = attempt.messages.filter((each) => each.kind === 'sent');
     const singlyUpTo = attempt.instance?.crashes === undefined ? (stored?.singlyUpTo ?? 0) : attempt.shown;
     const until = attempt.now() + BATCH_MS_MAX;
+    // Only the last call of a batch can be that slow. It is then the first in the mailbox, and so is known as the one that blocks.
+    this.#stopWatching =
+      calls.length > 1 || !batch.isEmpty
+        ? attempt.setTimer(SLOW_METHOD_MS, 'local', () => this.#storeBeforeSlowMethod())
+        : undefined;
     let taken = 0;
     for (const call of calls) {
       batch.singlyUpTo = call.number < singlyUpTo ? singlyUpTo : undefined;
@@ -133,6 +141,7 @@ class ActorAttempt {
 
   #finish(hasMore: boolean): Promise<null> {
     const { code, attempt, batch } = this.#parts;
+    this.#stopWatching?.();
     const changes: Changes = this.#journal === null ? batch.take() : { endsCall: true, ...batch.take() };
     if (this.#hasEnded) {
       attempt.completeWith(changes);
@@ -204,6 +213,13 @@ class ActorAttempt {
     if (this.#hasEnded && taken.answer !== undefined) attempt.check({ answers: [taken.answer] });
     batch.add(taken);
     if (mayBeRefused && !this.#hasEnded) await attempt.commit(batch.take());
+  }
+
+  /** The first step of a call stores the batch itself, and a migration is not stored during a call. */
+  #storeBeforeSlowMethod(): void {
+    const { attempt, batch } = this.#parts;
+    if (this.#journal !== null || this.#isResumed || attempt.isEnding) return;
+    void batch.storeEarly((changes) => attempt.commit(changes));
   }
 
   /** A refusal here is not the fault of the current call. */

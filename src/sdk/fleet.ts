@@ -258,7 +258,10 @@ export class Fleet {
     return taskCalls.cancelTask(this.#session, id, options);
   }
 
-  /** Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. */
+  /**
+   * Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. A selection with a `status` and no `type`,
+   * `tag` or `group` leaves out the actors that have a state, and counts them in `skippedActors`.
+   */
   cancelMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return taskCalls.changeTasks(this.#session, 'cancel', tasks, options);
   }
@@ -272,7 +275,7 @@ export class Fleet {
     return taskCalls.deleteTask(this.#session, id, options);
   }
 
-  /** Deletes the selected ended tasks, in batches like `cancelMany`. A chain of tasks is selected by its latest task. */
+  /** Deletes the selected ended tasks, in batches like `cancelMany`, and leaves out failed actors as that does open ones. A chain of tasks is selected by its latest task. */
   deleteMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return taskCalls.changeTasks(this.#session, 'delete', tasks, options);
   }
@@ -281,12 +284,13 @@ export class Fleet {
    * Runs a failed task again with a fresh retry budget, together with the failed children that it waits for. It keeps its saved
    * values, messages and children, unless `options` say otherwise. Throws `NOT_FOUND`, `INVALID` for an unknown step, or `CONFLICT`
    * if the task has not failed, was not approved, has lost its name, or was ended by a stored failure, which needs `only`, `from` or `fresh`.
+   * With `skip` and `call` it drops one call of an actor in any open status, and throws `CONFLICT` if that call has ended.
    */
   retry(id: string, options: RetryOptions = {}): Promise<void> {
     return taskCalls.retryTask(this.#session, id, options);
   }
 
-  /** The dry run of `retry`: lists the saved steps that it would repeat, and changes nothing. Throws as `retry` does. */
+  /** The dry run of `retry`: lists the saved steps that it would repeat, or those of the call that it would drop, and changes nothing. Throws as `retry` does. */
   planRetry(id: string, options: RetryOptions = {}): Promise<RetryPlan> {
     return taskCalls.planRetry(this.#session, id, options);
   }

@@ -104,12 +104,17 @@ interface SharedSubjectSpec extends Messages {
 
 const IdSchema = Type.Object({ id: Id });
 
-/** `isDone` means that no matching tasks remain. The last answer to a retry or deletion counts the matching tasks that were `skipped`, if any. */
+/** `isDone` means that no matching tasks remain. The last answer counts the matching tasks that were `skipped`, if any. */
 const BulkAnswerSchema = Type.Object({
   count: Count,
   before: Count,
   isDone: Type.Boolean(),
   skipped: Type.Optional(Count),
+  /** The part of `skipped` that is actors with a state. */
+  skippedActors: Type.Optional(Count),
+  /** Only after a dry run, like `types`: the part of `count` that is actors which would lose their state. */
+  actors: Type.Optional(Count),
+  types: Type.Optional(Type.Array(Type.Object({ type: Type.String(), count: Count, actors: Count }))),
 });
 export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 

@@ -122,6 +122,22 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     expect(await actor.call('deposit', 0)).toBe(3);
   });
 
+  test('drops the call that blocks the actor, and says what a cancellation discards', async () => {
+    const { actor, address } = await accountWith50('dora');
+    await actor.send('withdraw', { amount: 20, holdMs: DAY_MS });
+    await actor.send('deposit', 7);
+    const page = await open(address);
+    const dialog = page.locator('dialog.ask');
+    await page.getByRole('group', { name: 'Timeline' }).getByText('hold').waitFor();
+    await page.getByRole('button', { name: 'Drop call 2 (withdraw)' }).click();
+    await dialog.getByText('screen, reserve, hold').waitFor();
+    await dialog.getByRole('button', { name: 'Drop it' }).click();
+    await showsBalance(page, 57);
+    await callsIn(page, 'History').toContain(`withdraw {"amount":20,"holdMs":${DAY_MS}} dropped`);
+    await page.getByRole('button', { name: 'Cancel', exact: true }).click();
+    await dialog.getByText('The state of 1 actor will be discarded').waitFor();
+  });
+
   test('skips or retries the call in which the actor has failed, and keeps its state', async () => {
     const { actor, address } = await accountWith50('carol');
     await expect(actor.call('charge', 3)).rejects.toThrow('has failed');
@@ -129,6 +145,8 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await callsIn(page, 'Current call').toEqual(['charge 3']);
     expect(await page.getByRole('button', { name: 'Retry from the start' }).count()).toBe(0);
     expect(await faultsOn(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Cancel', exact: true }).click();
+    await page.locator('dialog.ask').getByRole('button', { name: 'Keep the actor' }).click();
     await page.getByRole('button', { name: 'Skip the call of charge' }).click();
     await page.locator('dialog.ask').getByRole('button', { name: 'Skip it' }).click();
     await regionOf(page, 'Current call').waitFor({ state: 'detached' });

@@ -3,7 +3,44 @@ import { of, type Mutant } from './mutant.ts';
 
 const rule = 'Each call of a plain actor takes effect once, or not at all';
 
+const dropped = 'A dropped call never changes the state, and costs no other call';
+
 export const plainActors: readonly Mutant[] = [
+  {
+    rule: 'Only an explicit act destroys state',
+    breaks: 'a cancellation by status ends actors',
+    file: 'src/runtime/reads/indexes/selection.ts',
+    find: 'if (spares && isActorWithState(task)) continue;',
+    replace: '',
+    tests: of(
+      'plain-actors/operating',
+      'deletes no failed actor by status alone, but retries it, and deletes one that has ended',
+    ),
+  },
+  {
+    rule: dropped,
+    breaks: 'an attempt goes on with a waiting call that was dropped',
+    file: 'src/domain/tasks/drop-call.ts',
+    find: 'const stops = isInAttempt && isActive(task);',
+    replace: 'const stops = isFirst && isActive(task);',
+    tests: of('plain-actors/dropped-calls', 'never runs, although the agent already has it'),
+  },
+  {
+    rule: dropped,
+    breaks: 'the next call inherits the crashes of the dropped one',
+    file: 'src/domain/tasks/drop-call.ts',
+    find: ' forgiveFailures(task);',
+    replace: ' void forgiveFailures;',
+    tests: of('plain-actors/dropped-calls', 'the next call does not inherit the crashes of the dropped one'),
+  },
+  {
+    rule: dropped,
+    breaks: 'the records of a cold actor come back after their call was dropped',
+    file: 'src/domain/tasks/retry-refusals.ts',
+    find: "cold !== undefined && call === durable?.call ? 'core' : null",
+    replace: 'null',
+    tests: of('plain-actors/dropped-calls', 'a cold actor forgets the records of the dropped call'),
+  },
   {
     rule,
     breaks: 'a rejected call keeps its changes',

@@ -86,6 +86,26 @@ test('an actor that waits for its next call is not stuck, and its type is marked
   expect(queries.overview().runs.map(({ isActor }) => isActor)).toEqual([true, undefined]);
 });
 
+test('a call needs attention once another has waited five minutes for it', () => {
+  const { fleet, attention } = stageOf();
+  fleet.emit({ type: 'format.raised', format: 6 });
+  const id = fleet.running('a', { type: 'account', options: { name: 'alice' } });
+  const send = (number, messageType) =>
+    fleet.emit({ type: 'task.messaged', id, number, messageType, data: '{}' });
+  send(1, 'verify');
+  fleet.emit({ type: 'task.saved', id, attempt: 1, isActor: true, call: 1 });
+  const since = fleet.at;
+  fleet.emit({ type: 'task.suspended', id, attempt: 1, wake: { at: since + DAY_MS, messages: [] } });
+  fleet.wait(HOUR_MS);
+  send(2, 'deposit');
+  fleet.wait(4 * MINUTE_MS);
+  expect(attention()).toEqual([]);
+  fleet.wait(2 * MINUTE_MS);
+  expect(attention()).toMatchObject([{ text: 'call 1 (verify) blocks `account alice`', id, since }]);
+  fleet.emit({ type: 'task.callDropped', id, call: 2 });
+  expect(attention()).toEqual([]);
+});
+
 test('shows the votes that expire first, and warns in the last quarter of their time', () => {
   const { fleet, queries, attention } = stageOf();
   const first = fleet.propose({ description: 'pay the supplier', timeoutMs: DAY_MS });

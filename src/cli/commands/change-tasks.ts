@@ -11,8 +11,10 @@ import { confirm, printWarnings, remark } from '../output/terminal.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf } from '../input/values.ts';
 import type { TaskView } from '../../wire/views/views.ts';
-import { namesAndRest } from '../../lib/name-list.ts';
+import { namesAndRest, countsByType } from '../../lib/name-list.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
+import { counted } from '../../lib/counted.ts';
+import { callLabel } from '../../domain/workflows/current-call.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
@@ -23,6 +25,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly from?: string;
   readonly only?: string;
   readonly skip?: true;
+  readonly call?: number;
 }
 
 const filters = ['status', ...taskFilterNames, 'all'] as const;
@@ -33,6 +36,9 @@ const past: Readonly<Record<BulkChange, string>> = {
   delete: 'deleted',
 };
 
+const ENDED_ACTOR =
+  '; the state of this actor is discarded, and calls that had begun no step go to a new actor of its name';
+
 /** A waiting task is cancelled at once; a running one when its handler has stopped. */
 export function addCancel(program: Command): void {
   addChange(
@@ -42,10 +48,11 @@ export function addCancel(program: Command): void {
     async ({ fleet, print }, id, { force }) => {
       const status = await fleet.cancel(id, given({ force }));
       // The command has succeeded even if this client may not read the task.
-      const task = status === 'cancelled' ? null : await fleet.task(id, { previews: true }).catch(() => null);
+      const task = await fleet.task(id, { previews: true }).catch(() => null);
       print(
         { id, status },
-        () => `task ${id} ${status === 'cancelled' ? 'is cancelled' : cancellingText(task)}`,
+        () =>
+          `task ${id} ${status === 'cancelled' ? 'is cancelled' : cancellingText(task)}${task?.waiting?.actor === undefined ? '' : ENDED_ACTOR}`,
       );
     },
   ).option('--force', 'with an id: end it now, without waiting for its cleanup or its handler');
@@ -65,11 +72,11 @@ export function addRetry(program: Command): void {
   addChange(
     program,
     'retry',
-    'retry one failed or diverged task, or all that match a filter',
-    async ({ fleet, print, shared }, id, { fresh, from, only, skip, dryRun }) => {
-      const request = { fresh, from, only, skip };
+    "retry one failed or diverged task, or all that match a filter; or drop an actor's call",
+    async ({ fleet, print, shared }, id, { fresh, from, only, skip, call, dryRun }) => {
+      const request = { fresh, from, only, skip, call };
       const { retryWarnings } = await import('../output/retry-warnings.ts');
-      const warnings = await retryWarnings(fleet, id, request, dryRun === true);
+      const warnings = call !== undefined ? [] : await retryWarnings(fleet, id, request, dryRun === true);
       if (dryRun === true) {
         const plan = await fleet.planRetry(id, request);
         printWarnings(shared.isJson, [...plan.warnings, ...warnings]);
@@ -77,9 +84,13 @@ export function addRetry(program: Command): void {
         return;
       }
       const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
+      // The drop removes the records that name the call's steps.
+      const { drops } = call === undefined ? {} : await fleet.planRetry(id, request);
       await fleet.retry(id, { ...request, onWarning });
       printWarnings(shared.isJson, warnings);
-      print({ id }, () => `task ${id} is queued for retry`);
+      print({ id, ...given({ drops }) }, () =>
+        drops === undefined ? `task ${id} is queued for retry` : `dropped ${dropText(id, drops)}`,
+      );
     },
   )
     .option('--fresh', 'with an id: discard its saved steps and cancel its open children')
@@ -88,10 +99,24 @@ export function addRetry(program: Command): void {
       'with an id: forget this step and all that ended after it; also of a suspended task',
     )
     .option('--only <step>', 'with an id: run this failed step again, and keep all others')
-    .option('--skip', 'with an id: drop the message that made it fail');
+    .option('--skip', 'with an id: drop the message that made it fail')
+    .option(
+      '--call <n>',
+      'with --skip: drop this call of an actor, also while it runs or waits',
+      integer('call', { min: 1 }),
+    );
 }
 
-function planText(id: string, { repeats, total, descendants }: RetryPlan): string {
+function dropText(id: string, { call, method, steps, total }: NonNullable<RetryPlan['drops']>): string {
+  const effects =
+    total === 0
+      ? 'it has begun no step'
+      : `these steps have run or begun, and their effects stay: ${namesAndRest(steps, total, steps.length)}`;
+  return `${callLabel({ number: call, type: method })} of actor ${id}, which keeps its state; ${effects}`;
+}
+
+function planText(id: string, { repeats, total, descendants, drops }: RetryPlan): string {
+  if (drops !== undefined) return `this would drop ${dropText(id, drops)}; nothing was changed`;
   const steps = total === 0 ? 'no saved step' : namesAndRest(repeats, total, repeats.length);
   const below = descendants === 0 ? '' : `, and retry ${tasksOf(descendants)} below it`;
   return `this retry of task ${id} would repeat ${steps}${below}; nothing was changed`;
@@ -145,7 +170,7 @@ function checkChoice(change: BulkChange, id: string | undefined, options: object
   );
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
-  const single = ['force', 'fresh', 'from', 'only', 'skip'].find((key) => key in options);
+  const single = ['force', 'fresh', 'from', 'only', 'skip', 'call'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
   if (id === undefined && !filters.some((key) => key in options))
@@ -164,21 +189,36 @@ async function changeMany(
   const act = (how: BulkOptions): Promise<BulkResult> => fleet[`${change}Many`](selection, how);
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (found.count === 0 && found.skipped === undefined) await warnOfUnknown(selection);
+  const types = selection.type === undefined ? typesText(found) : '';
   if (dryRun === true) {
-    print(found, () => `${tasksOf(found.count)}, as of entry ${found.before}${skippedText(change, found)}`);
+    const text = `${tasksOf(found.count)}, as of entry ${found.before}${types}`;
+    print(found, () => `${text}${lossText(found, 'would be')}${skippedText(change, found)}`);
     return;
   }
-  if (found.count > 0 && yes !== true && !(await isConfirmed(`${tasksOf(found.count)}: ${change}?`))) {
+  const question = `${tasksOf(found.count)}${types}${lossText(found, 'will be')}: ${change}?`;
+  if (found.count > 0 && yes !== true && !(await isConfirmed(question))) {
     remark('nothing was changed');
     return;
   }
   const done = found.count === 0 ? found : await act({ before: found.before });
-  print(done, () => `${tasksOf(done.count)} ${past[change]}${skippedText(change, done)}`);
+  // Only a dry run counts the actors, and some of its tasks may have changed since.
+  const loss = lossText(found, 'was', done.count < found.count ? 'up to ' : '');
+  print(done, () => `${tasksOf(done.count)} ${past[change]}${loss}${skippedText(change, done)}`);
 }
 
-function skippedText(change: BulkChange, { skipped }: BulkResult): string {
+function typesText({ count, types }: BulkResult): string {
+  return types === undefined ? '' : ` (${countsByType(types, count)})`;
+}
+
+function lossText({ actors }: BulkResult, verb: string, bound = ''): string {
+  return actors === undefined ? '' : `; the state of ${bound}${counted(actors, 'actor')} ${verb} discarded`;
+}
+
+function skippedText(change: BulkChange, { skipped = 0, skippedActors = 0 }: BulkResult): string {
   const why = change === 'delete' ? 'whose successor is still open' : 'and `conclave task` tells why';
-  return skipped === undefined ? '' : `; ${tasksOf(skipped)} skipped, ${why}`;
+  const others = skipped === skippedActors ? '' : `; ${tasksOf(skipped - skippedActors)} skipped, ${why}`;
+  if (skippedActors === 0) return others;
+  return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state: to include actors, add --type, --tag or --group`;
 }
 
 function tasksOf(count: number): string {

@@ -1,4 +1,4 @@
-/** `conclave explain`: explains a task's status, which descendant holds it up, and what keeps each agent from taking it. */
+/** `conclave explain`: explains a task's status, which other task holds it up, and what keeps each agent from taking it. */
 import type { Command } from 'commander';
 import type { ExplanationView } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';

@@ -226,8 +226,9 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   }
   const { blockerFacts, instanceFacts, workflowText } = await import('../output/workflow-text.ts');
   const descendants = shared.isJson ? new Map<string, Workflow>() : await descendantsOf(fleet, workflow);
-  const why =
-    task.status === 'suspended' && !isDiverged(task) && !shared.isJson ? await fleet.explain(id) : null;
+  const isActor = task.waiting?.actor !== undefined;
+  const isHeld = task.status === 'suspended' || (isActor && task.endedAt === null);
+  const why = isHeld && !isDiverged(task) && !shared.isJson ? await fleet.explain(id) : null;
   const ending = task.status === 'cancelled' && !shared.isJson ? (await fleet.explain(id)).text : '';
   const isInstance = !shared.isJson && workflow.saved.some(({ kind }) => kind === recordKinds.machine);
   const state = isInstance
@@ -235,15 +236,17 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
     : null;
   print({ ...task, workflow }, () => {
     const now = Date.now();
+    const [text = '', call] = why?.text.split('; it has been in call ') ?? [];
     // The status, the note and the unread messages have lines of their own.
     const [, wakes, vote] =
       /^.*: it wakes (.*?)(?:; it has \d+ unread messages?)?(?:; it (waits for the approval .*))?$/s.exec(
-        why?.text ?? '',
+        text,
       ) ?? [];
-    const facts: Fact[] = why === null ? [] : [wakes === undefined ? ['why', why.text] : ['wakes', wakes]];
+    const facts: Fact[] = why === null ? [] : [wakes === undefined ? ['why', text] : ['wakes', wakes]];
+    if (call !== undefined) facts.push(['in call', call]);
     if (ending.startsWith(UNFINISHED_CLEANUP)) facts.push(['warning', clipped(ending, 300)]);
     if (vote !== undefined) facts.push(['vote', vote]);
-    facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task.endedAt === null, now));
+    facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task, now));
     return taskText(task, now, {
       facts,
       blocks: [...remediesOf(task, shared.fleet), ...workflowText(task, { workflow, descendants }, now)],

@@ -38,11 +38,11 @@ export function workflowText(task: TaskView, family: Family, now: number): Print
     stepsText(task, workflow, now),
     triesText(workflow, now),
     treeText(family),
-    messagesText(workflow, now),
+    messagesText(task, workflow, now),
   ].filter((block) => block.length > 0);
 }
 
-/** The descendants that a task waits for, down to the one that holds it up. */
+/** The tasks that a task waits for, down to the one that holds it up. */
 export function blockerFacts(blockers: NonNullable<ExplanationView['blockers']>): Fact[] {
   return blockers.map((each, index): Fact => {
     const who = `${each.type} ${each.name ?? childLabel(each)} (task ${each.id})`;
@@ -50,11 +50,11 @@ export function blockerFacts(blockers: NonNullable<ExplanationView['blockers']>)
   });
 }
 
-/** The context and timers in an instance's saved state. An agent wrote it, so its shape is not trusted. */
-export function instanceFacts(state: unknown, isOpen: boolean, now: number): Fact[] {
+/** The context and timers in an instance's saved state, or an actor's state. An agent wrote it, so its shape is not trusted. */
+export function instanceFacts(state: unknown, { endedAt, waiting }: TaskView, now: number): Fact[] {
   if (!isRecord(state)) return [];
   const { snapshot, timers } = state;
-  const pending = (isOpen && Array.isArray(timers) ? timers : [])
+  const pending = (endedAt === null && Array.isArray(timers) ? timers : [])
     .filter(isRecord)
     .flatMap(({ label, at }) =>
       typeof label === 'string' && typeof at === 'number'
@@ -62,7 +62,10 @@ export function instanceFacts(state: unknown, isOpen: boolean, now: number): Fac
         : [],
     );
   const context = brief(isRecord(snapshot) ? snapshot['context'] : null, CONTEXT_WIDTH);
-  return [['context', context], ...(pending.length === 0 ? [] : [['timers', pending] as const])];
+  return [
+    [waiting?.actor === undefined ? 'context' : 'state', context],
+    ...(pending.length === 0 ? [] : [['timers', pending] as const]),
+  ];
 }
 
 /** The child tasks that the tree has a row for. */
@@ -109,7 +112,7 @@ function triesText({ id, saved }: Workflow, now: number): Printable[] {
   ];
 }
 
-function messagesText(workflow: Workflow, now: number): Printable[] {
+function messagesText({ waiting }: TaskView, workflow: Workflow, now: number): Printable[] {
   const messages = listedMessages(workflow);
   if (messages.length === 0) return [];
   const rows = messages
@@ -120,7 +123,10 @@ function messagesText(workflow: Workflow, now: number): Printable[] {
       ago(each.at, now),
       clipped(each.error === undefined ? valueLine(each) : errorText(each.error), VALUE_WIDTH),
     ]);
-  const table = tableOf(['unread', 'message', 'stored', 'value'], rows);
+  const table = tableOf(
+    [waiting?.actor === undefined ? 'unread' : 'call', 'message', 'stored', 'value'],
+    rows,
+  );
   return [table, ...omitted(messages.length - rows.length, 'more')];
 }
 

@@ -276,6 +276,8 @@ interface EventFields extends FeatureEventFields {
       /** Nobody named it: an ancestor was retried. Format 4. */
       readonly isWithParent?: true;
     };
+  /** One call leaves an actor's mailbox, with its records. `stopped`: the attempt that was taken back for that. Format 6. */
+  'task.callDropped': OfTask & Asked & { readonly call: number; readonly stopped?: number };
   /** Retention removed these ended tasks. `isEarly`: it did so for room in the value stream (format 5). */
   'tasks.dropped': { readonly ids: readonly TaskId[]; readonly isEarly?: true };
 }
@@ -292,6 +294,7 @@ const besideLifecycle = [
   'task.cleanupStarted',
   'task.descendantsCancelled',
   'task.lowered',
+  'task.callDropped',
   'task.tagged',
 ] as const;
 /** An event about a task that leaves its status as it is. */

@@ -133,6 +133,7 @@ export const formatTable = [
       exactValues: 'values that come back as they went in, and results of steps that are stored in part',
       refusedChildren: 'a child that fails alone, because its name or key is in use',
       callCounts: "the counts of actors' calls, and their rejections",
+      droppedCalls: "an actor's call that is dropped alone, and the time at which a call began",
       divergence: 'a task that cannot follow its code, and waits for other code',
       recordedTimes: 'when a workflow began or began afresh, and when its first steps ended',
       repeatingReminders: 'reminders that repeat',

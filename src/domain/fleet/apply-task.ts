@@ -23,7 +23,7 @@ import {
   reviewMessageKeysOf,
 } from '../keys/key-lifetimes.ts';
 import { given } from '../base/fields.ts';
-import { countsAsFailure, isItsOwn, mustRunAlone } from '../tasks/running-alone.ts';
+import { countsAsFailure, forgiveFailures, mustRunAlone } from '../tasks/running-alone.ts';
 import {
   attemptKey,
   currentAttempt,
@@ -282,11 +282,7 @@ function noteCleanupError(task: Task, error: TaskError, blame: Blame | undefined
 function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): void {
   if (task.spec.options?.expiresMs !== undefined) task.retriedAt = state.at;
   if (task.spec.tick !== undefined && state.format >= formatFor.retriedTicks) task.retriedAt = state.at;
-  task.failures = 0;
-  task.interruptions = 0;
-  task.falseDeaths = 0;
-  // `beside` losses are not excused: the task may still be what crashes its agents.
-  for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
+  forgiveFailures(task);
   if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
   settleHoldings(state, task);
   if (task.status === 'failed') delete task.durable?.cleanup;

@@ -2,7 +2,7 @@
  * The only code that changes fleet state. It handles every ledger event and is deterministic: it uses no clock, randomness or
  * settings. Status changes follow the charts (I3); an event that matches no transition breaks an invariant.
  */
-import { lowerReminders } from '../messages/messages-feature.ts';
+import { lowerReminders, resumeReminders } from '../messages/messages-feature.ts';
 import { applyLowered } from '../versions/apply-versions.ts';
 import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
@@ -29,6 +29,7 @@ import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
 import { releaseHoldings } from '../values/holders.ts';
 import { releaseSegments } from '../values/segments.ts';
 import { forgetReminders } from '../messages/messages-feature.ts';
+import { applyCallDropped } from '../tasks/drop-call.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -113,6 +114,10 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
     case 'task.lowered':
       applyLowered(state, event);
       lowerReminders(state, event.id, event.version);
+      break;
+    case 'task.callDropped':
+      applyCallDropped(state, event);
+      resumeReminders(state, event.id);
       break;
     case 'task.approved':
     case 'task.due':

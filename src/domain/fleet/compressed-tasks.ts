@@ -14,6 +14,7 @@ import { keptUntil } from '../retention/decide-drops.ts';
 import { isRun } from '../base/ended-tasks.ts';
 import { enteredAtOf } from '../workflows/runs.ts';
 import { tagsOf } from '../tags/tags.ts';
+import { kindOf, type TaskKind } from '../base/task-kind.ts';
 
 /** A larger task would cost too much to compress again after each read. */
 const DIFFERENCE_LENGTH_MAX = 32_768;
@@ -71,7 +72,7 @@ export class TaskCompressor {
     const flags = { isRun: isRun(task), hasOrigin, isVersioned: neededVersion(task) > FIRST_VERSION, timer };
     const { type, status, agent, states, capabilities } = traits;
     const lists = states.length + capabilities.length === 0 ? '' : JSON.stringify([states, capabilities]);
-    const key = `${type} ${status} ${agent ?? ''} ${flags.isRun} ${hasOrigin} ${flags.isVersioned} ${timer} ${isWhole} ${lists}`;
+    const key = `${type} ${status} ${agent ?? ''} ${flags.isRun} ${hasOrigin} ${flags.isVersioned} ${timer} ${isWhole} ${kindOf(task)} ${lists}`;
     return getOrMake(this.#shapes, key, () => ({
       ...traits,
       ...flags,
@@ -90,6 +91,18 @@ function timerOf(task: Task): [TaskShape['timer'], number | null] {
   return expiry !== null && expiry <= (task.dueAt ?? Infinity)
     ? ['task.expiry', expiry]
     : ['task.due', task.dueAt];
+}
+
+const kindsByShape = new WeakMap<TaskShape, TaskKind>();
+
+/**
+ * Tasks of one shape are of one kind, so only the first of them is decompressed. A snapshot of release 0.5.0 may mix the kinds of a type
+ * whose handler has changed its kind. So use this to count tasks or to leave them alone, and `kindOf` to decide on a change.
+ */
+export function kindOfCompressed(compressed: CompressedTask): TaskKind {
+  const kind = kindsByShape.get(compressed.shape) ?? kindOf(decompressTask(compressed));
+  kindsByShape.set(compressed.shape, kind);
+  return kind;
 }
 
 /** A new object each time. */

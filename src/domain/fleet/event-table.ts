@@ -31,6 +31,7 @@ export const eventTable = {
   'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: formatFor.lateResults },
   'task.cancelling': { about: 'task', kind: 'task.cancelling' },
   'task.retried': { about: 'task', kind: 'task.retried' },
+  'task.callDropped': { about: 'task', kind: 'task.callDropped', format: formatFor.droppedCalls },
   'task.completed': { about: 'task', kind: 'task.completed' },
   'task.failed': { about: 'task', kind: 'task.failed' },
   'task.cancelled': { about: 'task', kind: 'task.cancelled' },

@@ -1,4 +1,4 @@
-/** Follows a suspended task's open children down to the one that holds it up. */
+/** Follows a suspended task's open children and requests down to the one that holds it up. */
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Proposal, type Task } from '../base/state.ts';
 import { latestOf } from '../workflows/chains.ts';
@@ -6,36 +6,50 @@ import { isDiverged, type Child } from '../workflows/workflow-state.ts';
 
 /** Bounds the work of one explanation. */
 const VISITED_MAX = 5_000;
+/** Bounds its length. Children are nested less deeply, but a chain of requests has no limit. */
+const DEPTH_MAX = 100;
+
+export interface Blocker {
+  readonly task: Task;
+  /** The name under which the task before it waits for it. */
+  readonly key: string;
+}
 
 interface Chain {
-  /** From a child downwards. */
-  readonly tasks: readonly Task[];
+  /** From the awaited task downwards. */
+  readonly tasks: readonly Blocker[];
   readonly rank: number;
 }
 
 /**
- * A child, a child of that one, and so on. Of several, the chain is chosen whose end is least likely to go on by itself, and then the
- * oldest. Empty if the task waits for no child task. `isUnplaceable`: no agent could ever take this pending task.
+ * A child or the recipient of a request, what that one waits for, and so on. Of several, the chain is chosen whose end is least likely to go on by itself, and then the
+ * oldest. Empty if the task waits for no other task. `isUnplaceable`: no agent could ever take this pending task.
  */
 export function blockersOf(
   state: FleetState,
   root: Task,
   isUnplaceable: (task: Task) => boolean,
-): readonly Task[] {
+): readonly Blocker[] {
   let visited = 0;
+  // Requests to workflows and machines can form a cycle.
+  const path = new Set([root]);
   const below = (task: Task): Chain | null => {
     let best: Chain | null = null;
-    for (const { kind, id } of awaitedChildren(task)) {
-      if (kind !== 'child') continue;
+    for (const { kind, id, key, ticket = '' } of awaitedChildren(task)) {
+      if (kind === 'vote') continue;
       if ((visited += 1) > VISITED_MAX) break;
-      const child = latestOf(state, id as TaskId);
+      // An unread request goes on to the next task of its recipient's name.
+      const child = latestOf(state, state.openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
       // A listener runs for as long as its state lasts, and nobody waits for its end.
       if (child === undefined || isEnded(child) || child.spec.parent?.actor === 'listener') continue;
+      if (path.has(child) || path.size > DEPTH_MAX) continue;
+      path.add(child);
       const [own, deeper] = [rankOf(state, child, isUnplaceable), below(child)];
+      path.delete(child);
       const chain =
         deeper === null || (own === ranks.vote && own <= deeper.rank)
-          ? { tasks: [child], rank: own }
-          : { tasks: [child, ...deeper.tasks], rank: deeper.rank };
+          ? { tasks: [{ task: child, key }], rank: own }
+          : { tasks: [{ task: child, key }, ...deeper.tasks], rank: deeper.rank };
       if (chain.rank < (best?.rank ?? Infinity)) best = chain;
     }
     return best;

@@ -26,6 +26,7 @@ import { runningStepsText } from '../workflows/running-steps-text.ts';
 import { triesOf } from '../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import type { RunningRole } from '../base/actor-tasks.ts';
+import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
 export interface StreamWait {
@@ -55,9 +56,19 @@ export function explanationText(facts: Facts): string {
     return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
   }
   const expiry = expiryOf(facts.state, facts.task);
-  if (expiry === null) return statusText(facts);
+  if (expiry === null) return statusText(facts) + callText(facts);
   const left = span(expiry - facts.now);
   return `${statusText(facts)}; ${idleEndOf(facts.task) === null ? `it expires in ${left}` : `without a call, it ends in ${left} (idleMs), and its state goes`}`;
+}
+
+/** The clause for the call that an actor is in, or an empty string. */
+function callText({ task, now }: Facts): string {
+  const current = task.status === 'cancelling' ? null : currentCallOf(task);
+  if (current === null) return '';
+  const { call, since, waiting } = current;
+  const behind = waiting === 0 ? '' : `, with ${counted(waiting, 'call')} behind it`;
+  const drop = `\`conclave retry ${task.spec.id} --skip --call ${call.number}\``;
+  return `; it has been in ${callLabel(call)} for ${span(now - since)}${behind}; ${drop} drops that call and keeps the state`;
 }
 
 function divergedText(facts: Facts): string {
@@ -442,7 +453,10 @@ function suspensionText(facts: Facts): string {
     reasons.length === 0
       ? 'nothing will wake it, so it can only be cancelled'
       : `it wakes ${reasons.join(', or ')}`;
-  const unread = durable.sent === 0 ? '' : `; it has ${counted(durable.sent, 'unread message')}`;
+  const unread =
+    durable.sent === 0 || durable.call !== undefined
+      ? ''
+      : `; it has ${counted(durable.sent, 'unread message')}`;
   const vote = proposal === null ? '' : `; it ${approvalText(facts)}`;
   return `is suspended${note}: ${wakes}${unread}${vote}`;
 }

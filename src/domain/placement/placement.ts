@@ -147,7 +147,12 @@ export class Placement {
       this.#touchAgentOf(this.#state.tasks.get(event.id));
     if (event.type === 'format.raised') for (const id of this.#state.members.keys()) this.touch(id);
     if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;
-    if (event.type === 'task.saved' || event.type === 'task.messaged' || event.type === 'task.lowered') {
+    if (
+      event.type === 'task.saved' ||
+      event.type === 'task.messaged' ||
+      event.type === 'task.lowered' ||
+      event.type === 'task.callDropped'
+    ) {
       const task = this.#state.tasks.get(event.id);
       if (task?.status === 'pending' && (event.type !== 'task.messaged' || changesRequirement(task, event)))
         this.#look(task, true);

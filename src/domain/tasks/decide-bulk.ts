@@ -12,6 +12,8 @@ import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/
 import type { FleetState, Task, TaskStatus } from '../base/state.ts';
 import { endStatuses } from '../base/statuses.ts';
 import { decideDeletions } from '../retention/erasure-feature.ts';
+import type { TaskKind } from '../base/task-kind.ts';
+import type { TaskChoice } from './filters.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
@@ -25,6 +27,22 @@ export const changeable: Readonly<Record<BulkChange, readonly TaskStatus[]>> = {
   retry: ['failed'],
   delete: endStatuses,
 };
+
+/** Whether a cancellation or deletion of such a task discards the state of an actor. One that has ended without a failure has none. */
+export function holdsActorState(kind: TaskKind, status: TaskStatus): boolean {
+  return kind === 'actor' && status !== 'completed' && status !== 'cancelled';
+}
+
+/**
+ * Whether the change leaves out the actors that have a state. An actor's status says only what its calls are doing at the moment, so
+ * whoever selects by status means work, unless the selection also says whose.
+ */
+export function sparesActors(
+  { status, type, tag, group }: TaskChoice & { readonly status?: TaskStatus | undefined },
+  change: BulkChange,
+): boolean {
+  return change !== 'retry' && status !== undefined && (type ?? tag ?? group) === undefined;
+}
 
 /** Whether the change applies to a task with a matching status. */
 export function canBeChanged(state: FleetState, task: Task, change: BulkChange): boolean {

@@ -1,13 +1,13 @@
 /** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
 import { namesAndRest } from '../../lib/name-list.ts';
-import type { DurableValue } from '../workflows/workflow-state.ts';
+import type { DurableValue, SentMessage } from '../workflows/workflow-state.ts';
 import { isOutdated, unreadFailuresOf } from '../workflows/failed-children.ts';
 import { forgottenBy, stepNamesOf } from '../workflows/forgetting.ts';
 import { overdueSleeps, rivalWaits } from '../workflows/rival-waits.ts';
 import { obstacleTo, reachableFormat, requireFormat } from '../formats/format.ts';
 import { overlapWarningsOf } from '../workflows/retry-overlap.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
-import { formatFor } from '../base/format-table.ts';
+import { formatFor, type NamedFormat } from '../base/format-table.ts';
 import type { Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
@@ -25,6 +25,7 @@ import {
 import { repairWarningsOf } from './repair-warnings.ts';
 import { refusalOfRetry, type RetryRequest } from './retry-refusals.ts';
 import { kindOf } from '../base/task-kind.ts';
+import { callToDrop, decideDrop, warningsOfDrop } from './drop-call.ts';
 
 /** The task gets a fresh retry budget. Returns warnings. */
 export function decideRetry(
@@ -37,12 +38,16 @@ export function decideRetry(
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   const { from, only, fresh = false, skip = false } = request;
   // An operator who retries a parent and then its child has asked for nothing else.
-  if (isRetriedWithParent(task) && (from ?? only) === undefined && !fresh && !skip)
+  if (isRetriedWithParent(task) && (from ?? only ?? request.call) === undefined && !fresh && !skip)
     return accepted([`task ${id} has already been retried with its parent, and is ${task.status}`]);
   const refusal =
     refusalOfRetry(state, task, request) ??
     (only === undefined ? null : requireFormat(context, formatFor.singleRepairs, 'a retry of only one step'));
   if (refusal !== null) return refusal;
+  if (request.call !== undefined) {
+    const call = callToDrop(state, task, request.call);
+    return call.kind === 'refused' ? call : decideDrop(context, task, call.value);
+  }
   // If the format cannot be raised, the bound stays, and the task expires again with an error that says why.
   if (failedBeforeStart(state, task))
     requireFormat(context, formatFor.retriedTicks, 'retrying a tick past its lateMs');
@@ -129,24 +134,50 @@ export interface RetryPlan {
   /** How many failed descendants it would retry in place. */
   readonly descendants: number;
   readonly warnings: readonly string[];
+  /** The call of an actor that it would drop. Absent if there is none. */
+  readonly drops?: {
+    readonly call: number;
+    /** Null if the call names none. */
+    readonly method: string | null;
+    /** Its steps and waits that have run or begun, and whose effects stay. At most the first 100. */
+    readonly steps: readonly string[];
+    /** How many there are in all. */
+    readonly total: number;
+  };
 }
 
 const REPEATS_LISTED = 100;
 
-/** The dry run of `decideRetry`. It emits nothing, and so does not raise the format either. */
-export function planOfRetry(context: DecisionContext, id: TaskId, request: RetryRequest): Verdict<RetryPlan> {
+/** The dry run of `decideRetry`. It emits nothing, and so does not raise the format either. Running steps are not in the ledger. */
+export function planOfRetry(
+  context: DecisionContext,
+  id: TaskId,
+  request: RetryRequest,
+  runningStepsOf: (task: Task) => readonly string[] = () => [],
+): Verdict<RetryPlan> {
   const { state } = context;
   const task = state.tasks.get(id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   const refusal = refusalOfRetry(state, task, request);
   if (refusal !== null) return refusal;
-  const format = request.only === undefined ? formatFor.repairs : formatFor.singleRepairs;
-  const obstacle =
-    (request.only ?? request.from) !== undefined && state.format < format
-      ? obstacleTo(context, format)
-      : null;
+  const format = formatNeededFor(request);
+  const obstacle = format !== null && state.format < format ? obstacleTo(context, format) : null;
   if (obstacle !== null) return refused('CONFLICT', `this retry needs ledger format ${format}: ${obstacle}`);
+  if (request.call !== undefined) {
+    const call = callToDrop(state, task, request.call);
+    if (call.kind === 'refused') return call;
+    const drops = dropsOf(task, call.value, runningStepsOf(task));
+    return accepted({
+      repeats: [],
+      total: 0,
+      descendants: 0,
+      warnings: warningsOfDrop(task, call.value),
+      drops,
+    });
+  }
   const { discards, retried, warnings } = effectsOf(state, task, request);
+  const skipped =
+    kindOf(task) === 'actor' ? task.durable?.mailbox.get(discards.dropped?.[0] ?? 0) : undefined;
   const saved = task.durable?.saved ?? new Map<string, DurableValue>();
   const forgotten = discards.fresh === true ? saved : forgottenBy(saved, discards);
   const around = effectsAroundMessages(context, task, discards);
@@ -161,7 +192,24 @@ export function planOfRetry(context: DecisionContext, id: TaskId, request: Retry
     total: repeats.length,
     descendants: retried.length,
     warnings: [...warnings, ...around.warnings],
+    ...(skipped?.kind === 'sent' && { drops: dropsOf(task, skipped, []) }),
   });
+}
+
+function formatNeededFor({ call, only, from }: RetryRequest): NamedFormat | null {
+  if (call !== undefined) return formatFor.droppedCalls;
+  if (only !== undefined) return formatFor.singleRepairs;
+  return from === undefined ? null : formatFor.repairs;
+}
+
+/** Only the call that the actor is in has steps. */
+function dropsOf(
+  { durable }: Task,
+  { number, type }: SentMessage,
+  running: readonly string[],
+): NonNullable<RetryPlan['drops']> {
+  const steps = durable?.call === number ? [...new Set([...stepNamesOf(durable.saved), ...running])] : [];
+  return { call: number, method: type, steps: steps.slice(0, REPEATS_LISTED), total: steps.length };
 }
 
 function isRetriedWithParent({ isRetriedWithParent: isSet, status, durable }: Task): boolean {

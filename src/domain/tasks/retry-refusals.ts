@@ -12,15 +12,21 @@ import { given } from '../base/fields.ts';
 import { needsRead } from '../base/stored-value.ts';
 import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED } from './retry-advice.ts';
 import { kindOf } from '../base/task-kind.ts';
+import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 
-export type RetryRequest = Omit<Discards, 'dropped'>;
+export interface RetryRequest extends Omit<Discards, 'dropped'> {
+  /** With `skip`: the number of the actor's call that is dropped. */
+  readonly call?: number;
+}
 
 /** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
 export function lackedByRetry(
   task: Task,
-  { from, only, fresh, skip }: RetryRequest,
+  { from, only, fresh, skip, call }: RetryRequest,
 ): 'core' | DurableValue[] | null {
   const { status, segments, durable, cold } = task;
+  // Only the call that an actor is in has records.
+  if (call !== undefined) return cold !== undefined && call === durable?.call ? 'core' : null;
   const isRestart = (from ?? only) !== undefined || fresh === true || skip === true;
   if (segments === undefined || !isRestart || (status !== 'failed' && status !== 'suspended')) return null;
   if (cold !== undefined) return 'core';
@@ -36,9 +42,14 @@ export function lackedByRetry(
 
 export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): Refusal | null {
   const { status, spec } = task;
-  const { from, only, fresh, skip } = request;
+  const { from, only, fresh, skip, call } = request;
   if (lackedByRetry(task, request) !== null)
     return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
+  if (call !== undefined) {
+    if ((from ?? only) !== undefined || fresh === true)
+      return wrongField('call', 'must not be given with from, only or fresh');
+    return skip === true ? null : wrongField('call', 'needs skip, since the call is dropped');
+  }
   if (only !== undefined && (from !== undefined || fresh === true || skip === true))
     return wrongField('only', 'must not be given with from, fresh or skip');
   if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
@@ -55,7 +66,7 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   )
     return refused(
       'CONFLICT',
-      `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}`,
+      `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}${dropHint(task)}`,
     );
   const obstacle = obstacleOf(state, task);
   const isRestart = from !== undefined || fresh === true;
@@ -67,6 +78,13 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   if (only !== undefined) return refusalOfOnly(task, only);
   if (from !== undefined) return refusalOfStep(task, from);
   return skip === true && !isRestart ? refusalOfSkip(state, task) : null;
+}
+
+function dropHint(task: Task): string {
+  const current = currentCallOf(task);
+  return current === null
+    ? ''
+    : `; to drop its ${callLabel(current.call)}, give that number as \`call\`, with \`skip\``;
 }
 
 function refusalOfStep(task: Task, from: string): Refusal | null {

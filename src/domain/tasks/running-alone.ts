@@ -40,6 +40,14 @@ export function isItsOwn(loss: Loss | null): boolean {
   return loss === 'alone' || loss === 'forgotten';
 }
 
+/** Gives the task a fresh retry budget. `beside` losses are not excused: the task may still be what crashes its agents. */
+export function forgiveFailures(task: Task): void {
+  task.failures = 0;
+  task.interruptions = 0;
+  task.falseDeaths = 0;
+  for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
+}
+
 /** Whether the attempt was lost and counts against `maxRetries`. */
 export function countsAsFailure({ loss, startedAt }: Lost): boolean {
   return startedAt !== null && isItsOwn(loss);

@@ -78,7 +78,10 @@ function isPassedOn(state: FleetState, { spec, durable }: Task, { number }: Open
   );
 }
 
-export function settleSkipped(state: FleetState, { id, dropped = [] }: EventOf<'task.retried'>): void {
+export function settleSkipped(
+  state: FleetState,
+  { id, dropped = [] }: Pick<EventOf<'task.retried'>, 'id' | 'dropped'>,
+): void {
   for (const number of dropped) {
     const request = requestsTo(state, id)?.get(number);
     if (request !== undefined) settle(state, request, 'skipped');

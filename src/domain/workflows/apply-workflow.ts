@@ -108,17 +108,18 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     durable.states = states;
     if (event.isActor === true) durable.isActor = true;
     if (event.endsCall === true) endCall(state, durable);
-    if (event.call !== undefined) beginCall(durable, event.call);
+    if (event.call !== undefined) beginCall(state, durable, event.call);
     if (event.freesSlot === true) freeSlot(state, task);
   });
 }
 
 /** The call may have effects from now on, so the next actor of the name must not run it again if this one is cancelled. */
-function beginCall(durable: WorkflowState, number: number): void {
+function beginCall(state: FleetState, durable: WorkflowState, number: number): void {
   const message = durable.mailbox.get(number);
   assert(message?.kind === 'sent', 'an actor begins a call that it was not sent');
   removeStart(durable, message);
   durable.call = number;
+  if (state.format >= formatFor.droppedCalls) durable.callAt = state.at;
 }
 
 /** Leaves a plain actor with only its state and its unread calls. */
@@ -129,6 +130,7 @@ export function endCall(state: FleetState, durable: WorkflowState): void {
       if (message.kind !== 'sent') removeMessage(durable, message);
   for (const value of durable.saved.values())
     if (value.kind !== recordKinds.machine) removeValue(durable, value);
+  delete durable.callAt;
   delete durable.call;
 }
 

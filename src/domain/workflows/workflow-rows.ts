@@ -87,6 +87,8 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   hasMarks: column.added(),
   window: column.added(),
   idleUntil: column.added(),
+  callAt: column.added(),
+  droppedIn: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

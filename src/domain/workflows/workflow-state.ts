@@ -187,6 +187,10 @@ export interface WorkflowState extends Totals {
   hasFreedSlot?: true;
   /** Of a plain actor: the number of the unread message whose method has begun a step. Format 5. */
   call?: number;
+  /** Ledger time at which it did. Format 6. */
+  callAt?: number;
+  /** The task's latest attempt when a call was last dropped. Format 6. */
+  droppedIn?: number;
   /** It is an actor, and has stored a state. Format 5. */
   isActor?: true;
   /** From its first decline until an attempt that follows it has ended. Replaced, never changed in place. Format 6. */

@@ -301,3 +301,6 @@ export interface FailedTry {
   readonly number?: number;
   readonly startedAt?: number;
 }
+
+/** The error of a dropped call in its actor's history, and the reason with which its attempt is aborted. */
+export const CALL_DROPPED = 'the call was dropped';

@@ -24,7 +24,31 @@ const changed = {
     skipped: {
       type: 'integer',
       minimum: 1,
-      description: 'matching tasks that a retry or deletion leaves out; absent if there are none',
+      description: 'matching tasks that are left out; absent if there are none',
+    },
+    skipped_actors: {
+      type: 'integer',
+      minimum: 1,
+      description:
+        'those of them that are actors, which keep their state because the selection has a status and no task_type, tag or group',
+    },
+    actors: {
+      type: 'integer',
+      minimum: 1,
+      description: 'only after a dry run: how many of the tasks are actors whose state would be discarded',
+    },
+    types: {
+      type: 'array',
+      description: 'only after a dry run: the counts of up to 100 types, those with actors first',
+      items: {
+        type: 'object',
+        required: ['task_type', 'count', 'actors'],
+        properties: {
+          task_type: { type: 'string' },
+          count: { type: 'integer', minimum: 1 },
+          actors: { type: 'integer', minimum: 0 },
+        },
+      },
     },
     warnings: warningsJsonSchema,
     as_of: asOf,
@@ -52,7 +76,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
           TaskSelection;
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(shapes.bulkInput, field);
-        const result = await inSteps(
+        const { skippedActors, types, ...result } = await inSteps(
           ({ operation, body }) =>
             writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
           change,
@@ -61,6 +85,10 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
         );
         return reads.answer(reply, {
           ...result,
+          ...given({
+            skipped_actors: skippedActors,
+            types: types?.map(({ type, ...counts }) => ({ task_type: type, ...counts })),
+          }),
           ...(result.count === 0 ? await reads.warningsFor(selection) : {}),
         });
       },

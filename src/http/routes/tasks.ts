@@ -244,13 +244,13 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 }
 
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  const { fresh, from, only, skip, dryRun } = RetrySchema.properties;
+  const { fresh, from, only, skip, call, dryRun } = RetrySchema.properties;
   // Other fields are allowed, because earlier releases ignored the body.
   const body = {
     anyOf: [
       {
         type: 'object',
-        properties: { fresh, from, only, skip, dry_run: dryRun },
+        properties: { fresh, from, only, skip, call, dry_run: dryRun },
         additionalProperties: true,
       },
       { type: 'null' },
@@ -263,7 +263,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
       ...writing('operate', {
         operationId: 'retryTask',
         tags: ['tasks'],
-        summary: 'Retry a failed task, or a suspended one from a step',
+        summary: "Retry a failed task, or a suspended one from a step, or drop an actor's call",
         params: byId('task_id'),
         body,
         response: {
@@ -281,6 +281,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
         from: asked.from,
         only: asked.only,
         skip: asked.skip,
+        call: asked.call,
         dryRun: asked.dry_run,
       });
       const { warnings, plan } = await writes
@@ -306,7 +307,7 @@ function withoutStepNames(error: unknown): unknown {
   const hint = 'a token that also has the scope read is told why';
   if (error.code === 'CONFLICT')
     return new ConclaveError('CONFLICT', `the task cannot be retried in this way; ${hint}`);
-  const wrong = error.fields.find(({ field }) => field === 'from' || field === 'only');
+  const wrong = error.fields.find(({ field }) => field === 'from' || field === 'only' || field === 'call');
   return wrong === undefined
     ? error
     : invalidField(wrong.field, `does not fit the task or the other options; ${hint}`);

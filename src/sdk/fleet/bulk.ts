@@ -31,8 +31,14 @@ export interface BulkResult {
   readonly count: number;
   /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
-  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on, or by a deletion, since an open task continues them. Absent if there are none. */
+  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; and `skippedActors`. Absent if there are none. */
   readonly skipped?: number;
+  /** Number of actors that keep their state, because the selection has a `status` and no `type`, `tag` or `group`. Absent if there are none. */
+  readonly skippedActors?: number;
+  /** Only from a dry run: how many of the tasks are actors whose state would be discarded. Absent if there are none. */
+  readonly actors?: number;
+  /** Only from a dry run that finds tasks: `count` and `actors` for up to 100 types, those with actors first and then the largest. */
+  readonly types?: readonly { readonly type: string; readonly count: number; readonly actors: number }[];
 }
 
 /** The operation and the request for one batch. */
@@ -74,6 +80,7 @@ export async function inSteps(
     });
     count += answer.count;
     before = answer.before;
-    if (answer.isDone) return { count, before, ...given({ skipped: answer.skipped }) };
+    const { isDone, skipped, skippedActors, actors, types } = answer;
+    if (isDone) return { count, before, ...given({ skipped, skippedActors, actors, types }) };
   }
 }

@@ -156,13 +156,20 @@ function askForRetry(
 ): Promise<{ readonly plan?: RetryPlan; readonly warnings?: readonly string[] }> {
   if (isRecord(options) && 'dryRun' in options)
     throw invalidField('dryRun', 'is unknown: fleet.planRetry is the dry run of a retry');
-  checkNames<RetryOptions>(options, { fresh: flag, from: true, only: true, skip: flag, onWarning: callback });
-  const { fresh, from, only, skip } = options;
+  checkNames<RetryOptions>(options, {
+    fresh: flag,
+    from: true,
+    only: true,
+    skip: flag,
+    call: true,
+    onWarning: callback,
+  });
+  const { fresh, from, only, skip, call } = options;
   // An older leader rejects the fields that it does not know.
   const discards = {
     ...(fresh === true && { fresh }),
     ...(skip === true && { skip }),
-    ...given({ from, only }),
+    ...given({ from, only, call }),
   };
   return caller.call('retry', { ...request, ...discards }).catch((error: unknown) => {
     throw explainOlderRetry(error);

@@ -163,6 +163,8 @@ export interface RetryOptions {
   readonly only?: string | undefined;
   /** Drops the message that made it fail. After `ChildFailed`, submits again the children that cannot be retried. Default false. */
   readonly skip?: boolean | undefined;
+  /** With `skip`: drops the call of this number from an actor, also while it runs or waits. The actor keeps its state and its other calls. Default none. */
+  readonly call?: number | undefined;
   /** Gets each warning, for example that the task's parent no longer waits for it. Default: the fleet's log gets them. */
   readonly onWarning?: ((warning: string) => void) | undefined;
 }

@@ -68,6 +68,13 @@ export const RetrySchema = Closed({
     Type.Boolean({ description: 'discard its saved values and cancel its open children' }),
   ),
   skip: Type.Optional(Type.Boolean({ description: 'drop the message that made it fail' })),
+  call: Type.Optional(
+    Type.Integer({
+      minimum: 1,
+      maximum: Number.MAX_SAFE_INTEGER,
+      description: 'with skip: drop this call of an actor, also while it runs or waits',
+    }),
+  ),
   from: Type.Optional(
     Type.String({
       minLength: 1,
@@ -93,6 +100,19 @@ export const RetryPlanSchema = Type.Object(
     total: Type.Integer({ description: 'how many there are in all' }),
     descendants: Type.Integer({ description: 'how many failed descendants would be retried in place' }),
     warnings: Type.Array(Type.String(), { description: 'why the retry may not help' }),
+    drops: Type.Optional(
+      Type.Object(
+        {
+          call: Type.Integer({ description: 'its number' }),
+          method: Type.Union([Type.String(), Type.Null()], { description: 'null if the call names none' }),
+          steps: Type.Array(Type.String(), {
+            description: 'its first 100 steps and waits that have run or begun; their effects stay',
+          }),
+          total: Type.Integer({ description: 'how many there are in all' }),
+        },
+        { description: 'the call of an actor that would be dropped' },
+      ),
+    ),
   },
   { description: 'what the retry would do; only after a dry run' },
 );

@@ -78,7 +78,7 @@ export const BlockerSchema = Closed({
   id: Text('id of the task'),
   type: Text('task type'),
   name: Nullable(Type.String(), 'name of the task'),
-  key: Text("its parent's name for it"),
+  key: Text('the name under which the task before it waits for it'),
   status: words(taskStatuses, 'task status'),
   text: Text('one sentence that explains the status'),
 });
@@ -101,7 +101,7 @@ export const ExplanationViewSchema = Closed({
     Type.Array(
       BlockerSchema,
       described(
-        'only if it waits for children: a child, its child and so on, down to the one that holds it up',
+        'only if it waits for children or requests: the task that it waits for, the one that this waits for, and so on, down to the one that holds it up',
       ),
     ),
   ),

@@ -9,6 +9,8 @@ import { shownAt, time } from '../../state/shown.ts';
 import { useHistory } from '../machines/history-pages.ts';
 import type { RunTree } from '../run/run.ts';
 import { argumentText, waitingCallsOf, type Call } from './calls.ts';
+import { DropCall } from '../run/repairs.tsx';
+import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
 /** The rows that a list shows at first, and those that each "Show more" adds. */
 const SHOWN = 10;
@@ -30,8 +32,9 @@ function CallList(props: {
   readonly note: string;
   readonly lines: readonly Line[];
   readonly onMore?: false | (() => void);
+  readonly action?: ComponentChildren;
 }) {
-  const { title, note, lines, onMore = false } = props;
+  const { title, note, lines, onMore = false, action } = props;
   return (
     <section class="region" aria-label={title}>
       <header>
@@ -60,6 +63,7 @@ function CallList(props: {
           Show more
         </button>
       )}
+      {action}
     </section>
   );
 }
@@ -71,7 +75,7 @@ function lineOfCall({ task }: RunTree, call: Call, icon: ComponentChildren): Lin
     method: call.type,
     argument: argumentText(call),
     whole: call.preview && addressOf(`tasks/${task.task_id}/workflow`, { message: call.number }),
-    when: `${duration(Math.max(0, shownAt.value - call.at), true)} ago`,
+    when: `call ${call.number}, ${duration(Math.max(0, shownAt.value - call.at), true)} ago`,
   };
 }
 
@@ -88,6 +92,7 @@ export function CurrentCall({ run, call }: { readonly run: RunTree; readonly cal
       title="Current call"
       note={endedAt === null ? '' : 'unfinished'}
       lines={[lineOfCall(run, call, icon)]}
+      action={<DropCall task={run.task} call={call} />}
     />
   );
 }
@@ -95,7 +100,8 @@ export function CurrentCall({ run, call }: { readonly run: RunTree; readonly cal
 export function WaitingCalls({ run }: { readonly run: RunTree }) {
   const [length, setLength] = useState(SHOWN);
   const calls = waitingCallsOf(run);
-  if (calls.length === 0) return null;
+  const [first] = calls;
+  if (first === undefined) return null;
   const { status, waiting } = run.task;
   // A method without steps leaves no trace until it has ended.
   const mayRun = (status === 'running' || status === 'assigned') && waiting?.actor?.call === null;
@@ -104,6 +110,7 @@ export function WaitingCalls({ run }: { readonly run: RunTree }) {
       title={mayRun ? 'Running and waiting calls' : 'Waiting calls'}
       note={`${count(calls.length)}, oldest first`}
       lines={calls.slice(0, length).map((call) => lineOfCall(run, call, <Icon of="message" tone="dim" />))}
+      action={waiting?.actor?.call === null && <DropCall task={run.task} call={first} />}
       onMore={length < calls.length && (() => setLength(length + MORE))}
     />
   );
@@ -173,6 +180,8 @@ function lineOfEntry(id: string, { number, at, kind, type, data, preview, error 
     method: type === '' ? null : type,
     argument: argumentText({ value: data, preview }),
     whole: preview && addressOf(`tasks/${id}/history`, { cursor: number + 1, limit: 1 }),
-    remark: error !== undefined && <span class="bad">rejected</span>,
+    remark: error !== undefined && (
+      <span class="bad">{error.message === CALL_DROPPED ? 'dropped' : 'rejected'}</span>
+    ),
   };
 }

@@ -5,8 +5,9 @@ import { useActing } from '../../parts/acting.ts';
 import { plural } from '../../parts/wording.ts';
 import { whyNot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
-import { currentCallOf, isActor } from '../actor/calls.ts';
+import { currentCallOf, isActor, type Call } from '../actor/calls.ts';
 import { retryTask, type Retry } from './retrying.tsx';
+import { callLabel } from '../../../domain/workflows/current-call.ts';
 
 function Repair({ task, ...retry }: Retry & { readonly task: Task }) {
   const { isBusy, act } = useActing();
@@ -23,6 +24,23 @@ export function isRepairable({ status, retry_advice: advice }: Task): boolean {
   );
 }
 
+const SKIP_DETAIL =
+  'The actor keeps the state from before this call, and takes the next. The effects of its steps stay, and its open children are cancelled.';
+
+/** For a call that runs or waits. A failed or diverged actor has its `Repairs`. */
+export function DropCall({ task, call: { number, type } }: { readonly task: Task; readonly call: Call }) {
+  if (time.value === 'past' || task.ended_at !== null || task.diverged !== undefined) return null;
+  return (
+    <Repair
+      task={task}
+      request={{ skip: true, call: number }}
+      name={`Drop ${callLabel({ number, type })}`}
+      yes="Drop it"
+      detail={SKIP_DETAIL}
+    />
+  );
+}
+
 /** The alternatives to a plain Retry. */
 export function Repairs({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
   if ((task.status !== 'failed' && task.diverged === undefined) || !isRepairable(task)) return null;
@@ -36,7 +54,7 @@ export function Repairs({ task, workflow }: { readonly task: Task; readonly work
           request={{ skip: true }}
           name={`Skip the call of ${call.type ?? ''}`}
           yes="Skip it"
-          detail="The actor keeps the state from before this call, and takes the next. The effects of its steps stay, and its open children are cancelled."
+          detail={SKIP_DETAIL}
         />
       )
     );

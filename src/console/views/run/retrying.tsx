@@ -14,9 +14,15 @@ import { capitalised } from '../../parts/wording.ts';
 import { shortTitleOf } from '../tasks/task-link.ts';
 import { readPages } from './run-loader.ts';
 import { sourcesOf } from './run.ts';
+import { namesAndRest } from '../../../lib/name-list.ts';
 
 export interface Retry {
-  readonly request: { readonly from?: string; readonly fresh?: true; readonly skip?: true };
+  readonly request: {
+    readonly from?: string;
+    readonly fresh?: true;
+    readonly skip?: true;
+    readonly call?: number;
+  };
   /** Such as `Retry from ship`. */
   readonly name: string;
   /** The button that confirms it. Default `Retry`. */
@@ -36,7 +42,7 @@ export async function retryTask(task: Task, { request, name, detail, yes = 'Retr
     return;
   }
   const flags = Object.entries(request).map(([flag, value]) =>
-    value === true ? ` --${flag}` : ` --${flag} ${shellQuoted(value)}`,
+    value === true ? ` --${flag}` : ` --${flag} ${shellQuoted(String(value))}`,
   );
   ask({
     title: `${name}?`,
@@ -64,9 +70,16 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
       text: `Since the failure, ${since}.`,
       more: 'A retry does not undo that.',
     });
-  const { repeats = '', warnings = [] } = plan ?? {};
+  const { repeats = '', warnings = [], drops } = plan ?? {};
   for (const text of warnings)
     points.push({ glyph: 'attention', tone: 'warn', text: `${capitalised(text)}.` });
+  if (drops !== undefined && drops.total > 0)
+    points.push({
+      glyph: 'attention',
+      tone: 'warn',
+      text: `These steps have run or begun: ${namesAndRest(drops.steps, drops.total)}`,
+      more: 'Their effects stay.',
+    });
   if (repeats !== '') points.push({ glyph: 'again', text: `Can run again: ${repeats}` });
   if (advice !== null) points.push({ glyph: 'cancelled', text: <Sentence text={capitalised(advice)} /> });
   if (plan === null || since === null)
@@ -81,11 +94,11 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
 async function planOf(
   task: Task,
   request: Retry['request'],
-): Promise<{ repeats: string; warnings: readonly string[] }> {
+): Promise<{ repeats: string } & Pick<RetryPlan, 'warnings' | 'drops'>> {
   if (Object.keys(request).length === 0) return { repeats: '', warnings: [] };
   const dryRun = { ...request, dry_run: true };
   const { plan } = await change<{ readonly plan: RetryPlan }>('POST', `tasks/${task.task_id}/retry`, dryRun);
-  return { repeats: repeatedSteps(task, plan), warnings: plan.warnings };
+  return { ...plan, repeats: repeatedSteps(task, plan) };
 }
 
 async function ranSince(task: Task): Promise<string> {

@@ -11,7 +11,16 @@ import { plural } from '../../parts/wording.ts';
 import { route } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { shownAt } from '../../state/shown.ts';
-import { commandOf, impactOf, past, questionOf, type Impact, type Selection, type Found } from './bulk.ts';
+import {
+  commandOf,
+  impactOf,
+  past,
+  questionOf,
+  sparedText,
+  type Impact,
+  type Selection,
+  type Found,
+} from './bulk.ts';
 import { canChange, selectionOf, statusOf, type Change } from './filter.ts';
 
 interface Props {
@@ -43,13 +52,15 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
 
   const prepare = async (how: Change): Promise<void> => {
     const found = await change<Found>('POST', `tasks/${how}`, { ...selection, dry_run: true });
+    if (found.count === 0 && found.skipped_actors !== undefined)
+      throw new Error(sparedText(found.skipped_actors));
     if (found.count === 0) throw new Error(`None of the selected tasks can be ${past[how]}.`);
     const impact = ticks.isAll
       ? await impactOfAll(how, { selection, found })
       : { ...impactOf(how === 'delete' ? [] : chosen, shownAt.value), total: found.count };
     const command = commandOf(how, selection, found.before);
     ask({
-      ...questionOf(how, { impact, selected: total === null && ticks.isAll ? null : number, command }),
+      ...questionOf(how, { impact, found, selected: total === null && ticks.isAll ? null : number, command }),
       act: async () => {
         await change('POST', `tasks/${how}`, { ...selection, before: found.before });
         onTick(noTicks);
@@ -111,6 +122,10 @@ async function impactOfAll(
   const counts = await Promise.all(
     held.map((each) => change<Found>('POST', 'tasks/cancel', { ...narrow, status: each, dry_run: true })),
   );
-  const running = sumOf(counts, ({ count }) => count);
+  // These dry runs have a status, so they leave out actors that a selection without one includes.
+  const running = sumOf(
+    counts,
+    (each) => each.count + (status === undefined ? (each.skipped_actors ?? 0) : 0),
+  );
   return { total: found.count, running: Math.min(running, found.count), lostMs: null };
 }

@@ -4,6 +4,7 @@ import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { count, duration, plural } from '../../parts/wording.ts';
 import type { Change } from './filter.ts';
+import { countsByType } from '../../../lib/name-list.ts';
 
 /** The `Question` of `parts/question.tsx`, without its action. */
 interface Question {
@@ -32,6 +33,9 @@ export interface Found {
   readonly count: number;
   readonly before: number;
   readonly skipped?: number;
+  readonly skipped_actors?: number;
+  readonly actors?: number;
+  readonly types?: readonly { readonly task_type: string; readonly count: number }[];
 }
 
 export function skippedText(skipped: number): string {
@@ -47,24 +51,39 @@ export interface Impact {
   readonly lostMs: number | null;
 }
 
-export function questionOf(
-  change: Change,
-  { impact, selected, command }: { impact: Impact; selected: number | null; command: string | null },
-): Question {
+export function sparedText(actors: number): string {
+  return `${plural(actors, 'actor')} ${actors === 1 ? 'is left out, and keeps its' : 'are left out, and keep their'} state. To include actors, filter by type, tag or group.`;
+}
+
+interface Asked {
+  readonly impact: Impact;
+  readonly selected: number | null;
+  readonly command: string | null;
+  readonly found?: Omit<Found, 'count' | 'before'>;
+}
+
+export function questionOf(change: Change, { impact, selected, command, found = {} }: Asked): Question {
+  const { types = [], actors = 0, skipped_actors: spared = 0 } = found;
   const { total, running } = impact;
   const tasks = plural(total, 'task');
-  const rest = selected === null ? 0 : selected - total;
+  const rest = selected === null ? 0 : selected - total - spared;
   const isOne = total === 1;
+  const byType = types.map((each) => ({ type: each.task_type, count: each.count }));
+  const detail = [
+    byType.length === 0 ? [] : `By type: ${countsByType(byType, total)}.`,
+    spared === 0 ? [] : sparedText(spared),
+    rest > 0 ? `${count(rest)} of the selected tasks cannot be ${past[change]}.` : [],
+  ].flat();
   const shared = {
     squares: { total, bad: running },
-    ...(rest > 0 ? { detail: `${count(rest)} of the selected tasks cannot be ${past[change]}.` } : {}),
+    ...(detail.length === 0 ? {} : { detail: detail.join(' ') }),
     ...(command === null ? {} : { command }),
   };
   if (change === 'cancel')
     return {
       ...shared,
       title: `Cancel ${tasks}?`,
-      points: losses(impact),
+      points: [...stateLoss(actors), ...losses(impact)],
       yes: `Cancel ${tasks}`,
       no: isOne ? 'Keep the task' : 'Keep the tasks',
       isGrave: true,
@@ -74,6 +93,7 @@ export function questionOf(
       ...shared,
       title: `Delete ${tasks}?`,
       points: [
+        ...stateLoss(actors),
         {
           glyph: 'attention',
           text: 'This cannot be undone',
@@ -100,6 +120,12 @@ export const past: Readonly<Record<Change, string>> = {
   retry: 'retried',
   delete: 'deleted',
 };
+
+function stateLoss(actors: number): readonly Point[] {
+  if (actors === 0) return [];
+  const text = `The state of ${plural(actors, 'actor')} will be discarded`;
+  return [{ glyph: 'attention', tone: 'bad', text, more: 'a later call starts from the initial state' }];
+}
 
 function losses({ total, running, lostMs }: Impact): readonly Point[] {
   const waiting = total - running;

@@ -190,12 +190,14 @@ export function Actions({ task }: { readonly task: Task }) {
     const impact = { total: 1, ...impactOf([task], shownAt.value) };
     const command = `conclave cancel ${task.task_id}`;
     ask({
-      ...questionOf('cancel', { impact, selected: 1, command }),
+      ...questionOf('cancel', { impact, selected: 1, command, found: { actors: Number(isActor(task)) } }),
       title: `Cancel ${titleOf(task)}?`,
-      ...(isActor(task) && {
-        detail: 'This ends the actor. The next call to its name starts from the initial state.',
-      }),
       yes: 'Cancel the task',
+      ...(isActor(task) && {
+        yes: 'Cancel the actor',
+        no: 'Keep the actor',
+        detail: 'This ends the actor. Calls that have not begun a step go to a new actor of its name.',
+      }),
       act: () => change('DELETE', path),
     });
   };
@@ -238,8 +240,10 @@ export function Actions({ task }: { readonly task: Task }) {
   const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
   const advice = task.retry_advice;
   const retry = (): void => act(() => retryTask(task, { request: {}, name: `Retry ${titleOf(task)}` }));
+  // Cancelling a failed task stops only its children, but it ends a failed actor.
+  const isFailedActor = task.status === 'failed' && isActor(task);
   const button = (how: Change, name: string, press: () => void) =>
-    (canChange(how, task.status) || (how === 'retry' && task.diverged !== undefined)) && (
+    (canChange(how, task.status) || (how === 'retry' ? task.diverged !== undefined : isFailedActor)) && (
       <ActButton why={whyNot.value} isBusy={isBusy} onPress={press}>
         {name}
       </ActButton>
@@ -263,7 +267,7 @@ export function Actions({ task }: { readonly task: Task }) {
       ) : (
         button('cancel', 'Cancel', cancel)
       )}
-      {task.status === 'failed' && (task.waiting?.open_children ?? 0) > 0 && (
+      {task.status === 'failed' && !isFailedActor && (task.waiting?.open_children ?? 0) > 0 && (
         <ActButton why={whyNot.value} isBusy={isBusy} onPress={cancelChildren}>
           Cancel its children
         </ActButton>

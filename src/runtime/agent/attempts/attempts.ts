@@ -39,6 +39,7 @@ import { storeOutput, writeLog, writeValue } from './handler-output.ts';
 import { fetchPayload } from '../payloads/large-values.ts';
 import { warnIfAllOmitted } from '../workflows/omission.ts';
 import { ThrownForParent } from '../errors/thrown-for-parent.ts';
+import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;
@@ -196,6 +197,8 @@ export class Attempts {
     if (running === undefined) return;
     running.isRevoked = true;
     stop(running, reason, reason !== NOT_ASSIGNED);
+    // A call is usually dropped because it hangs. The leader has freed its slot, and nothing here waits for its method either.
+    if (reason === CALL_DROPPED) void this.#workflowOf(running).handBack();
   }
 
   /** The attempt's task has begun to clean up. */

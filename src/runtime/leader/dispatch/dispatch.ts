@@ -4,7 +4,7 @@
  * attempt and every message its target incarnation.
  */
 import { ACTOR_MESSAGE } from '../../../domain/base/actor-tasks.ts';
-import type { AttemptEnd, LedgerEvent } from '../../../domain/base/events.ts';
+import type { AttemptEnd, EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import { isElector } from '../../../domain/votes/decide-proposals.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
@@ -24,6 +24,7 @@ import { composeWork, type ComposeOptions } from './work-message.ts';
 import { ActorOrder } from './actor-order.ts';
 import { MailWatch } from './mail-watch.ts';
 import { Timeout } from '../../messaging/timeout.ts';
+import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
@@ -90,6 +91,9 @@ export class Dispatch {
       case 'task.attemptFailed':
       case 'task.failed':
         if (event.lingers) this.#abortEnded(event.id, event.end);
+        break;
+      case 'task.callDropped':
+        this.#abortDropped(event);
         break;
       case 'proposal.opened':
         this.#askForVotes(event.proposal.id);
@@ -226,6 +230,12 @@ export class Dispatch {
     if (task === undefined) this.#abortLingering(id);
     const attempt = task?.attempts.findLast((each) => each.end === end);
     if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, 'ran too long');
+  }
+
+  /** If this message is lost with its leader, the agent's next heartbeat leads to the same abort. */
+  #abortDropped({ id, stopped }: EventOf<'task.callDropped'>): void {
+    const attempt = this.#options.state.tasks.get(id)?.attempts.findLast((each) => each.attempt === stopped);
+    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, CALL_DROPPED);
   }
 
   #askForVotes(id: ProposalId): void {

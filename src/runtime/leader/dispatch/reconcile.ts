@@ -19,6 +19,7 @@ import { NOT_ASSIGNED } from '../../../wire/messages/work.ts';
 import type { Committer } from '../committer.ts';
 import type { Dispatch } from './dispatch.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
+import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
 /** What these functions need of the leader. */
 export interface Reconciler {
@@ -99,7 +100,8 @@ function stopUnknown(leader: Reconciler, member: Member, heartbeat: ReceivedHear
   leader.committer.afterFreshCommit(() => {
     for (const each of strangers) {
       if (isHolder(leader.state, member, each.id as TaskId, each.attempt)) continue;
-      leader.dispatch.abort(member.id, each, NOT_ASSIGNED);
+      const droppedIn = leader.state.tasks.peek(each.id as TaskId)?.durable?.droppedIn ?? 0;
+      leader.dispatch.abort(member.id, each, each.attempt <= droppedIn ? CALL_DROPPED : NOT_ASSIGNED);
     }
     leader.dispatch.flush();
   });

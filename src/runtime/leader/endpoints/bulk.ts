@@ -28,12 +28,14 @@ export function changeMany(leader: Leader, body: BulkMessage, message: Incoming,
     requestQueue.reject(message, wrong);
     return;
   }
-  const answer = (count: number, isDone: boolean): BulkAnswer => {
-    const skipped = isDone ? selected.skipped() : 0;
-    return { count, before, isDone, ...(skipped > 0 && { skipped }) };
-  };
+  const answer = (counts: Pick<BulkAnswer, 'count'>, isDone: boolean): BulkAnswer => ({
+    ...counts,
+    before,
+    isDone,
+    ...(isDone && selected.leftOut()),
+  });
   if (body.dryRun === true) {
-    requestQueue.read(message, () => answer(selected.count(), true), false);
+    requestQueue.read(message, () => answer(selected.counts(), true), false);
     return;
   }
   const name = nameOf(body, message.data, () => options.random.id());
@@ -43,7 +45,7 @@ export function changeMany(leader: Leader, body: BulkMessage, message: Incoming,
       const verdict = decideBulk(context, name, { change, find: selected.next });
       return verdict.kind === 'refused'
         ? verdict
-        : accepted(answer(verdict.value, verdict.value < BULK_STEP_MAX));
+        : accepted(answer({ count: verdict.value }, verdict.value < BULK_STEP_MAX));
     },
     view: (value) => value,
   });

@@ -56,6 +56,7 @@ import { unlessUnreadable } from '../values/places.ts';
 import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
 import { needsDetails } from '../../../domain/tasks/filters.ts';
 import { foundSummary } from '../../../wire/views/type-summary.ts';
+import { runningStepsOf } from '../../heartbeats/progress.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -284,7 +285,13 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
       if (refusal !== null) leader.requestQueue.refuseAsLeader(message, refusal);
       else if (body.dryRun === true)
         leader.requestQueue.decide(message, {
-          decide: (context) => planOfRetry(context, latestIdOf(context.state, id), body),
+          decide: (context) =>
+            planOfRetry(
+              context,
+              latestIdOf(context.state, id),
+              body,
+              (task) => runningStepsOf(task, leader.options.roster)?.names ?? [],
+            ),
           view: (plan) => ({ id, plan }),
         });
       else change(leader, message, body, { tasks: [id], decide, again: () => null });

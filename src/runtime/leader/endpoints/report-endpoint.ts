@@ -282,9 +282,9 @@ export function fetchPage(
     return;
   }
   const view = (cold: ColdReader): FetchReply => {
-    // The attempt may end while its values are read.
+    // The attempt may end while its values are read. A call that is dropped meanwhile shifts the pages too.
     const isGone = task === undefined || task.cold !== undefined || task.attempt !== fetch.attempt;
-    if (isGone || durable === undefined) return { term, page: null };
+    if (isGone || durable === undefined || durable.droppedIn === fetch.attempt) return { term, page: null };
     return { term, page: pageOf(durable, { ...wanted, read: (value) => cold.saved(task, value) }).page };
   };
   leader.queries.cold.complete(

@@ -37,6 +37,7 @@ export class LogTrimmer {
     else if (event.type === 'logs.shortened') for (const id of event.ids) enlist(tails, state.tasks.get(id));
     else if (
       (event.type === 'task.saved' && 'moves' in event) ||
+      event.type === 'task.callDropped' ||
       (event.type === 'attempt.wrote' && 'chunk' in event)
     )
       enlist(tails, state.tasks.get(event.id));

@@ -49,7 +49,12 @@ export class AnswerWaits {
   /** An applied event. Call `flush` when its entry is sealed. */
   observe(event: LedgerEvent): void {
     if (this.#count === 0) return;
-    if (isOutcome(event) || (event.type === 'task.saved' && (event.read ?? event.answers) !== undefined))
+    const isSkip = event.type === 'task.callDropped' || event.type === 'task.retried';
+    if (
+      isSkip ||
+      isOutcome(event) ||
+      (event.type === 'task.saved' && (event.read ?? event.answers) !== undefined)
+    )
       this.#changed.add(event.id);
   }
 

@@ -40,6 +40,8 @@ export function bulkLines({ events, at }: Entry, { tasks, sequence }: FleetState
     const next = events[index + 1];
     // A failed actor is retried only so that it can be cancelled.
     if (event.type === 'task.retried' && next && isCancellation(next) && taskOf(next) === event.id) return;
+    // An actor goes on with a retry after its call was dropped, and that has a line of its own.
+    if (events[index - 1]?.type === 'task.callDropped' && event.type === 'task.retried') return;
     const spec = tasks.get(event.id)?.spec;
     // Parents cancel their children, and named tasks replace each other, without an operator.
     if (event.type === 'task.cancelled' && (spec?.parent ?? spec?.options?.name) !== undefined) return;

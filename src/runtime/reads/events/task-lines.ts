@@ -92,6 +92,8 @@ export function taskLine(
       );
     case 'task.lowered':
       return plain(`${what} was lowered to version ${event.version}`, askedDetail(event));
+    case 'task.callDropped':
+      return plain(`call ${event.call} of ${what} was dropped`, askedDetail(event));
     case 'task.tagged':
       return plain(`${what} was tagged`, clipped(event.tags.join(', ')));
     case 'task.saved':

@@ -1,5 +1,5 @@
 /**
- * The part of the catalog that indexes steps and versions. A compressed task must be decompressed to tell them, so this part is built
+ * The part of the catalog that indexes steps, versions and blocked actors. A compressed task must be decompressed to tell them, so this part is built
  * only once it is asked for, and other lists never wait for it.
  */
 import type { FleetState, Task } from '../../../domain/base/state.ts';
@@ -11,6 +11,7 @@ import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import { BlockMap } from '../../../lib/block-map.ts';
 import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
+import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 
 /** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
 export const EXAMINED_AT_ONCE = 500;
@@ -29,6 +30,8 @@ export class RunDetails {
     startVersion: new Facet<number>(),
     ranVersion: new Facet<number>(),
   };
+  /** The ordinals of the actors in which a call waits for another, in the order in which that began. */
+  readonly blockedActors = new Set<number>();
   readonly #state: FleetState;
   /** By ordinal: the versions under which a task is indexed, unless none of them is above the first. */
   readonly #versions = new BlockMap<ListedVersions>();
@@ -54,6 +57,8 @@ export class RunDetails {
   /** `task` is undefined if it was dropped. */
   touch(ordinal: number, task: Task | undefined): void {
     this.steps.touch(ordinal, task);
+    if (task !== undefined && isBlockedByCall(task)) this.blockedActors.add(ordinal);
+    else this.blockedActors.delete(ordinal);
     this.#setVersions(ordinal, task === undefined ? {} : listedVersionsOf(task));
   }
 

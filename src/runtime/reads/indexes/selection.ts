@@ -3,6 +3,8 @@ import {
   BULK_STEP_MAX,
   canBeChanged,
   changeable,
+  holdsActorState,
+  sparesActors,
   type BulkChange,
 } from '../../../domain/tasks/decide-bulk.ts';
 import { invalid, type Problem } from '../../../domain/base/errors.ts';
@@ -12,12 +14,21 @@ import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import { searchCostOf, type Resolved, type TaskChoice } from '../../../domain/tasks/filters.ts';
+import type { BulkAnswer } from '../../../wire/operations.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
 import { keptOrLatest, keptSuccessorOf, latestIdOf } from '../../../domain/workflows/chains.ts';
+import { kindOf } from '../../../domain/base/task-kind.ts';
+import { CompressedTask } from '../../../domain/base/task-store.ts';
+import { kindOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
+import { typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { sumOf } from '../../../lib/sum.ts';
 
 export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
 
+/** How many types a dry run lists. */
+const BULK_TYPES_LISTED = 100;
 /** A batch searches from the start, so it cannot resume like a page. It gets a higher limit instead. */
 const BULK_CHARACTERS_MAX = 4 * SEARCHED_CHARACTERS_MAX;
 
@@ -35,14 +46,17 @@ export function wrongSelection(message: BulkMessage, change: BulkChange): Proble
   return invalid([{ field: 'status', message: `must be one of ${words}, to ${change} what stands there` }]);
 }
 
+type SelectedCounts = Pick<BulkAnswer, 'count' | 'types' | 'actors'>;
+type LeftOutCounts = Pick<BulkAnswer, 'skipped' | 'skippedActors'>;
+
 /** Each member reads the current state. */
 export interface SelectedTasks {
   /** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
   readonly oversizedSearch: () => Problem | null;
-  /** Number of tasks that the change would affect. */
-  readonly count: () => number;
-  /** Number of matching tasks that it leaves out. */
-  readonly skipped: () => number;
+  /** The tasks that the change would affect. */
+  readonly counts: () => SelectedCounts;
+  /** The matching tasks that it leaves out. */
+  readonly leftOut: () => LeftOutCounts;
   /** The tasks for the next batch. */
   readonly next: () => readonly TaskId[];
 }
@@ -54,8 +68,8 @@ export function selectedTasks(
 ): SelectedTasks {
   return {
     oversizedSearch: () => oversizedSearch(catalog(), selection, change),
-    count: () => countSelected(catalog(), selection, change),
-    skipped: () => countSkipped(catalog(), selection, change),
+    counts: () => countSelected(catalog(), selection, change),
+    leftOut: () => countLeftOut(catalog(), selection, change),
     next: () => nextSelected(catalog(), selection, change),
   };
 }
@@ -79,16 +93,51 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
   return null;
 }
 
-function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
-  let count = 0;
-  // The id of a compressed task tells whether it can be changed, and decompressing a million would take seconds.
+function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): SelectedCounts {
+  const byType = new Map<string, { type: string; count: number; actors: number }>();
+  const add = (type: string, isActor: boolean): void => {
+    const counts = getOrMake(byType, type, () => ({ type, count: 0, actors: 0 }));
+    counts.count += 1;
+    if (isActor && change !== 'retry') counts.actors += 1;
+  };
+  // The id and shape of a compressed task tell whether it can be changed, and decompressing a million would take seconds.
   const isAnyTime = (selection.before ?? Infinity) >= catalog.state.sequence;
   const takesCompressed = (id: TaskId): boolean => {
-    if (isContinued(catalog, id)) return true;
-    if (isAnyTime) count += 1;
+    if (isAnyTime) {
+      const stored = catalog.state.tasks.head(id) as StoredTask;
+      add(typeOf(stored), isActorWithState(stored));
+    }
     return isAnyTime;
   };
-  for (const _ of selected(catalog, selection, change, takesCompressed)) count += 1;
+  for (const task of selected(catalog, selection, change, takesCompressed))
+    add(task.spec.type, isActorWithState(task));
+  const types = [...byType.values()].sort((a, b) => b.actors - a.actors || b.count - a.count);
+  const actors = sumOf(types, (each) => each.actors);
+  return {
+    count: sumOf(types, ({ count }) => count),
+    ...(types.length > 0 && { types: types.slice(0, BULK_TYPES_LISTED) }),
+    ...(actors > 0 && { actors }),
+  };
+}
+
+function isActorWithState(stored: StoredTask): boolean {
+  const kind = stored instanceof CompressedTask ? kindOfCompressed(stored) : kindOf(stored);
+  return holdsActorState(kind, stored.status);
+}
+
+function countLeftOut(catalog: Catalog, selection: Selection, change: BulkChange): LeftOutCounts {
+  const skippedActors = sparesActors(selection, change) ? countActors(catalog, selection, change) : 0;
+  const skipped = skippedActors + countSkipped(catalog, selection, change);
+  return { ...(skipped > 0 && { skipped }), ...(skippedActors > 0 && { skippedActors }) };
+}
+
+function countActors(catalog: Catalog, selection: Selection, change: BulkChange): number {
+  let count = 0;
+  const take = (id: TaskId): true => {
+    if (isActorWithState(catalog.state.tasks.head(id) as StoredTask)) count += 1;
+    return true;
+  };
+  for (const task of candidates(catalog, selection, change, take)) if (isActorWithState(task)) count += 1;
   return count;
 }
 
@@ -119,7 +168,7 @@ function isContinued({ state }: Catalog, id: TaskId): boolean {
 
 function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange): TaskId[] {
   const found: TaskId[] = [];
-  for (const { spec } of selected(catalog, selection, change, (id) => isContinued(catalog, id))) {
+  for (const { spec } of selected(catalog, selection, change)) {
     found.push(spec.id);
     if (found.length === BULK_STEP_MAX) break;
   }
@@ -133,8 +182,15 @@ function* selected(
   takesCompressed?: (id: TaskId) => boolean,
 ): Iterable<Task> {
   const { before = Infinity } = selection;
-  for (const task of candidates(catalog, selection, change, takesCompressed))
+  const spares = sparesActors(selection, change);
+  const passesCompressed = (id: TaskId): boolean =>
+    isContinued(catalog, id) ||
+    (spares && isActorWithState(catalog.state.tasks.head(id) as StoredTask)) ||
+    takesCompressed?.(id) === true;
+  for (const task of candidates(catalog, selection, change, passesCompressed)) {
+    if (spares && isActorWithState(task)) continue;
     if (changedAt(task) <= before && canBeChanged(catalog.state, task, change)) yield task;
+  }
 }
 
 function changedAt({ durable, changed }: Task): number {

@@ -191,7 +191,12 @@ export class InstanceLogs {
       snapshot,
       bytes,
       read: [...(saved?.read ?? []), ...(event.type === 'task.saved' ? (event.read ?? []) : [])],
-      skipped: event.type === 'task.retried' ? (event.dropped ?? []) : [],
+      skipped:
+        event.type === 'task.retried'
+          ? (event.dropped ?? [])
+          : event.type === 'task.callDropped'
+            ? [event.call]
+            : [],
     });
     this.#bytes += bytes;
     this.#ages.set(position, { log, at: this.#clock.now() });

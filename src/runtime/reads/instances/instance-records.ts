@@ -24,13 +24,20 @@ export interface StoredInstanceRecord extends Omit<
 }
 
 export type InstanceChange = EventOf<
-  'task.saved' | 'task.suspended' | 'task.retried' | 'task.completed' | 'task.failed' | 'task.cancelled'
+  | 'task.saved'
+  | 'task.suspended'
+  | 'task.retried'
+  | 'task.callDropped'
+  | 'task.completed'
+  | 'task.failed'
+  | 'task.cancelled'
 >;
 
 const changeTypes: ReadonlySet<string> = new Set<InstanceChange['type']>([
   'task.saved',
   'task.suspended',
   'task.retried',
+  'task.callDropped',
   'task.completed',
   'task.failed',
   'task.cancelled',
@@ -131,6 +138,10 @@ export function snapshotAfter(
       return saved === undefined ? null : { status: 'suspended', ...common };
     case 'task.retried':
       return { status: 'pending', ...common };
+    case 'task.callDropped':
+      return task === undefined
+        ? null
+        : { status: task.status, ...given({ error: task.error ?? undefined }), ...common };
     case 'task.completed':
       return { status: 'completed', result: event.result, ...common };
     case 'task.failed':

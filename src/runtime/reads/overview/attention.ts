@@ -16,6 +16,8 @@ import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
 import { failureRows, rejectionRows } from './failure-rows.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
+import { blockingCalls } from './blocking-calls.ts';
+import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];
@@ -54,6 +56,10 @@ export function attentionRows(sources: Sources): Concern[] {
     ...limited(rejectionRows(sources), 'rejection', { view: 'failures' }),
     ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
     ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
+    ...limited(blockingCalls(sources.catalog, sources.at), 'blocked actor', {
+      view: 'tasks',
+      filter: { sort: 'entered' },
+    }),
     ...limited(stuckRuns(sources), 'state', { view: 'tasks', filter: { sort: 'entered' } }),
     ...capacity(sources),
     ...limited(handled, 'handled error', { view: 'failures' }),
@@ -117,6 +123,8 @@ function stuckIn(
     const { spec, status, dueAt, durable } = task;
     // An actor may rest between two calls for any time.
     if (status === 'suspended' && kindOf(task) === 'actor' && durable?.call === undefined) continue;
+    // A call that blocks others has a row of its own.
+    if (isBlockedByCall(task)) continue;
     // A diverged task is among the reasons for `degraded`.
     if (durable?.divergence !== undefined) continue;
     // A task that waits for a child is stuck only because that child is.

@@ -67,6 +67,7 @@ function revivedBy({ tasks }: FleetState, event: LedgerEvent): readonly TaskId[]
   if (
     type === 'task.retried' ||
     type === 'task.lowered' ||
+    type === 'task.callDropped' ||
     type === 'task.messaged' ||
     type === 'attempt.wrote'
   )

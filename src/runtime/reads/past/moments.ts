@@ -65,7 +65,8 @@ export class Moments {
     entry.events.forEach((event, index) => {
       if (event.type === 'task.assigned') this.deployments.add(event, index, state);
       const isOfTask = event.type.startsWith('task') || event.type.startsWith('attempt');
-      if ((isOfTask && !isFailure(event)) || event.type === 'erasure.requested') return;
+      const isRoutine = isOfTask && !isFailure(event) && event.type !== 'task.callDropped';
+      if (isRoutine || event.type === 'erasure.requested') return;
       const describe = (): Moment => ({
         line: lineOf(event, { entry, sequence: state.sequence }, names),
         index,

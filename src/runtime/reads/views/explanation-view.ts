@@ -1,4 +1,4 @@
-/** Gives the core's explanation what is not in the state, and adds the descendants that hold a task up. */
+/** Gives the core's explanation what is not in the state, and adds the descendants and recipients of requests that hold a task up. */
 import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { lackOf, presentAbilities } from '../../../domain/placement/ability.ts';
@@ -13,6 +13,7 @@ import { isInNoStep, progressOf, runningStepsOf } from '../../heartbeats/progres
 import { announcementsIn } from '../../heartbeats/announcements.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import type { QueriesSource } from '../queries-source.ts';
+import { currentCallOf } from '../../../domain/workflows/current-call.ts';
 
 /** The pending tasks that one explanation examines. */
 const examined = { skip: 0, take: 10_000, order: 'oldest' } as const;
@@ -48,15 +49,15 @@ export function explanationOf(
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
       pendingTotal: state.counts.tasks.pending,
     });
-    return explanationIn(source.fleet, view, isDiverged(each));
+    return explanationIn(source.fleet, view, isDiverged(each) || currentCallOf(each) !== null);
   };
   if (task.status !== 'suspended') return explained(task);
   const abilities = presentAbilities(state, announcements);
   const isUnplaceable = (each: Task): boolean => lackOf(requirementOf(each), abilities) !== null;
-  const blockers = blockersOf(state, task, isUnplaceable).map((each) => {
-    const { id, type, options, parent } = each.spec;
+  const blockers = blockersOf(state, task, isUnplaceable).map(({ task: each, key }) => {
+    const { id, type, options } = each.spec;
     const { status, text } = explained(each);
-    return { id, type, name: options?.name ?? null, key: parent?.key ?? '', status, text };
+    return { id, type, name: options?.name ?? null, key, status, text };
   });
   return { ...explained(task), ...(blockers.length > 0 && { blockers }) };
 }

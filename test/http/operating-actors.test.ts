@@ -1,0 +1,78 @@
+/** An operator drops a call and clears a backlog over HTTP, with the command and through MCP. */
+import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
+import { expect, test } from 'vitest';
+import { defineActor } from '../../src/index.ts';
+import { conclave, program } from '../support/command.ts';
+import { assistantOn } from '../support/mcp-client.ts';
+import { until } from '../support/until.ts';
+import { root, withSites } from './site.ts';
+
+const account = defineActor('account', {
+  state: () => ({ balance: 0 }),
+  methods: {
+    deposit: ({ state }, amount) => (state.balance += amount),
+    async verify({ step, sleep }) {
+      await step('reserve', () => 1);
+      await sleep('hold', 86_400_000);
+    },
+  },
+});
+const site = withSites();
+
+/** Call 2 of alice waits for a day. */
+async function start() {
+  const here = await site({ agents: [{ id: 'ada', tasks: [account.handle()] }] });
+  const { fleet } = here.agents[0];
+  const alice = fleet.actor(account, 'alice');
+  await alice.call('deposit', 50);
+  await alice.send('verify');
+  const { id } = await alice.current();
+  await until(async () => (await fleet.task(id)).waiting.note?.includes('hold') === true);
+  const address = ['--servers', here.servers, '--fleet', here.fleet];
+  const command = async (...words) => (await conclave([...words, ...address])).stdout.trim();
+  const post = (path, json) => here.call(`${root}/tasks/${path}`, { json });
+  return { alice, id, address, command, post };
+}
+
+test('over HTTP', async () => {
+  const { alice, id, post } = await start();
+  expect((await post('cancel', { status: 'suspended' })).body).toMatchObject({ count: 0, skipped_actors: 1 });
+  expect((await post('cancel', { all: true, dry_run: true })).body).toMatchObject({
+    actors: 1,
+    types: [{ task_type: 'account', count: 1, actors: 1 }],
+  });
+  const drop = (more) => post(`${id}/retry`, { skip: true, call: 2, ...more });
+  expect((await drop({ dry_run: true })).body.plan.drops).toMatchObject({ steps: ['reserve', 'hold'] });
+  expect([(await drop()).status, (await drop()).status, (await drop({ call: 9 })).status]).toEqual([
+    200, 409, 400,
+  ]);
+  expect(await alice.call('deposit', 7)).toBe(57);
+});
+
+test('with the command and through MCP', async () => {
+  const { alice, id, address, command } = await start();
+  expect(await command('cancel', '--status', 'suspended', '--yes')).toContain('1 actor left out');
+  expect(await command('cancel', '--all', '--dry-run')).toMatch(
+    /^1 task, as of entry \d+ \(1 account\); the state of 1 actor would be discarded$/,
+  );
+  expect(await command('task', id)).toMatch(
+    /\nin call +2 \(verify\) for .*--skip --call 2.*\nstate +\{"balance":50\}/,
+  );
+  const drop = ['retry', id, '--skip', '--call', '2'];
+  expect(await command(...drop, '--dry-run')).toMatch(
+    /would drop call 2 \(verify\).*stay: reserve, hold; nothing/,
+  );
+  expect(await command(...drop)).toMatch(/^dropped call 2 \(verify\)/);
+  expect(await alice.call('deposit', 7)).toBe(57);
+  await until(async () => /call 2 of .*alice.* was dropped/.test(await command('history')));
+  expect(await command('history')).not.toContain('retried');
+
+  const args = [program, 'mcp', ...address, '--allow', 'cancel'];
+  const transport = new StdioClientTransport({ command: process.execPath, args });
+  const { call, asked } = await assistantOn(transport, { revision: '2025-11-25', person: false });
+  await call('cancel_task', { id });
+  expect(asked).toEqual([
+    expect.stringContaining('It is the actor "alice", and its state will be discarded'),
+  ]);
+  expect(await command('cancel', id)).toContain('the state of this actor is discarded');
+});

@@ -1,0 +1,130 @@
+/** What an operator's acts mean for actors: bulk changes, cancelling during a call, and explanations. */
+import { describe, expect, test } from 'vitest';
+import { CompressedTask } from '../../src/domain/base/task-store.ts';
+import { defineTask } from '../../src/index.ts';
+import { actorFleet } from '../simulation/support/actor-fleet.ts';
+import { outcomesOf } from '../simulation/support/request-fleet.ts';
+import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
+
+const forever = () => new Promise(() => undefined);
+const spoil = ({ step }) => step('pay', () => 1).then(Symbol);
+const hang = ({ step }) => step('bank', forever);
+
+describe('a bulk change', () => {
+  /** The actor `one` has counted to 5, and is pending beside a plain task. */
+  async function backlog() {
+    const all = await actorFleet({}, { definition: { defaults: { tags: ['bank'], group: 'tenant:a' } } });
+    await all.one.call('add', 5);
+    await all.fleet.pause('type:counter');
+    await all.one.send('add');
+    await all.fleet.submit({ type: 'nobody' });
+    return all;
+  }
+
+  test.each([{}, { all: true }, { since: '1h' }])(
+    'by status and %o leaves out actors, and says so',
+    async (more) => {
+      const { fleet, one } = await backlog();
+      const selection = { status: 'pending', ...more };
+      const counts = { count: 1, before: expect.any(Number), skipped: 1, skippedActors: 1 };
+      expect(await fleet.cancelMany(selection, { dryRun: true })).toEqual({
+        ...counts,
+        types: [{ type: 'nobody', count: 1, actors: 0 }],
+      });
+      expect(await fleet.cancelMany(selection)).toEqual(counts);
+      await fleet.resume('type:counter');
+      expect(await one.call('add')).toBe(7);
+    },
+  );
+
+  test.each([
+    { status: 'pending', type: 'counter' },
+    { status: 'pending', tag: 'bank' },
+    { status: 'pending', group: 'tenant:*' },
+    { name: 'one' },
+    { all: true },
+  ])('by %o ends them, and its dry run counts them', async (selection) => {
+    const { fleet, one } = await backlog();
+    const { actors, types, skipped } = await fleet.cancelMany(selection, { dryRun: true });
+    expect([actors, types[0], skipped]).toEqual([1, { type: 'counter', count: 1, actors: 1 }, undefined]);
+    await fleet.cancelMany(selection);
+    await fleet.resume('type:counter');
+    expect(await one.call('add')).toBe(2);
+  });
+
+  test('tells compressed actors from compressed workflows', async () => {
+    const wait = (_, { receive }) => receive('next');
+    const { fleet, one, two, pass, state } = await actorFleet(
+      {},
+      { tasks: { wait }, settings: { coldAfterMs: SECOND, warmBytes: 1 } },
+    );
+    await Promise.all([one.call('add'), two.call('add'), fleet.submit({ type: 'wait' })]);
+    await pass(MINUTE);
+    state.tasks.compress();
+    expect(state.tasks.heads((each) => each instanceof CompressedTask)).toHaveLength(3);
+    expect(await fleet.cancelMany({ all: true }, { dryRun: true })).toMatchObject({ count: 3, actors: 2 });
+    for (const dryRun of [true, false])
+      expect(await fleet.cancelMany({ status: 'suspended' }, { dryRun })).toMatchObject({
+        count: 1,
+        skippedActors: 2,
+      });
+    expect(await one.call('add')).toBe(2);
+  });
+
+  test('deletes no failed actor by status alone, but retries it, and deletes one that has ended', async () => {
+    const { fleet, one, two } = await actorFleet({ spoil });
+    await outcomesOf([one.call('add', 5), one.call('spoil'), two.call('close')]);
+    expect(await fleet.deleteMany({ status: 'failed' })).toMatchObject({ count: 0, skippedActors: 1 });
+    expect(await fleet.deleteMany({ type: 'counter' }, { dryRun: true })).toMatchObject({
+      count: 2,
+      actors: 1,
+    });
+    expect(await fleet.deleteMany({ status: 'completed' })).toEqual({ count: 1, before: expect.any(Number) });
+    expect(await fleet.retryMany({ status: 'failed' })).toEqual({ count: 1, before: expect.any(Number) });
+    expect(await one.state()).toEqual({ count: 5 });
+  });
+});
+
+test('a cancellation passes on the calls that have begun no step, also the one that is running', async () => {
+  let tries = 0;
+  const slow = ({ state }) => ((tries += 1) === 1 ? forever() : state.count);
+  const { fleet, one, pass } = await actorFleet({ slow });
+  await one.call('add', 5);
+  const answers = outcomesOf([one.call('slow'), one.call('add')]);
+  await pass(SECOND);
+  await fleet.cancel((await one.current()).id, { force: true });
+  expect(await answers).toEqual([0, 1]);
+});
+
+describe('an explanation', () => {
+  const asker = ({ payload }, { request }) => request('ask', payload, { type: 'add' });
+
+  test('follows children and requests to the call that holds a run up', async () => {
+    const order = (_, { call }) => call('pay', { type: 'asker', payload: { type: 'counter', name: 'one' } });
+    const { fleet, one, pass } = await actorFleet({ hang }, { tasks: { asker, order } });
+    await one.send('hang');
+    const { id } = await fleet.submit({ type: 'order' });
+    await pass(3 * MINUTE - SECOND);
+    const [{ blockers }, actor] = [await fleet.explain(id), await one.current()];
+    expect(blockers).toMatchObject([
+      { type: 'asker' },
+      { id: actor.id, name: 'one', key: expect.stringContaining('ask'), status: 'running' },
+    ]);
+    expect(blockers[1].text).toContain(
+      `it has been in call 1 (hang) for 3 min, with 1 call behind it; \`conclave retry ${actor.id} --skip --call 1\``,
+    );
+  });
+
+  test('ends where requests form a cycle', async () => {
+    const peer = defineTask('peer').handle(async ({ payload }, { request, sleep }) => {
+      await sleep('meet', SECOND);
+      await request('ask', { type: 'peer', name: payload }, {});
+    });
+    const { fleet, pass, join } = await actorFleet();
+    await join('bob', { tasks: [peer] });
+    const { id } = await fleet.submit({ type: 'peer', name: 'a', payload: 'b' });
+    await fleet.submit({ type: 'peer', name: 'b', payload: 'a' });
+    await pass(5 * SECOND);
+    expect((await fleet.explain(id)).blockers).toMatchObject([{ name: 'b' }]);
+  });
+});
