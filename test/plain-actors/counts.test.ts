@@ -88,6 +88,15 @@ test('a duration is the time for which a call held its actor, without the time i
   expect(slowest).toBeOneOf([500, 550]);
 });
 
+test('a call that waits counts once, with its wait', async () => {
+  const patient = ({ sleep }) => sleep('pause', 20 * SECOND);
+  const { one, fleet } = await actorFleet({ patient });
+  await one.call('patient');
+  expect((await fleet.type('counter')).methods).toMatchObject([
+    { calls: 1, durationMs: { p50: 20 * SECOND } },
+  ]);
+});
+
 test('each version has its own counts', async () => {
   const { one, fleet, join, hostOf } = await actorFleet();
   await one.call('add');

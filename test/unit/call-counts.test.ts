@@ -109,14 +109,14 @@ const read = ['add', 'add', 'steal'].map((type, i) => ({ kind: 'sent', number: i
 
 test('only the calls that a report reads are counted, once, and only in format 6', () => {
   const changes = { ...noChanges, calls: [{ number: 1 }, { number: 1 }, { number: 9 }] };
-  expect(endedCallsOf(stateOf(), actor, changes, read)).toEqual([{ number: 1 }]);
-  expect(endedCallsOf(stateOf(5), actor, changes, read)).toEqual([]);
+  expect(endedCallsOf({ state: stateOf() }, actor, changes, read)).toEqual([{ number: 1 }]);
+  expect(endedCallsOf({ state: stateOf(5) }, actor, changes, read)).toEqual([]);
 });
 
 test('the calls of an older agent are counted from its history, and a name that never returned is unknown', () => {
   const error = 'the call was rejected';
   const moves = [{ kind: 'start' }, { message: 1 }, { message: 2, error }, { message: 3, error }];
-  const calls = endedCallsOf(stateOf(), actor, { ...noChanges, moves }, read);
+  const calls = endedCallsOf({ state: stateOf() }, actor, { ...noChanges, moves }, read);
   expect(calls.map((each) => [each.number, each.cause !== undefined, each.isUnknown])).toEqual([
     [1, false, undefined],
     [2, true, undefined],

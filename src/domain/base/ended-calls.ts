@@ -19,7 +19,10 @@ export interface ReportedCall {
   readonly isUnknown?: true;
 }
 
-/** The leader adds the id of a rejection's group, so that replay does not depend on how a release compares errors. */
+/**
+ * The leader adds the time of earlier attempts to `tookMs`. It also adds the id of a rejection's group, so that replay does not depend on
+ * how a release compares errors.
+ */
 export interface LoggedCall extends ReportedCall {
   readonly cause?: string;
 }

@@ -90,7 +90,7 @@ export function emitChanges(
     awaits: changes.awaits && loggedAwait(context.state, changes.awaits),
     call: changes.call,
     endsCall: changes.endsCall,
-    calls: unlessEmpty(endedCallsOf(context.state, task, changes, taken)),
+    calls: unlessEmpty(endedCallsOf(context, task, changes, taken)),
     isActor: changes.isActor,
     note: changes.note,
     states: changes.states,

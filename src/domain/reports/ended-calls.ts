@@ -1,4 +1,5 @@
 /** The calls of an actor that a report ends, as the ledger counts them. */
+import type { DecisionContext } from '../base/decision.ts';
 import { UNKNOWN_METHOD, type LoggedCall, type ReportedCall } from '../base/ended-calls.ts';
 import type { TaskError } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -16,7 +17,7 @@ const unreported: TaskError = {
 
 /** Only calls that the same changes `read` count, and each counts once. Nothing is refused for the counts, nor is the format raised. */
 export function endedCallsOf(
-  state: FleetState,
+  { state, at }: Pick<DecisionContext, 'state' | 'at'>,
   task: Task,
   changes: TaskChanges,
   read: Removals['read'],
@@ -26,13 +27,20 @@ export function endedCallsOf(
   const types = new Map<number, string | null>();
   for (const message of read) if (message.kind === 'sent') types.set(message.number, message.type);
   const calls: LoggedCall[] = [];
-  for (const call of changes.calls ?? callsInMoves(state, task, changes, types)) {
+  for (const reported of changes.calls ?? callsInMoves(state, task, changes, types)) {
+    const call = withWaits(task, reported, at);
     const type = types.get(call.number);
     if (type === undefined) continue;
     types.delete(call.number);
     calls.push(call.error === undefined ? call : withCause(task, call, methodOf(call, type), call.error));
   }
   return calls;
+}
+
+/** An agent knows only of its own attempt, and a call with steps may have begun in an earlier one. */
+function withWaits({ durable }: Task, call: ReportedCall, at: number): ReportedCall {
+  if (durable?.call !== call.number || durable.callAt === undefined || call.tookMs === undefined) return call;
+  return { ...call, tookMs: Math.max(call.tookMs, Math.round(at - durable.callAt)) };
 }
 
 /** The error about an unknown method repeats its name, which must not give each name a group. */
